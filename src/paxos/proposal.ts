@@ -53,8 +53,11 @@ export class Proposal<Item extends Proposed> {
   readonly #isAgreedOnly: boolean;
   readonly #own = new Set<number>();
   #group: readonly Item[];
-  /** Of an earlier round: a replica may have accepted it, and no majority has said so. */
-  #pending: Tried<Item> | undefined;
+  /**
+   * Earlier rounds that a replica may have accepted, and no majority has. Any of them may turn up until a greater
+   * ballot is chosen; at most one can stand, since each was made from a state without the others.
+   */
+  #pending: readonly Tried<Item>[] = [];
   #above: number;
   #blocked = { by: 0, sinceMs: 0 };
   #wasRefused = false;
@@ -87,7 +90,7 @@ export class Proposal<Item extends Proposed> {
 
   /** Whether an earlier round is half accepted: pauses stay short then, so that its fate can still be told. */
   get isHalfAccepted(): boolean {
-    return this.#pending !== undefined;
+    return this.#pending.length > 0;
   }
 
   /** Leaves out the operations that are settled; false when none is left. */
@@ -105,7 +108,7 @@ export class Proposal<Item extends Proposed> {
    */
   onKept({ ballot, cell }: { ballot: number; cell: Cell }): Step<Item> | undefined {
     // Ordinary writes need no promise: where they are let through by now, it says nothing about them.
-    if (this.#pending || this.#mustAccept() || !this.#isAgreedOnly) return undefined;
+    if (this.isHalfAccepted || this.#mustAccept() || !this.#isAgreedOnly) return undefined;
     const step = this.#decide([cell], { ballot, mustAccept: false });
     if (step.kind === 'answer') return this.#rules.lookAnew ? undefined : step;
     this.#own.add(ballot);
@@ -125,16 +128,17 @@ export class Proposal<Item extends Proposed> {
     const state = stateOf(cells);
     const base = baseOf(state);
     if (base !== 0 && proposerOf(base) !== proposerOf(ballot)) this.#metRival = true;
-    const fate = this.#pending && fateOf(this.#pending, state, this.#own);
-    const lost = fate === 'unknown' ? this.#group.filter(({ proposed }) => proposed) : [];
-    if (fate === 'unknown') this.#pending = undefined;
+    const fates = this.#pending.map((tried) => fateOf(tried, state, this.#own));
+    const applied = this.#pending[fates.indexOf('applied')];
+    const isUnknown = !applied && fates.includes('unknown');
+    const lost = isUnknown ? this.#group.filter(({ proposed }) => proposed) : [];
+    if (isUnknown) this.#pending = [];
     this.#group = this.#group.filter((item) => !lost.includes(item));
     if (this.#group.length === 0) return { lost, step: undefined };
-    if (this.#pending && fate === 'applied')
-      return { lost, step: this.#confirm(this.#pending, { ballot, cells }) };
+    if (applied) return { lost, step: this.#confirm(applied, { ballot, cells }) };
     // A later round could still pick up our half-accepted proposal, unless a greater ballot is accepted: so this
     // round must be, even if it changes nothing.
-    const mustAccept = this.#pending !== undefined || this.#mustAccept();
+    const mustAccept = this.isHalfAccepted || this.#mustAccept();
     const step = this.#decide(cells, { ballot, mustAccept });
     if (step.kind === 'answer' || mustAccept || base === 0) return { lost, step };
     return { lost, step: { ...step, next: this.#nextOf(ballot) } };
@@ -156,8 +160,8 @@ export class Proposal<Item extends Proposed> {
     this.#above = Math.max(this.#above, ...refusals);
     const isConfirmation = tried.ballot !== ballot;
     if (isConfirmation || !tried.plan.wrote.includes(true)) return;
-    if (!isNowhere) this.#pending = tried;
-    else if (!this.#pending) for (const item of this.#group) item.proposed = false;
+    if (!isNowhere) this.#pending = [...this.#pending, tried];
+    else if (!this.isHalfAccepted) for (const item of this.#group) item.proposed = false;
   }
 
   /** The earlier round stands, and only needs to be accepted by a majority. */

@@ -90,6 +90,15 @@ describe('a write', () => {
     expect(acceptOf(step).tried.ballot).toBe(ballot(3));
   });
 
+  test('that was half accepted twice is not applied again when the first round turns up', () => {
+    const first = acceptOf(proposal.promised(ballot(1), [emptyCell, emptyCell]).step);
+    proposal.notAccepted(first, somewhere);
+    const second = acceptOf(proposal.promised(ballot(2), [emptyCell, emptyCell]).step);
+    proposal.notAccepted(second, somewhere);
+    const third = acceptOf(proposal.promised(ballot(3), [first.cell, emptyCell]).step);
+    expect(third.tried).toBe(first.tried);
+  });
+
   test('is lost where the state does not tell any more what became of it', () => {
     const held = chosen('1', ballot(0));
     const first = acceptOf(proposal.promised(ballot(1), [held, held]).step);
