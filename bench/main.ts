@@ -131,7 +131,8 @@ async function start(contender: Contender): Promise<void> {
   say(`starting ${contender.name}: ${contender.what}`);
   try {
     const profile = given.profile ? results : undefined;
-    const running = await contender.start({ directory, keys: options.keys, profile });
+    const operations = chosen.flatMap(({ mix }) => Object.keys(mix).map(templateOf));
+    const running = await contender.start({ directory, keys: options.keys, profile, operations });
     started.push({ contender, running, directory });
   } catch (error) {
     if (!(error instanceof NotHere)) throw error;

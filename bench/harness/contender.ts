@@ -6,6 +6,8 @@ export interface Workplace {
   readonly directory: string;
   /** Keys that are there before anything is measured. */
   readonly keys: number;
+  /** What will be asked of it, where that is known. */
+  readonly operations?: readonly Operation[];
   /** Node options for its server process: `--cpu-prof` and where to. */
   readonly profile?: string | undefined;
 }

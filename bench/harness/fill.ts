@@ -9,6 +9,8 @@ export interface Filling {
   readonly keys: number;
   /** A key belongs to the tenant that is its number modulo these. */
   readonly tenants: number;
+  /** ALL, where it is left out. */
+  readonly level?: string;
 }
 
 const itemsMax = 200;
@@ -17,11 +19,17 @@ const attempts = 4;
 /** Of parts: so that a large filling shows its progress, and a small one does not. */
 const reportEvery = 500;
 
-const putMany = `mutation ($s: String!, $i: [PutItem!]!) { putMany(keyspace: $s, items: $i, consistency: ALL, timeoutMs: 30000) { results { error { message code } } } }`;
+const putMany = `mutation ($s: String!, $i: [PutItem!]!, $level: ConsistencyLevel) { putMany(keyspace: $s, items: $i, consistency: $level, timeoutMs: 30000) { results { error { message code } } } }`;
 const create = `mutation ($s: String!) { createKeyspace(input: { name: $s, conflicts: LAST_WRITE_WINS }) { name } }`;
 
 /** All keys, in every keyspace; those of tenants beyond the first are created first. */
-export async function fill({ origin, keyspaces, keys, tenants }: Filling): Promise<void> {
+export async function fill({
+  origin,
+  keyspaces,
+  keys,
+  tenants,
+  level = 'ALL',
+}: Filling): Promise<void> {
   const work: (() => Promise<void>)[] = [];
   for (let tenant = 0; tenant < tenants; tenant += 1) {
     const numbers: number[] = [];
@@ -31,7 +39,7 @@ export async function fill({ origin, keyspaces, keys, tenants }: Filling): Promi
       const parts = Array.from({ length: Math.ceil(numbers.length / itemsMax) }, (_, part) =>
         numbers.slice(part * itemsMax, (part + 1) * itemsMax),
       );
-      const put = (part: readonly number[]) => ask(putMany, { s, i: part.map(itemAt) });
+      const put = (part: readonly number[]) => ask(putMany, { s, level, i: part.map(itemAt) });
       if (tenants === 1) work.push(...parts.map((part) => () => put(part)));
       else
         work.push(async () => {

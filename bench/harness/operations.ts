@@ -1,8 +1,8 @@
 /** What a workload is made of. */
 export const operations = [
   'get', 'getOne', 'getSession', 'getCausal', 'getAll', 'getLinearizable',
-  'put', 'putVersion', 'putOne', 'putSession', 'putCausal', 'putAll', 'putLinearizable', 'putRegister', 'getMany',
-  'range',
+  'put', 'putVersion', 'putOne', 'putSession', 'putCausal', 'putAll', 'putLinearizable', 'putRegister',
+  'putLeader', 'getMany', 'range',
 ] as const; // prettier-ignore
 
 export type Operation = (typeof operations)[number];
@@ -69,6 +69,8 @@ export const workloads: readonly Workload[] = [
     ...small,
     quick: true,
   },
+  { name: 'put LEADER', mix: { putLeader: 1 }, draw: 'uniform', ...small, quick: true },
+  { name: 'put LEADER of new keys', mix: { putLeader: 1 }, draw: 'fresh', ...small },
   { name: 'get LINEARIZABLE', mix: { getLinearizable: 1 }, draw: 'uniform', ...small, quick: true },
   { name: 'get hot key', mix: { get: 1 }, draw: 'one', ...small },
   { name: 'get ONE', mix: { getOne: 1 }, draw: 'uniform', ...small },

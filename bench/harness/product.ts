@@ -63,6 +63,14 @@ export function product(options: ProductOptions = {}): Contender {
       const origin = server.said;
       const keyspaces = options.onlyNewest ? ['newest'] : ['newest', 'versions'];
       await fill({ origin, keyspaces, tenants, keys: workplace.keys });
+      if (workplace.operations?.includes('putLeader'))
+        await fill({
+          origin,
+          keyspaces: ['led'],
+          tenants,
+          keys: workplace.keys,
+          level: 'LINEARIZABLE',
+        });
       await send(origin, 0, { query: createRegisters });
       return {
         origin,
@@ -98,6 +106,7 @@ function configText(
     keyspaces: [
       { tenant: 'bench', name: 'newest', conflicts: 'LAST_WRITE_WINS' },
       { tenant: 'bench', name: 'versions', conflicts: 'SIBLINGS' },
+      { tenant: 'bench', name: 'led', replication: 'LEADER' },
     ],
   });
 }
@@ -139,6 +148,7 @@ function templates(headers: Readonly<Record<string, string>>): Running['operatio
     putVersion: put('QUORUM', 'versions'),
     putLinearizable: put('LINEARIZABLE', 'versions'),
     putRegister: put('LINEARIZABLE', 'registers'),
+    putLeader: put('LINEARIZABLE', 'led'),
     getMany: make(
       `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: QUORUM) { entries { key current { value } } } }`,
       `{"k":[${many}]}`,

@@ -23,6 +23,7 @@ const operations: Running['operations'] = {
   putVersion: put,
   putLinearizable: put,
   putRegister: put,
+  putLeader: put,
   range: make('/v3/kv/range', '{"key":"{{key}}","range_end":"AA==","limit":"50"}', { pair }),
 };
 

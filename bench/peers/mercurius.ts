@@ -24,6 +24,7 @@ const operations: Running['operations'] = {
   putVersion: put,
   putLinearizable: put,
   putRegister: put,
+  putLeader: put,
   getMany: make(
     'query Many($k: [String!]!) { getMany(keys: $k) { key value } }',
     `{"k":[${many}]}`,

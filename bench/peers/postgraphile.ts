@@ -22,6 +22,7 @@ const operations: Running['operations'] = {
   putVersion: put,
   putLinearizable: put,
   putRegister: put,
+  putLeader: put,
   getMany: make(
     'query ($k: [String!]!) { entriesOf(keys: $k) { nodes { key value } } }',
     `{"k":[${many}]}`,

@@ -166,6 +166,7 @@ function openStore(parts: {
     tracing,
     replicas: config.replicas.map((one) => connections.open(one)),
     partitions: config.partitions,
+    zone: config.zone,
     signingKeys: config.signingKeys,
     replicationFactor: config.replicationFactor,
     timeouts: config.timeouts,

@@ -47,6 +47,8 @@ export interface StoreParts {
   readonly tracing?: Tracing;
   readonly replicas: readonly Replica[];
   readonly partitions: number;
+  /** Of this gateway. */
+  readonly zone?: string | undefined;
   readonly signingKeys: readonly string[];
   /** Of keyspaces that do not name their own; 3, or as many as there are replicas. */
   readonly replicationFactor?: number;
@@ -101,14 +103,15 @@ export function assembleStore(parts: StoreParts): AssembledStore {
   const { clock, random, log } = parts;
   const guard = guardOf(parts);
   const hinting = openHints(parts);
-  const { keeper: hints } = hinting;
-  const cluster = new Cluster(
-    topologyAsConfigured(parts),
-    parts.replicas.map(guard),
-    (replica, atMs) => hinting.ledger.of(replica, atMs),
-  );
+  const hintsFor = (replica: string, atMs: number) => hinting.ledger.of(replica, atMs);
+  const replicas = parts.replicas.map(guard);
+  const cluster = new Cluster(topologyAsConfigured(parts), replicas, hintsFor, parts.zone);
   const gatewayId = random.hex(8);
-  const deps = coordinatorOf(parts, { members: () => cluster.recorders, gatewayId, hints });
+  const deps = coordinatorOf(parts, {
+    members: () => cluster.recorders,
+    gatewayId,
+    hints: hinting.keeper,
+  });
   const factor = parts.replicationFactor ?? Math.min(3, cluster.topology.members.length);
   const directory = new Directory(deps, cluster, factor);
   const sealer = createSealer(parts.signingKeys);
@@ -149,7 +152,7 @@ export function assembleStore(parts: StoreParts): AssembledStore {
     async close() {
       await Promise.all([
         ...[repair.loop.stop(), repair.retirer.stop(), deps.deletions.stop()],
-        ...[handoff.stop(), hints.idle(finishMs)],
+        ...[handoff.stop(), deps.hints.idle(finishMs)],
       ]);
       for (const loop of loops) loop.stop();
       await Promise.all([deps.repair.idle(), directory.idle(), topology?.leave()]);
@@ -200,7 +203,12 @@ function coordinatorOf(
   const { members, gatewayId, hints } = own;
   const hybridClock = new HybridClock(clock);
   const deletions = new DeletionMarks({ clock, metrics });
+  const hedging = new Hedging({ clock, metrics });
+  const { mintMs } = parts.timeouts;
   const lines = new ConsensusLines({
+    metrics,
+    hedging,
+    mintMs,
     clock,
     random,
     ballots: new Ballots({ clock, random, members, owner: gatewayId }),
@@ -221,8 +229,8 @@ function coordinatorOf(
     deletions,
     consensus: tracedConsensus(lines, tracing),
     gatewayId,
-    mintMs: parts.timeouts.mintMs,
-    hedging: new Hedging({ clock, metrics }),
+    mintMs,
+    hedging,
     pageBytes,
   };
 }

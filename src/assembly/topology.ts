@@ -6,6 +6,7 @@ import type { Loop } from '../runtime/loop.ts';
 import { TopologyAdministration } from '../topology/administration.ts';
 import { concerned } from '../topology/concern.ts';
 import { GatewayRoll } from '../topology/gateway-roll.ts';
+import { electionPace, Elector, type ElectionPace } from '../topology/leaders/elector.ts';
 import { LoadMeter } from '../topology/load/load-meter.ts';
 import { LoadNotes, loadRecords } from '../topology/load/load-notes.ts';
 import { RangeJudge, type RangeSettings } from '../topology/load/range-judge.ts';
@@ -30,6 +31,8 @@ export interface TopologyOptions {
   readonly founders?: readonly string[];
   /** Left out: as `moverPace` has it. */
   readonly pace?: MoverPace;
+  /** Left out: as `electionPace` has it. */
+  readonly elections?: ElectionPace;
   /** For a command, which goes by the topology and has no part in it. */
   readonly isOnlyFollowed?: true;
   /**
@@ -84,7 +87,15 @@ export function assembleTopology(
     operated
       ? [operated.progress.start(mover, keeper), operated.roll.start(), operated.judge.start()]
       : [];
-  const loops = options.isOnlyFollowed ? [] : [keeper.start(), mover.start(), ...telling()];
+  const elector = new Elector({
+    ...deps,
+    cluster,
+    keeper,
+    pace: options.elections ?? electionPace,
+  });
+  const loops = options.isOnlyFollowed
+    ? []
+    : [keeper.start(), mover.start(), elector.start(), ...telling()];
   const leave = async (): Promise<void> => {
     await Promise.all([mover.release(), operated?.roll.leave()]);
   };

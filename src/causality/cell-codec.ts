@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { emptyCell, type Cell, type Dependency, type Sibling } from './cell.ts';
+import { emptyCell, type Cell, type Dependency, type Reservation, type Sibling } from './cell.ts';
 import { decodeOutcomes, encodeOutcomes } from './outcomes.ts';
 import type { StoredParts } from './stored-parts.ts';
 import { decodeVector, encodeVector } from './version-vector.ts';
@@ -37,6 +37,8 @@ interface SiblingHeader {
   readonly past?: Readonly<Record<string, number>>;
   readonly replaces?: readonly string[];
   readonly overtook?: readonly string[];
+  readonly follows?: readonly string[];
+  readonly reserves?: Reservation;
   readonly earlier?: readonly (readonly [actor: string, counter: number])[];
   readonly parts?: StoredParts;
   readonly deleted?: true;
@@ -136,6 +138,8 @@ function encodeSibling(sibling: Sibling): string {
     ...(sibling.past?.size ? { past: Object.fromEntries(sibling.past) } : {}),
     ...(sibling.replaces?.length ? { replaces: sibling.replaces } : {}),
     ...(sibling.overtook ? { overtook: sibling.overtook } : {}),
+    ...(sibling.follows ? { follows: sibling.follows } : {}),
+    ...(sibling.reserves ? { reserves: sibling.reserves } : {}),
     ...(sibling.earlier
       ? { earlier: sibling.earlier.map(({ actor, counter }) => [actor, counter] as const) }
       : {}),
@@ -217,6 +221,8 @@ function siblingOf(header: SiblingHeader, value: string | null): Sibling {
     ...(header.past ? { past: new Map(Object.entries(header.past)) } : {}),
     ...(header.replaces ? { replaces: header.replaces } : {}),
     ...(header.overtook ? { overtook: header.overtook } : {}),
+    ...(header.follows ? { follows: header.follows } : {}),
+    ...(header.reserves ? { reserves: header.reserves } : {}),
     ...(header.earlier
       ? { earlier: header.earlier.map(([by, count]) => ({ actor: by, counter: count })) }
       : {}),

@@ -28,6 +28,15 @@ export interface Dependency {
   readonly dots: readonly (readonly [actor: string, counter: number])[];
 }
 
+/** The ballots that a consensus version sets aside for its successor, and the replica that gives one away. */
+export interface Reservation {
+  /** Of no proposer: those of the same millisecond are set aside. See paxos/reservation. */
+  readonly ballot: number;
+  /** An incarnation. */
+  readonly leader: string;
+  readonly term: number;
+}
+
 /** One version of a key. */
 export interface Sibling {
   readonly dot: Dot;
@@ -60,6 +69,9 @@ export interface Sibling {
    * They took place, though no cell ever held them.
    */
   readonly overtook?: readonly string[];
+  /** Consensus versions: the writes of the version before, where its ballot does not tell when they were made. */
+  readonly follows?: readonly string[];
+  readonly reserves?: Reservation;
   /**
    * Dots that this version had before (coordinator/in-doubt/renew). A reader that has seen one of
    * them has seen this version.

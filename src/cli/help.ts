@@ -34,6 +34,7 @@ export const commands = {
         value: 'N',
         help: 'how many databases (default 3); where there is data, it is moved while it is served',
       },
+      replication: { value: 'KIND', help: 'LEADERLESS (default) or LEADER' },
       'replication-factor': {
         value: 'N',
         help: 'copies of each key in new keyspaces (default 3, at most --replicas)',
@@ -179,6 +180,18 @@ export const commands = {
       'moves nothing; merge joins the range that begins at KEY to the one before; move brings it to',
       "other replicas. The first range begins at ''.",
     ],
+  },
+  leader: {
+    summary: 'show which replicas lead, or move leaders off one, as an OPERATOR',
+    words: ['list', 'move REPLICA', 'return REPLICA'],
+    options: {
+      url: gateway.url,
+      'api-key': apiKey,
+      to: { value: 'REPLICA', help: 'for move: leads in its place; default: the others, evenly' },
+      json: gateway.json,
+      'timeout-ms': gateway['timeout-ms'],
+      help,
+    },
   },
   tenant: {
     summary: 'manage tenants and their API keys at a running gateway, as an OPERATOR',

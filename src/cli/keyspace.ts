@@ -8,13 +8,14 @@ interface KeyspaceAnswer {
   readonly name: string;
   readonly conflicts: string;
   readonly partitioner: string;
+  readonly replication: string;
   readonly replicationFactor: number;
   readonly defaultReadLevel: string;
   readonly defaultWriteLevel: string;
 }
 
 const fields =
-  'name conflicts resolve partitioner replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds';
+  'name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds';
 
 /**
  * `quorate keyspace …`: what an ADMIN does in the own tenant, through GraphQL, at a gateway that runs.
@@ -39,7 +40,7 @@ const acts = {
     variables: {},
     tell: ({ keyspaces }) =>
       table(
-        ['KEYSPACE', 'CONFLICTS', 'PARTITIONER', 'COPIES', 'READS', 'WRITES'],
+        ['KEYSPACE', 'CONFLICTS', 'PARTITIONER', 'COPIES', 'READS', 'WRITES', 'REPLICATION'],
         keyspaces.map(row),
       ),
   }),
@@ -47,7 +48,7 @@ const acts = {
     query: `mutation ($input: CreateKeyspaceInput!) { createKeyspace(input: $input) { ${fields} } }`,
     variables: { input: { name, ...settingsOf(given) } },
     tell: ({ createKeyspace }) =>
-      `Keyspace ${name} is there: ${createKeyspace.conflicts}, ${createKeyspace.replicationFactor} copies of each key.\n`,
+      `Keyspace ${name} is there: ${createKeyspace.conflicts}, ${createKeyspace.replicationFactor} copies of each key${createKeyspace.replication === 'LEADER' ? ', with leaders' : ''}.\n`,
   }),
   drop: (name: string): Act<{ dropKeyspace: boolean }> => ({
     query: 'mutation ($name: String!) { dropKeyspace(name: $name) }',
@@ -62,8 +63,16 @@ const acts = {
 
 function row(keyspace: KeyspaceAnswer): readonly string[] {
   const { name, conflicts, partitioner, replicationFactor: copies } = keyspace;
-  const { defaultReadLevel, defaultWriteLevel } = keyspace;
-  return [name, conflicts, partitioner, String(copies), defaultReadLevel, defaultWriteLevel];
+  const { defaultReadLevel, defaultWriteLevel, replication } = keyspace;
+  return [
+    name,
+    conflicts,
+    partitioner,
+    String(copies),
+    defaultReadLevel,
+    defaultWriteLevel,
+    replication,
+  ];
 }
 
 /** Every option that `createKeyspace` takes, by the name it has there. */
@@ -72,6 +81,7 @@ const settings = {
   resolve: 'name',
   partitioner: 'name',
   'split-keys': 'list',
+  replication: 'name',
   'replication-factor': 'number',
   'default-read-level': 'name',
   'default-write-level': 'name',

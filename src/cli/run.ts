@@ -21,6 +21,7 @@ const run: Readonly<Record<CommandName, () => Promise<Command>>> = {
   resume: async () => (await import('./pause.ts')).resumeCommand,
   status: async () => (await import('./status.ts')).statusCommand,
   topology: async () => (await import('./topology.ts')).topologyCommand,
+  leader: async () => (await import('./leader.ts')).leaderCommand,
   tenant: async () => (await import('./tenant.ts')).tenantCommand,
   keyspace: async () => (await import('./keyspace.ts')).keyspaceCommand,
   get: async () => (await import('./data/get.ts')).getCommand,

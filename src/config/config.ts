@@ -67,7 +67,8 @@ const configSchema = z
     replicationFactor: count(64).optional(),
     /** Fixed for the life of the data: it decides which replicas hold a key. */
     partitions: count(65_536).default(256),
-    /** The first signs contexts, cursors and tokens; all verify, so that keys can be rotated. */
+    /** Where this gateway runs: reads from followers go to replicas of that zone first. */
+    zone: name.optional(),
     topology: z
       .strictObject({
         /** While data moves: the share of its time in which a gateway copies it. */
@@ -83,6 +84,7 @@ const configSchema = z
           .prefault({}),
       })
       .prefault({}),
+    /** The first signs contexts, cursors and tokens; all verify, so that keys can be rotated. */
     signingKeys: z
       .array(
         z.string().min(signingKeyCharsMin, `must be at least ${signingKeyCharsMin} characters`),

@@ -40,6 +40,7 @@ export const keyspaceSchema = z
     partitioner: z.enum(['CONSISTENT_HASH', 'MODULO_HASH', 'RANGE']).optional(),
     splitKeys: z.array(splitKey).max(1_000).readonly().optional(),
     replicationFactor: count(64),
+    replication: z.enum(['LEADERLESS', 'LEADER']).optional(),
     defaultReadLevel: level,
     defaultWriteLevel: level,
     minimumReadLevel: level,
@@ -104,6 +105,11 @@ function problemsOf(
       isBroken: resolve !== 'NONE' && conflicts !== 'SIBLINGS',
       field: 'resolve',
       message: `is only for conflicts SIBLINGS, and they are ${conflicts}`,
+    },
+    {
+      isBroken: keyspace.replication === 'LEADER' && conflicts === 'LAST_WRITE_WINS',
+      field: 'replication',
+      message: 'LEADER needs conflicts SIBLINGS or MERGE, and they are LAST_WRITE_WINS',
     },
     ...levelFields.map((field) => ({
       isBroken: needsConsensus(field),

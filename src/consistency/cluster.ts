@@ -6,21 +6,20 @@ import type { PlacedRange } from '../coordinator/range/range-report.ts';
 import { StoreError } from '../errors.ts';
 import { everyMember, type Topology } from '../placement/membership.ts';
 import { extraOf } from '../placement/joint-placement.ts';
-import {
-  createPlacement,
-  partitionsByMember,
-  type Placement,
-} from '../placement/preference-list.ts';
+import { createPlacement, type Placement } from '../placement/preference-list.ts';
 import { majority } from '../placement/quorum.ts';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
+import { clusterView, type HintsFor } from './cluster-view.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
+import { Leads } from './leads.ts';
 import { levels } from './levels.ts';
 import { policies } from './policies.ts';
-import type { ClusterView, ReplicaView } from './store.ts';
+import type { ClusterView } from './store.ts';
 
 /** The replicas that this gateway can reach, and where each key lies on them, by the topology that it knows. */
 export class Cluster {
+  readonly leads: Leads;
   #topology: Topology;
   #replicas: ReadonlyMap<string, GuardedReplica>;
   /**
@@ -44,7 +43,9 @@ export class Cluster {
     topology: Topology,
     replicas: readonly GuardedReplica[],
     hintsFor: HintsFor = () => ({ openHints: 0, lagMs: 0 }),
+    zone?: string,
   ) {
+    this.leads = new Leads(zone);
     this.#topology = topology;
     this.#hintsFor = hintsFor;
     this.#replicas = new Map(replicas.map((replica) => [replica.id, replica]));
@@ -133,6 +134,8 @@ export class Cluster {
     const replicationFactor = countedBy(keyspace, placement, most);
     const { epoch } = this.#topology;
     const { tenant, storageName } = keyspace;
+    const partition = placement.partitionOf(key);
+    const { targets, fallbacks } = this.#listOf(placement, partition).preferred;
     return {
       // What lies on all members tells where the rest lies: it must be found by an older topology, too.
       ref:
@@ -140,11 +143,16 @@ export class Cluster {
           ? { tenant, storageName, key }
           : { tenant, storageName, key, epoch },
       keyspace: keyspace.name,
-      ...this.#listOf(placement, placement.partitionOf(key)).preferred,
+      targets,
+      fallbacks,
       replicationFactor,
       convergence: policies[keyspace.conflicts],
       epoch,
       isAgreedOnly: levels[keyspace.minimumWriteLevel].route === 'consensus',
+      lead:
+        keyspace.replication === 'LEADER'
+          ? this.leads.of(placement, partition, targets)
+          : undefined,
       again: async () => {
         if (epoch === this.#topology.epoch) await this.#refresh();
         return this.placeKey(keyspace, key, replicationFactor);
@@ -208,34 +216,13 @@ export class Cluster {
     };
   }
 
-  /**
-   * The cluster as an operator sees it. Partitions are counted for hashed keyspaces of
-   * `replicationFactor`; latencies are those of about the half minute before `atMs`.
-   */
   view(replicationFactor: number, atMs: number): ClusterView {
-    const owned = partitionsByMember(
-      createPlacement(this.#topology, { partitioner: 'CONSISTENT_HASH', replicationFactor }),
-    );
-    const members = new Set(everyMember(this.#topology).map(({ id }) => id));
-    return {
-      epoch: this.#topology.epoch,
-      partitions: this.#topology.partitions,
-      replicas: this.replicas.map((replica) => ({
-        id: replica.id,
-        zone: replica.zone,
-        state: replica.state,
-        incarnation: replica.incarnation ?? '',
-        isMember: members.has(replica.id),
-        ownedPartitions: owned.get(replica.id)?.held.length ?? 0,
-        heldPartitions: owned.get(replica.id)?.held ?? [],
-        arrivingPartitions: owned.get(replica.id)?.arriving ?? [],
-        ...this.#hintsFor(replica.id, atMs),
-        reason: replica.reason === '' ? undefined : replica.reason,
-        slow: replica.pace('read').slow || replica.pace('write').slow,
-        readLatencyMs: replica.latencyMs,
-        ...latenciesOf(replica, atMs),
-      })),
-    };
+    return clusterView(this, { replicationFactor, atMs, hintsFor: this.#hintsFor });
+  }
+
+  /** The leader of each partition of a keyspace that has leaders. */
+  leadersOf(keyspace: Keyspace): readonly string[] {
+    return this.leads.leadersOf(this.#placementOf(keyspace));
   }
 
   /** Errors: QUORUM_UNAVAILABLE while this gateway has not read the topology. */
@@ -322,17 +309,6 @@ interface PlacedPartition {
 }
 
 type Owners = Pick<PlacedRange, 'targets' | 'groups'>;
-
-/** What is kept elsewhere for a replica. */
-type HintsFor = (replica: string, atMs: number) => Pick<ReplicaView, 'openHints' | 'lagMs'>;
-
-function latenciesOf(
-  replica: GuardedReplica,
-  atMs: number,
-): Pick<ReplicaView, 'readLatencyP50Ms' | 'readLatencyP99Ms'> {
-  const figures = replica.pace('read').figures(atMs);
-  return { readLatencyP50Ms: figures?.p50, readLatencyP99Ms: figures?.p99 };
-}
 
 /** What the store works with, above the coordinator. */
 export interface Placed {

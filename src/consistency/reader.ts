@@ -15,6 +15,7 @@ import { majority } from '../placement/quorum.ts';
 import type { Level } from './levels.ts';
 import type { SessionKeeper } from './sessions/session-keeper.ts';
 import type { Session } from './sessions/session.ts';
+import { Staleness } from './staleness.ts';
 import type { ConsistencyOptions, Entry } from './store.ts';
 
 const readAtOnceMin = 64;
@@ -39,6 +40,14 @@ export interface ReadTerms {
   readonly level: Level;
   readonly plan: Plan;
   readonly session: Session;
+  readonly maxStalenessMs?: number | undefined;
+}
+
+/** What the replicas have answered to `plan`; undefined where they did not agree, and had to. */
+interface Answered {
+  readonly terms: ReadTerms;
+  readonly plan: Plan;
+  readonly result: ReadResult | undefined;
 }
 
 type ManyTerms = Pick<ConsistencyOptions, 'answer' | 'hidesValues'> & { readonly terms: ReadTerms };
@@ -52,23 +61,23 @@ export class Reader {
     readonly cluster: Cluster;
     readonly keeper: SessionKeeper;
   };
+  readonly #staleness = new Staleness();
 
   constructor(deps: { coordinator: Deps; cluster: Cluster; keeper: SessionKeeper }) {
     this.#deps = deps;
   }
 
   async read({ keyspace, key }: At, terms: ReadTerms): Promise<EntryRead> {
-    const { coordinator, keeper } = this.#deps;
+    const { coordinator } = this.#deps;
     const at = this.#locate(keyspace, key);
-    const { level, session } = terms;
-    if (level.route === 'consensus') {
+    if (terms.level.route === 'consensus') {
       const { plan } = terms;
       const result = await readIf(coordinator, at.placed, { plan, usable: agree });
       return this.#concluded(at, { terms, plan, result });
     }
-    const plan = keeper.planFor(session, level, { at, plan: terms.plan });
+    const plan = this.#planFor(at, terms);
     const reading = read(coordinator, at.placed, plan);
-    const result = await (plan.need > terms.plan.need ? forSession(reading) : reading);
+    const result = await (isForSession(plan, terms) ? forSession(reading) : reading);
     return this.#concluded(at, { terms, plan, result });
   }
 
@@ -124,12 +133,11 @@ export class Reader {
 
   /** Like `read`, for many keys: those that are read by the same plan go together. */
   async #readTogether(all: readonly Located[], terms: ReadTerms): Promise<readonly EntryRead[]> {
-    const { coordinator, keeper } = this.#deps;
-    const { level, session } = terms;
-    const isAgreed = level.route === 'consensus';
+    const { coordinator } = this.#deps;
+    const isAgreed = terms.level.route === 'consensus';
     const planned = new Map<string, { plan: Plan; ats: Located[] }>();
     for (const at of all) {
-      const plan = isAgreed ? terms.plan : keeper.planFor(session, level, { at, plan: terms.plan });
+      const plan = isAgreed ? terms.plan : this.#planFor(at, terms);
       const name = `${plan.need} ${plan.writeBack}`;
       const same = planned.get(name);
       if (same) same.ats.push(at);
@@ -139,7 +147,7 @@ export class Reader {
       const keys = ats.map(({ placed }) => placed);
       const usable = isAgreed ? { usable: agree } : {};
       const many = readMany(coordinator, keys, { plan, ...usable });
-      const results = await (plan.need > terms.plan.need ? forSession(many) : many);
+      const results = await (isForSession(plan, terms) ? forSession(many) : many);
       return Promise.all(
         ats.map(async (at, index) => this.#concluded(at, { terms, plan, result: results[index] })),
       );
@@ -147,11 +155,41 @@ export class Reader {
     return (await Promise.all(reading)).flat();
   }
 
+  /** A majority is asked where one replica could not tell what the session, or the bound on staleness, asks for. */
+  #planFor(at: Located, { level, plan, session, maxStalenessMs }: ReadTerms): Plan {
+    if (maxStalenessMs === undefined)
+      return this.#deps.keeper.planFor(session, level, { at, plan });
+    const isVouchedFor = this.#staleness.of(at.placed.ref, plan.startMs) <= maxStalenessMs;
+    return isVouchedFor ? plan : joinedOn(plan, majority(at.keyspace.replicationFactor));
+  }
+
   /** What is still to be done for a key that was read, if anything. */
-  #concluded(
-    at: Located,
-    what: { terms: ReadTerms; plan: Plan; result: ReadResult | undefined },
-  ): EntryRead | Promise<EntryRead> {
+  #concluded(at: Located, what: Answered): EntryRead | Promise<EntryRead> {
+    return at.placed.lead ? this.#withStaleness(at, what) : this.#atLevel(at, what);
+  }
+
+  /** Says how far behind the answer can be, and asks a majority where that is too far. */
+  async #withStaleness(at: Located, what: Answered): Promise<EntryRead> {
+    const { terms, plan } = what;
+    const { ref, lead } = at.placed;
+    const { entry, receipt } = await this.#atLevel(at, what);
+    const quorum = majority(at.keyspace.replicationFactor);
+    const isCurrent = plan.need >= quorum;
+    if (isCurrent) this.#staleness.confirm(ref, entry.cell, plan.startMs);
+    const behindMs = isCurrent ? 0 : this.#staleness.of(ref, plan.startMs, entry.cell);
+    if (behindMs > (terms.maxStalenessMs ?? Infinity)) {
+      const again = joinedOn(plan, quorum);
+      const result = await read(this.#deps.coordinator, at.placed, again);
+      return this.#withStaleness(at, { terms, plan: again, result });
+    }
+    const stalenessMs = behindMs === Infinity ? undefined : behindMs;
+    return {
+      entry,
+      receipt: { ...receipt, leader: lead?.leader.replica.id, term: lead?.term, stalenessMs },
+    };
+  }
+
+  #atLevel(at: Located, what: Answered): EntryRead | Promise<EntryRead> {
     const { terms, plan, result } = what;
     if (!result) return this.#inRound(at, plan);
     const found = this.#entryRead(at, result);
@@ -219,6 +257,10 @@ export class Reader {
       ? result
       : this.#completed(at, { terms: next, plan: again, found: result });
   }
+}
+
+function isForSession(plan: Plan, terms: ReadTerms): boolean {
+  return plan.need > terms.plan.need && terms.level.floor !== 'none';
 }
 
 /**

@@ -17,6 +17,7 @@ export interface ResolvedLevel {
   /** The row of the table; a number of replicas is a row of its own. */
   readonly level: Level;
   readonly plan: Plan;
+  readonly maxStalenessMs?: number;
 }
 
 /** What an item of a request that brings many adds to the time that it has unless it says otherwise. */
@@ -62,6 +63,10 @@ export function grant(
   if (asked.level !== undefined && asked.replicas !== undefined) {
     throw badInput('Give either "consistency" or "replicas", not both', 'replicas');
   }
+  if (asked.maxStalenessMs !== undefined) {
+    const maxStalenessMs = checkStaleness(keyspace, asked.maxStalenessMs, asked);
+    return { ...grant(keyspace, { level: 'ONE' }, { path, times }), maxStalenessMs };
+  }
   if (asked.replicas !== undefined) return byNumber(keyspace, asked.replicas, { side, times });
   const name =
     asked.level ?? (side === 'read' ? keyspace.defaultReadLevel : keyspace.defaultWriteLevel);
@@ -72,6 +77,28 @@ export function grant(
     throw tooWeak(keyspace, side, { asked: name, minimum });
   const need = needOf(level, side, keyspace.replicationFactor);
   return { side, name, level, plan: { ...times, need, writeBack: level.writeBack } };
+}
+
+const stalenessMaxMs = 3_600_000;
+
+function checkStaleness(
+  { name, replication }: Keyspace,
+  ms: number,
+  { level = 'ONE', replicas }: ConsistencyOptions,
+): number {
+  const field = 'maxStalenessMs';
+  if (level !== 'ONE' || replicas !== undefined)
+    throw badInput(
+      `Argument "${field}" bounds a read at ONE: leave out "${replicas === undefined ? 'consistency' : 'replicas'}"`,
+      field,
+    );
+  if (replication !== 'LEADER')
+    throw badInput(
+      `Argument "${field}" is for keyspaces with replication LEADER, and "${name}" has no leaders: read it at QUORUM, or with a session`,
+      field,
+    );
+  within(field, ms, { min: 0, max: stalenessMaxMs });
+  return ms;
 }
 
 /** Refuses a level where it could not be kept: it is never quietly served as another one. */

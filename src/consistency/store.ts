@@ -18,6 +18,8 @@ export interface ConsistencyOptions {
   readonly replicas?: number | undefined;
   readonly session?: string | undefined;
   readonly timeoutMs?: number | undefined;
+  /** With leaders, at ONE: the answer shows all that was acknowledged so long before. */
+  readonly maxStalenessMs?: number | undefined;
   /** Where what is read for the operation is weighed. */
   readonly answer?: AnswerWeight | undefined;
   /** The values of what is read are not shown: they weigh nothing in the answer, and are not kept for it. */

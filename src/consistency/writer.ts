@@ -54,7 +54,7 @@ export function writeVersion(deps: Deps, order: WriteOrder): Promise<Written> {
 
 async function writeByRoute(deps: Deps, order: WriteOrder): Promise<Written> {
   if (order.level.route === 'consensus') {
-    const { cell, receipt } = await runConsensus(deps, order, () => ({ apply: true }));
+    const { cell, receipt } = await runConsensus(deps, order);
     return { cell, receipt };
   }
   const replayed = order.retryable && (await replay(deps, order));
@@ -91,11 +91,9 @@ export async function compareAndSet(
   order: WriteOrder,
   expect: OpenedExpectation,
 ): Promise<Written & { applied: boolean }> {
-  const judge = (state: Cell) => {
-    const at = { keyspace: order.keyspace, nowMs: deps.clock.nowMs() };
-    return { apply: isAsExpected(state, expect, at) };
-  };
-  const { cell, receipt, answer } = await named(order, runConsensus(deps, order, judge));
+  const expects = (state: Cell): boolean =>
+    isAsExpected(state, expect, { keyspace: order.keyspace, nowMs: deps.clock.nowMs() });
+  const { cell, receipt, answer } = await named(order, runConsensus(deps, order, expects));
   return { cell, receipt, applied: answer };
 }
 
@@ -117,7 +115,7 @@ function named<T>({ change, begunUs }: WriteOrder, written: Promise<T>): Promise
 async function runConsensus(
   deps: Deps,
   order: WriteOrder,
-  judge: (state: Cell) => { apply: boolean },
+  expects?: (state: Cell) => boolean,
 ): Promise<Agreed<boolean>> {
   const { key, plan, change, retryable } = order;
   const outcomeOf = (applied: boolean): { outcome?: NonNullable<Draft['outcome']> } =>
@@ -125,7 +123,7 @@ async function runConsensus(
   const decide = (state: Cell): Decision<boolean> => {
     const first = retryable && firstOutcome(state, retryable, deps.clock.nowMs());
     if (first) return { kind: 'answer', answer: first.applied };
-    if (!judge(state).apply) return { kind: 'answer', answer: false };
+    if (expects?.(state) === false) return { kind: 'answer', answer: false };
     const made = mergesDocuments(change)
       ? draftOfDocument(state, change, deps)
       : { version: contentOf(change, deps.hybridClock.tick()), seen: change.seen };
@@ -133,7 +131,7 @@ async function runConsensus(
   };
   // A refusal that may be asked for again is remembered, or the retry could be let through.
   const remember = retryable ? (applied: boolean) => outcomeOf(applied).outcome : undefined;
-  const operation = { decide, ...(remember ? { remember } : {}) };
+  const operation = { decide, expects, ...(remember ? { remember } : {}) };
   const agreed = await deps.consensus.run(key, { plan, operation, writeId: change.writeId });
   if (isDisputed(agreed.cell, change)) throw otherArguments('UNKNOWN');
   return agreed;

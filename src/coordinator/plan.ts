@@ -10,6 +10,16 @@ export interface Target {
   readonly role: 'primary' | 'fallback';
 }
 
+/** The leader of a partition, as this gateway knows it. */
+export interface Lead {
+  readonly leader: Target;
+  readonly term: number;
+  /** The primaries for a read of one answer: those of this gateway's zone first, and followers before the leader. */
+  readonly nearestFirst: readonly Target[];
+  /** The same for a read of several: the leader has every write first. */
+  readonly leaderFirst: readonly Target[];
+}
+
 /** One key, placed: everything that the coordinator must know of it. */
 export interface PlacedKey {
   readonly ref: CellRef;
@@ -25,6 +35,8 @@ export interface PlacedKey {
   readonly epoch: number;
   /** No ordinary write is let through to it, as far as this gateway knows. */
   readonly isAgreedOnly: boolean;
+  /** Only with `replication: LEADER`. */
+  readonly lead?: Lead | undefined;
   /** The same key where it lies by now. Resolves once this gateway has looked for a newer topology. */
   again(): Promise<PlacedKey>;
 }

@@ -34,6 +34,11 @@ export interface Receipt {
   readonly replicas: readonly ReplicaOutcome[];
   /** The topology that chose the replicas. */
   readonly epoch: number;
+  /** Of one key with a leader. */
+  readonly leader?: string | undefined;
+  readonly term?: number | undefined;
+  /** Of a read with a leader: it shows all that was acknowledged so long before it began; absent where that is not known. */
+  readonly stalenessMs?: number | undefined;
   readonly elapsedMs: number;
 }
 
@@ -78,9 +83,12 @@ export function combineReceipts(receipts: readonly Receipt[]): Receipt {
   }
   const sum = (count: (receipt: Receipt) => number): number =>
     receipts.reduce((total, receipt) => total + count(receipt), 0);
+  const stalest = Math.max(...receipts.map(({ stalenessMs = Infinity }) => stalenessMs));
   return {
     ...first,
     ...mostHolders(receipts),
+    leader: rest.every(({ leader }) => leader === first.leader) ? first.leader : undefined,
+    stalenessMs: stalest === Infinity ? undefined : stalest,
     answered: Math.min(...receipts.map(({ answered }) => answered)),
     stale: sum(({ stale }) => stale),
     repaired: sum(({ repaired }) => repaired),

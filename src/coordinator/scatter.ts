@@ -42,6 +42,8 @@ export interface ScatterOptions<T> {
    * that it returns has settled the round goes on; if it says so, it counts in the target's place.
    */
   readonly missed?: (attempt: Attempt<T>) => Promise<boolean> | undefined;
+  /** Once a reply is a refusal the others are waited for so long only: to ask anew is quicker than a silent one. */
+  readonly afterRefusalMs?: number;
   /** Answers early, whatever `need` says, when these replies are enough. */
   readonly enough?: (replies: readonly T[]) => boolean;
 }
@@ -161,6 +163,13 @@ class Scatter<T> {
     attempt.reply = reply;
     attempt.elapsedMs = elapsedMs;
     this.#closed(attempt, accepted);
+    if (!accepted) this.#losePatience();
+  }
+
+  #losePatience(): void {
+    const { clock, afterRefusalMs } = this.#options;
+    if (afterRefusalMs !== undefined && !this.#done)
+      clock.after(afterRefusalMs, () => this.#finish('unreachable'));
   }
 
   #failed(attempt: Attempt<T>, error: unknown, elapsedMs: number): void {

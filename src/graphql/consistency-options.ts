@@ -12,6 +12,7 @@ interface FieldArguments {
   readonly replicas?: number | null | undefined;
   readonly session?: string | null | undefined;
   readonly timeoutMs?: number | null | undefined;
+  readonly maxStalenessMs?: number | null | undefined;
 }
 
 /**
@@ -27,7 +28,9 @@ export function askedOf(
   const directive = directiveOf(info);
   const replicas = given(args.replicas);
   const own = given(args.consistency);
-  const preferred = directive[side] ?? context.preferences[side];
+  const maxStalenessMs = given(args.maxStalenessMs);
+  const preferred =
+    maxStalenessMs === undefined ? (directive[side] ?? context.preferences[side]) : 'ONE';
   const carried = carriedSession(context, info.operation.operation);
   return {
     // A number is a field's own argument, and so goes before a level of the operation or the
@@ -36,6 +39,7 @@ export function askedOf(
     replicas,
     session: given(args.session) ?? carried ?? directive.session ?? context.preferences.session,
     timeoutMs: given(args.timeoutMs) ?? directive.timeoutMs,
+    maxStalenessMs,
     answer: context.answer,
     ...(side === 'read' && !showsValues(info) ? { hidesValues: true } : {}),
   };

@@ -67,6 +67,8 @@ export const fieldRules = {
     pauseTopology: { role: 'OPERATOR' },
     resumeTopology: { role: 'OPERATOR' },
     cancelTopology: { role: 'OPERATOR' },
+    moveLeaders: { role: 'OPERATOR' },
+    returnLeaders: { role: 'OPERATOR' },
     splitRange: { role: 'OPERATOR', keyspace: 'keyspace' },
     mergeRange: { role: 'OPERATOR', keyspace: 'keyspace' },
     moveRange: { role: 'OPERATOR', keyspace: 'keyspace' },

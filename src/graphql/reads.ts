@@ -66,6 +66,6 @@ export class Reads {
 
 /** All but the key. Lengths first: two different requests must not run together into one name. */
 function termsOf({ keyspace, asked }: ReadRequest): string {
-  const { level, replicas, timeoutMs, session = '', hidesValues = false } = asked;
-  return `${level} ${replicas} ${timeoutMs} ${hidesValues} ${session.length} ${keyspace.length} ${session}${keyspace}`;
+  const { level, replicas, timeoutMs, maxStalenessMs, session = '', hidesValues = false } = asked;
+  return `${level} ${replicas} ${timeoutMs} ${maxStalenessMs} ${hidesValues} ${session.length} ${keyspace.length} ${session}${keyspace}`;
 }

@@ -139,6 +139,8 @@ export type Cluster = {
   readonly __typename?: 'Cluster';
   /** The topology's number; it grows with every change. */
   readonly epoch: Scalars['Int']['output'];
+  /** Which replicas lead the partitions of keyspaces with `replication: LEADER`. */
+  readonly leaders: Leaders;
   /** Into how many partitions each keyspace is cut. */
   readonly partitions: Scalars['Int']['output'];
   /** The ranges of keyspaces of the partitioner RANGE, in the order of their keys. */
@@ -217,6 +219,8 @@ export type CreateKeyspaceInput = {
   readonly name: Scalars['String']['input'];
   /** How keys are spread over partitions; fixed for good. Default: CONSISTENT_HASH. */
   readonly partitioner?: InputMaybe<Partitioner>;
+  /** Whether a leader orders the writes of each partition. LEADER raises `minimumWriteLevel` to LINEARIZABLE. Default: LEADERLESS. */
+  readonly replication?: InputMaybe<Replication>;
   /** N: how many replicas hold each key, 1 to the number of replicas. Default: the cluster's own, which is 3 unless configured, or as many as there are replicas. */
   readonly replicationFactor?: InputMaybe<Scalars['Int']['input']>;
   /** Which value a key in conflict shows; only with `conflicts: SIBLINGS`. */
@@ -479,10 +483,34 @@ export type Keyspace = Node & {
   readonly name: Scalars['String']['output'];
   /** How keys are spread over partitions. */
   readonly partitioner: Partitioner;
+  /** Whether a leader orders the writes of each partition. */
+  readonly replication: Replication;
   /** N: how many replicas hold each key. */
   readonly replicationFactor: Scalars['Int']['output'];
   /** Which value a key in conflict shows. */
   readonly resolve: ResolveRule;
+};
+
+/** One replica as a leader. */
+export type LeaderInfo = {
+  readonly __typename?: 'LeaderInfo';
+  /** A gateway could not write to it: others lead in its place until it has been well for five seconds. */
+  readonly away: Scalars['Boolean']['output'];
+  /** The replica. */
+  readonly id: Scalars['ID']['output'];
+  /** `moveLeaders` has taken its leaders off it. */
+  readonly moved: Scalars['Boolean']['output'];
+  /** How many partitions it leads, of all keyspaces together. */
+  readonly partitions: Scalars['Int']['output'];
+};
+
+/** The leaders of the cluster. */
+export type Leaders = {
+  readonly __typename?: 'Leaders';
+  /** All replicas that hold data. */
+  readonly replicas: ReadonlyArray<LeaderInfo>;
+  /** Grows with every election, and with every change of the topology. */
+  readonly term: Scalars['Int']['output'];
 };
 
 /** Writes, one after another in the order of the document. */
@@ -528,6 +556,8 @@ export type Mutation = {
   readonly increment: PutPayload;
   /** Joins a range to the one before it, and moves it there if that lies on other replicas. Operators only. */
   readonly mergeRange: ReadonlyArray<KeyRange>;
+  /** Has other replicas lead in the place of this one until `returnLeaders`, for its maintenance. No data moves. Operators only. */
+  readonly moveLeaders: Leaders;
   /** Moves a range to other replicas while it is read and written; `topologyChange` shows how far it is. Operators only. */
   readonly moveRange: ReadonlyArray<KeyRange>;
   /** Moves no more data until `resumeTopology`; requests go on. Null when no change is under way. Operators only. */
@@ -547,6 +577,8 @@ export type Mutation = {
   readonly resolveWrite: WriteResolution;
   /** Goes on moving data. Null when no change is under way. Operators only. */
   readonly resumeTopology?: Maybe<TopologyChange>;
+  /** Lets a replica lead its partitions again after `moveLeaders`. Operators only. */
+  readonly returnLeaders: Leaders;
   /** Ends an API key, at every gateway within 5 s. False when there is none. Operators only. */
   readonly revokeApiKey: Scalars['Boolean']['output'];
   /**
@@ -673,6 +705,7 @@ export type MutationGetArgs = {
   consistency?: InputMaybe<ConsistencyLevel>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
@@ -700,6 +733,13 @@ export type MutationMergeRangeArgs = {
   at: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
   tenant?: InputMaybe<Scalars['String']['input']>;
+};
+
+
+/** Writes, one after another in the order of the document. */
+export type MutationMoveLeadersArgs = {
+  from: Scalars['ID']['input'];
+  to?: InputMaybe<Scalars['ID']['input']>;
 };
 
 
@@ -762,6 +802,12 @@ export type MutationResolveWriteArgs = {
   keyspace: Scalars['String']['input'];
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
   writeId: Scalars['ID']['input'];
+};
+
+
+/** Writes, one after another in the order of the document. */
+export type MutationReturnLeadersArgs = {
+  to: Scalars['ID']['input'];
 };
 
 
@@ -997,6 +1043,7 @@ export type QueryGetArgs = {
   consistency?: InputMaybe<ConsistencyLevel>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
@@ -1008,6 +1055,7 @@ export type QueryGetManyArgs = {
   consistency?: InputMaybe<ConsistencyLevel>;
   keys: ReadonlyArray<Scalars['String']['input']>;
   keyspace: Scalars['String']['input'];
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
@@ -1135,6 +1183,8 @@ export type Receipt = {
   readonly epoch: Scalars['Int']['output'];
   /** Writes that another replica keeps for one of the N that did not take them, at the moment of the answer. */
   readonly hinted: Scalars['Int']['output'];
+  /** The replica that leads the key's partition; null without `replication: LEADER`, for a range, and for keys of several leaders. */
+  readonly leader?: Maybe<Scalars['ID']['output']>;
   /** The level it was served at; null when the request gave `replicas` as a number. */
   readonly level?: Maybe<ConsistencyLevel>;
   /** Whether R + W > N, with this keyspace's default of the other side. False where hints had to count (`sloppy`). */
@@ -1149,6 +1199,13 @@ export type Receipt = {
   readonly required: Scalars['Int']['output'];
   /** Replicas found behind the answer that was given. */
   readonly stale: Scalars['Int']['output'];
+  /**
+   * Of `get` and `getMany` with `replication: LEADER`: the answer shows every write that was acknowledged so many milliseconds before
+   * the request. 0 when a majority was asked; null when the gateway cannot tell.
+   */
+  readonly stalenessMs?: Maybe<Scalars['Float']['output']>;
+  /** The term of the leaders; null without them, and for a range. */
+  readonly term?: Maybe<Scalars['Int']['output']>;
 };
 
 /** One replica that takes the place of another. */
@@ -1274,6 +1331,13 @@ export type ReplicaStatus =
   | 'STALE'
   /** Asked, and gave no answer within the request's time. */
   | 'TIMEOUT';
+
+/** How the replicas of a key come to hold the same. */
+export type Replication =
+  /** One replica of each partition orders its writes, and a majority accepts them: every write is LINEARIZABLE. */
+  | 'LEADER'
+  /** Any replica takes a write, at any level. */
+  | 'LEADERLESS';
 
 /** Which value a key in conflict shows, where its versions are kept side by side. */
 export type ResolveRule =
@@ -1486,6 +1550,8 @@ export type UpdateKeyspaceInput = {
   readonly minimumReadLevel?: InputMaybe<ConsistencyLevel>;
   /** Weaker writes are refused. */
   readonly minimumWriteLevel?: InputMaybe<ConsistencyLevel>;
+  /** Changed while the keyspace serves. LEADER needs `minimumWriteLevel: LINEARIZABLE`. Default: stays. */
+  readonly replication?: InputMaybe<Replication>;
   /**
    * How many replicas hold each key. Copies are made, or taken away, while the keyspace serves; CONTENDED while another change of
    * that kind is under way. The keyspace shows the greater number when all copies are there.
@@ -1674,6 +1740,8 @@ export type ResolversTypes = {
   KeyHistory: ResolverTypeWrapper<FoundHistory>;
   KeyRange: ResolverTypeWrapper<RangeView>;
   Keyspace: ResolverTypeWrapper<StoreKeyspace>;
+  LeaderInfo: ResolverTypeWrapper<LeaderInfo>;
+  Leaders: ResolverTypeWrapper<Leaders>;
   Mutation: ResolverTypeWrapper<ConsistencyOptions>;
   Node: ResolverTypeWrapper<ResolversInterfaceTypes<ResolversTypes>['Node']>;
   Outcome: Outcome;
@@ -1696,6 +1764,7 @@ export type ResolversTypes = {
   ReplicaRole: ReplicaRole;
   ReplicaState: ReplicaState;
   ReplicaStatus: ReplicaStatus;
+  Replication: Replication;
   ResolveRule: ResolveRule;
   Revision: ResolverTypeWrapper<StoreEntry>;
   Role: Role;
@@ -1755,6 +1824,8 @@ export type ResolversParentTypes = {
   KeyHistory: FoundHistory;
   KeyRange: RangeView;
   Keyspace: StoreKeyspace;
+  LeaderInfo: LeaderInfo;
+  Leaders: Leaders;
   Mutation: ConsistencyOptions;
   Node: ResolversInterfaceTypes<ResolversParentTypes>['Node'];
   PageInfo: PageInfo;
@@ -1845,6 +1916,7 @@ export type ChangeEventResolvers<ContextType = RequestContext, ParentType extend
 
 export type ClusterResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Cluster'] = ResolversParentTypes['Cluster']> = {
   epoch?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  leaders?: Resolver<ResolversTypes['Leaders'], ParentType, ContextType>;
   partitions?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   ranges?: Resolver<ReadonlyArray<ResolversTypes['KeyRange']>, ParentType, ContextType, Partial<ClusterRangesArgs>>;
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ReplicaInfo']>, ParentType, ContextType>;
@@ -1992,9 +2064,22 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   minimumWriteLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   partitioner?: Resolver<ResolversTypes['Partitioner'], ParentType, ContextType>;
+  replication?: Resolver<ResolversTypes['Replication'], ParentType, ContextType>;
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   resolve?: Resolver<ResolversTypes['ResolveRule'], ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
+};
+
+export type LeaderInfoResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['LeaderInfo'] = ResolversParentTypes['LeaderInfo']> = {
+  away?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
+  moved?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  partitions?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+};
+
+export type LeadersResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Leaders'] = ResolversParentTypes['Leaders']> = {
+  replicas?: Resolver<ReadonlyArray<ResolversTypes['LeaderInfo']>, ParentType, ContextType>;
+  term?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
 };
 
 export type MutationResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Mutation'] = ResolversParentTypes['Mutation']> = {
@@ -2013,6 +2098,7 @@ export type MutationResolvers<ContextType = RequestContext, ParentType extends R
   get?: Resolver<ResolversTypes['GetPayload'], ParentType, ContextType, RequireFields<MutationGetArgs, 'key' | 'keyspace'>>;
   increment?: Resolver<ResolversTypes['PutPayload'], ParentType, ContextType, RequireFields<MutationIncrementArgs, 'by' | 'key' | 'keyspace' | 'path' | 'sloppy'>>;
   mergeRange?: Resolver<ReadonlyArray<ResolversTypes['KeyRange']>, ParentType, ContextType, RequireFields<MutationMergeRangeArgs, 'at' | 'keyspace'>>;
+  moveLeaders?: Resolver<ResolversTypes['Leaders'], ParentType, ContextType, RequireFields<MutationMoveLeadersArgs, 'from'>>;
   moveRange?: Resolver<ReadonlyArray<ResolversTypes['KeyRange']>, ParentType, ContextType, RequireFields<MutationMoveRangeArgs, 'from' | 'keyspace' | 'to'>>;
   pauseTopology?: Resolver<Maybe<ResolversTypes['TopologyChange']>, ParentType, ContextType>;
   put?: Resolver<ResolversTypes['PutPayload'], ParentType, ContextType, RequireFields<MutationPutArgs, 'key' | 'keyspace' | 'sloppy' | 'value'>>;
@@ -2020,6 +2106,7 @@ export type MutationResolvers<ContextType = RequestContext, ParentType extends R
   range?: Resolver<ResolversTypes['EntryConnection'], ParentType, ContextType, RequireFields<MutationRangeArgs, 'keyspace'>>;
   resolveWrite?: Resolver<ResolversTypes['WriteResolution'], ParentType, ContextType, RequireFields<MutationResolveWriteArgs, 'key' | 'keyspace' | 'writeId'>>;
   resumeTopology?: Resolver<Maybe<ResolversTypes['TopologyChange']>, ParentType, ContextType>;
+  returnLeaders?: Resolver<ResolversTypes['Leaders'], ParentType, ContextType, RequireFields<MutationReturnLeadersArgs, 'to'>>;
   revokeApiKey?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType, RequireFields<MutationRevokeApiKeyArgs, 'prefix'>>;
   splitRange?: Resolver<ReadonlyArray<ResolversTypes['KeyRange']>, ParentType, ContextType, RequireFields<MutationSplitRangeArgs, 'at' | 'keyspace'>>;
   update?: Resolver<ResolversTypes['PutPayload'], ParentType, ContextType, RequireFields<MutationUpdateArgs, 'changes' | 'key' | 'keyspace' | 'sloppy'>>;
@@ -2105,6 +2192,7 @@ export type ReceiptResolvers<ContextType = RequestContext, ParentType extends Re
   elapsedMs?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
   epoch?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   hinted?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  leader?: Resolver<Maybe<ResolversTypes['ID']>, ParentType, ContextType>;
   level?: Resolver<Maybe<ResolversTypes['ConsistencyLevel']>, ParentType, ContextType>;
   overlapping?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   repaired?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -2112,6 +2200,8 @@ export type ReceiptResolvers<ContextType = RequestContext, ParentType extends Re
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   required?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   stale?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  stalenessMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  term?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
 };
 
 export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ReplicaInfo'] = ResolversParentTypes['ReplicaInfo']> = {
@@ -2273,6 +2363,8 @@ export type Resolvers<ContextType = RequestContext> = {
   KeyHistory?: KeyHistoryResolvers<ContextType>;
   KeyRange?: KeyRangeResolvers<ContextType>;
   Keyspace?: KeyspaceResolvers<ContextType>;
+  LeaderInfo?: LeaderInfoResolvers<ContextType>;
+  Leaders?: LeadersResolvers<ContextType>;
   Mutation?: MutationResolvers<ContextType>;
   Node?: NodeResolvers<ContextType>;
   PageInfo?: PageInfoResolvers<ContextType>;

@@ -9,7 +9,8 @@ import { following, proposerOf, roundsBetween } from '../causality/ballot.ts';
 /**
  * A promise that no accept has followed yet is not overtaken by a ballot less than this much later:
  * two proposers that meet would otherwise interrupt each other for ever. Refusing is always safe,
- * and the time is short enough that a proposer that died costs the others nothing.
+ * and the time is short enough that a proposer that died costs the others nothing. Reservations rest on it
+ * too: it keeps prepares away from reserved ballots (paxos/reservation).
  */
 export const courtesyMs = 20;
 

@@ -10,6 +10,7 @@ export interface Witness {
   readonly writeId: string;
   readonly lineage?: readonly number[];
   readonly overtook?: readonly string[];
+  readonly follows?: readonly string[];
 }
 
 /** What one replica's log says, and how much that is worth. */
@@ -43,7 +44,8 @@ export type Verdict =
  * - An actor whose last seen event is older than the write has minted nothing for it that any replica
  *   has seen. Any other actor's own log tells, because a dot and its log row are one statement.
  * - A consensus version counts exactly when its ballot is in the line of that state. Every ballot
- *   of the line since the write began must be known to be of another write.
+ *   of the line since the write began must be known to be of another write. A reserved ballot may be
+ *   much older than its write: the version that comes next names that write (`follows`).
  *
  * Law: more testimony never turns one verdict into the other; so two gateways that ask agree.
  */
@@ -54,8 +56,8 @@ export function verdictOf(
 ): Verdict {
   const versions = testimonies.flatMap((testimony) => testimony.versions);
   const whole = wholeLine(line, versions, write.sinceUs);
-  const isOf = ({ writeId, overtook }: Witness): boolean =>
-    writeId === write.writeId || overtook?.includes(write.writeId) === true;
+  const isOf = ({ writeId, overtook = [], follows = [] }: Witness): boolean =>
+    [writeId, ...overtook, ...follows].includes(write.writeId);
   const wasSeen = ({ actor, counter }: Dot): boolean =>
     actor === PI ? isInLine(whole.line, counter) : (seen[actor] ?? 0) >= counter;
   if (versions.some((version) => isOf(version) && wasSeen(version.dot)))
@@ -105,6 +107,6 @@ function wholeLine(
  * Whether a ballot is too old for a write that began at `timeUs`. They are issued in whole
  * milliseconds, and may be used a while after they were.
  */
-function isBefore(ballot: number, timeUs: number): boolean {
+export function isBefore(ballot: number, timeUs: number): boolean {
   return ballotTimeUs(Math.abs(ballot)) < (Math.floor(timeUs / 1_000) - keptForMs) * 1_000;
 }

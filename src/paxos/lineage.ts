@@ -105,5 +105,5 @@ export function fateOf(
   if (isInLine(line, proposal.ballot)) return 'applied';
   const reached = ballotOf(state);
   if (reached < proposal.ballot || own.has(reached)) return 'fenced';
-  return isInLine(line, proposal.base) ? 'fenced' : 'unknown';
+  return isInLine(line, proposal.base) || reachesBack(line, proposal.ballot) ? 'fenced' : 'unknown';
 }

@@ -1,5 +1,5 @@
 import { following, laterBy, proposerOf } from '../causality/ballot.ts';
-import type { Cell } from '../causality/cell.ts';
+import { ballotOf, type Cell, type Reservation } from '../causality/cell.ts';
 import { courtesyMs } from './acceptor.ts';
 import { baseOf, fateOf, type HalfAccepted } from './lineage.ts';
 import {
@@ -8,7 +8,9 @@ import {
   type ConsensusRules,
   type Operation,
   type RoundPlan,
+  type RoundStart,
 } from './proposer.ts';
+import { isReservation } from './reservation.ts';
 
 /** One operation of a proposal. */
 export interface Proposed {
@@ -106,14 +108,27 @@ export class Proposal<Item extends Proposed> {
    * What changes nothing is not decided by it: that another proposer has done nothing since is only
    * known once a majority has accepted something.
    */
-  onKept({ ballot, cell }: { ballot: number; cell: Cell }): Step<Item> | undefined {
+  onKept({
+    ballot,
+    cell,
+    reserves,
+  }: Omit<RoundStart, 'cells'> & { cell: Cell }): Step<Item> | undefined {
     // Ordinary writes need no promise: where they are let through by now, it says nothing about them.
     if (this.isHalfAccepted || this.#mustAccept() || !this.#isAgreedOnly) return undefined;
-    const step = this.#decide([cell], { ballot, mustAccept: false });
+    const step = this.#decide({ cells: [cell], ballot, reserves }, false);
     if (step.kind === 'answer') return this.#rules.lookAnew ? undefined : step;
     this.#own.add(ballot);
     this.#above = Math.max(this.#above, ballot);
-    return { ...step, next: this.#nextOf(ballot) };
+    return reserves ? step : { ...step, next: this.#nextOf(ballot) };
+  }
+
+  /** A majority holds this cell: the answers, where they need nothing to be accepted. */
+  onChosen(cell: Cell): Tried<Item> | undefined {
+    if (this.#mustAccept()) return undefined;
+    if (this.isHalfAccepted)
+      return this.#pending.find((tried) => fateOf(tried, cell, this.#own) === 'applied');
+    const tried = this.#plan({ cells: [cell], ballot: following(ballotOf(cell)) }, false);
+    return tried.plan.next ? undefined : tried;
   }
 
   /**
@@ -123,6 +138,7 @@ export class Proposal<Item extends Proposed> {
   promised(
     ballot: number,
     cells: readonly Cell[],
+    reserves?: Reservation,
   ): { readonly lost: readonly Item[]; readonly step: Step<Item> | undefined } {
     this.#own.add(ballot);
     const state = stateOf(cells);
@@ -135,12 +151,12 @@ export class Proposal<Item extends Proposed> {
     if (isUnknown) this.#pending = [];
     this.#group = this.#group.filter((item) => !lost.includes(item));
     if (this.#group.length === 0) return { lost, step: undefined };
-    if (applied) return { lost, step: this.#confirm(applied, { ballot, cells }) };
+    if (applied) return { lost, step: this.#confirm(applied, { ballot, cells, reserves }) };
     // A later round could still pick up our half-accepted proposal, unless a greater ballot is accepted: so this
     // round must be, even if it changes nothing.
     const mustAccept = this.isHalfAccepted || this.#mustAccept();
-    const step = this.#decide(cells, { ballot, mustAccept });
-    if (step.kind === 'answer' || mustAccept || base === 0) return { lost, step };
+    const step = this.#decide({ cells, ballot, reserves }, mustAccept);
+    if (step.kind === 'answer' || mustAccept || base === 0 || reserves) return { lost, step };
     return { lost, step: { ...step, next: this.#nextOf(ballot) } };
   }
 
@@ -165,23 +181,25 @@ export class Proposal<Item extends Proposed> {
   }
 
   /** The earlier round stands, and only needs to be accepted by a majority. */
-  #confirm(
-    tried: Tried<Item>,
-    { ballot, cells }: { ballot: number; cells: readonly Cell[] },
-  ): Step<Item> {
-    const { next } = planRound([], { cells, ballot, mustAccept: true }, this.#rules);
+  #confirm(tried: Tried<Item>, from: RoundStart): Step<Item> {
+    const { ballot } = from;
+    // It carries the earlier round on: to find it later is no proof that the earlier one was fenced off.
+    this.#own.delete(ballot);
+    const { next } = planRound([], { ...from, mustAccept: true }, this.#rules);
     return next
       ? { kind: 'accept', tried, ballot, cell: next, next: undefined }
       : { kind: 'answer', tried };
   }
 
-  #decide(
-    cells: readonly Cell[],
-    { ballot, mustAccept }: { ballot: number; mustAccept: boolean },
-  ): Step<Item> {
+  #plan({ cells, ballot, reserves }: RoundStart, mustAccept: boolean): Tried<Item> {
     const operations = this.#group.map(({ operation }) => operation);
-    const plan = planRound(operations, { cells, ballot, mustAccept }, this.#rules);
-    const tried = { plan, group: this.#group, ballot, base: baseOf(stateOf(cells)) };
+    const plan = planRound(operations, { cells, ballot, reserves, mustAccept }, this.#rules);
+    return { plan, group: this.#group, ballot, base: baseOf(stateOf(cells)) };
+  }
+
+  #decide(from: RoundStart, mustAccept: boolean): Step<Item> {
+    const tried = this.#plan(from, mustAccept);
+    const { plan, ballot } = tried;
     if (!plan.next) return { kind: 'answer', tried };
     this.#group.forEach((item, index) => {
       if (plan.wrote[index]) item.proposed = true;
@@ -200,9 +218,10 @@ export class Proposal<Item extends Proposed> {
 
   /**
    * A ballot beyond the courtesy that a promise enjoys, once it has blocked this proposal for that
-   * long: its proposer has died, or its clock is ahead of ours.
+   * long: its proposer has died, or its clock is ahead of ours. A reservation has no proposer to wait for.
    */
   #pastCourtesy(promised: number, nowMs: number): number {
+    if (isReservation(promised)) return laterBy(promised, courtesyMs);
     if (this.#blocked.by !== promised) this.#blocked = { by: promised, sinceMs: nowMs };
     return nowMs - this.#blocked.sinceMs > courtesyMs ? laterBy(promised, courtesyMs) : 0;
   }

@@ -10,11 +10,13 @@ import {
   withOutcome,
   withoutStoodFor,
   type Cell,
+  type Reservation,
   type Seen,
   type Sibling,
 } from '../causality/cell.ts';
 import { compareDots, dotName, PI, type Dot } from '../causality/dot.ts';
 import { including, merge, without } from '../causality/version-vector.ts';
+import { isBefore } from './evidence.ts';
 import { lineageAfter, lineOf } from './lineage.ts';
 import {
   carrying,
@@ -48,6 +50,8 @@ export interface Draft {
  */
 export interface Operation<Answer> {
   readonly decide: (state: Cell) => Decision<Answer>;
+  /** Of a write with a condition: whether it holds. Only asked to choose which operations go first. */
+  readonly expects?: ((state: Cell) => boolean) | undefined;
   /** A refusal to be remembered (idempotency keys) changes the cell without changing its value. */
   readonly remember?: (answer: Answer) => Draft['outcome'] | undefined;
   /** How far an answer settles a write whose outcome was unknown; recorded like a refusal. */
@@ -67,6 +71,10 @@ export interface ConsensusRules {
   readonly keptOnce: boolean;
   /** What changes nothing is not answered on such a promise: it says nothing about what came since. */
   readonly lookAnew: boolean;
+  /** A reserved ballot goes to the leader before any follower. */
+  readonly leaderFirst: boolean;
+  /** A reserved ballot is used only once a majority holds the version that reserved it. */
+  readonly catchUp: boolean;
 }
 
 export const consensusRules: ConsensusRules = {
@@ -74,7 +82,17 @@ export const consensusRules: ConsensusRules = {
   finishRefused: true,
   keptOnce: true,
   lookAnew: true,
+  leaderFirst: true,
+  catchUp: true,
 };
+
+/** What a round starts from. */
+export interface RoundStart {
+  readonly cells: readonly Cell[];
+  readonly ballot: number;
+  /** Where the key has a leader: what the round's version sets aside. */
+  readonly reserves?: Reservation | undefined;
+}
 
 /** What a proposer does after its promises came in. */
 export interface RoundPlan<Answer> {
@@ -120,30 +138,31 @@ export function stateOf(cells: readonly Cell[]): Cell {
  */
 export function planRound<Answer>(
   operations: readonly Operation<Answer>[],
-  from: { readonly cells: readonly Cell[]; readonly ballot: number; readonly mustAccept: boolean },
+  from: RoundStart & { readonly mustAccept: boolean },
   rules: ConsensusRules = consensusRules,
 ): RoundPlan<Answer> {
-  const { cells, ballot } = from;
-  const base = baseIn(cells);
-  let state = withKnownOutcomes(withoutSettled(stateOf(cells), base));
+  const { cells, ballot, reserves } = from;
+  const found = stateOf(cells);
+  const at = { ballot, reserves, base: baseIn(found, cells) };
+  let state = withKnownOutcomes(withoutSettled(found, at.base));
   const answers: Answer[] = [];
   const wrote: boolean[] = [];
   const after: Cell[] = [];
   let remembered = false;
   for (const operation of operations) {
-    const step = stepOf(operation, state, { ballot, base });
+    const step = stepOf(operation, state, at);
     answers.push(step.answer);
     wrote.push(step.wrote);
     remembered ||= step.remembered;
     state = step.state;
     after.push(shownState(state, ballot));
   }
-  const line = lineOf(stateOf(cells));
+  const line = lineOf(found);
   if (wrote.includes(true)) return { answers, wrote, after, next: carrying(state, line, ballot) };
   const unsettled = rules.finishRefused && !agree(cells);
   const needed = unsettled || from.mustAccept || remembered;
   if (!needed) return { answers, wrote, after, next: undefined };
-  const next = carrying(rules.retag ? retagged(state, ballot) : state, line, ballot);
+  const next = carrying(rules.retag ? retagged(state, at) : state, line, ballot);
   return { answers, wrote, after: after.map(() => shownState(next, ballot)), next };
 }
 
@@ -151,7 +170,7 @@ export function planRound<Answer>(
 function stepOf<Answer>(
   operation: Operation<Answer>,
   before: Cell,
-  at: { ballot: number; base: Base },
+  at: Round,
 ): { answer: Answer; wrote: boolean; remembered: boolean; state: Cell } {
   const { ballot } = at;
   const decision = operation.decide(shownState(before, ballot));
@@ -162,12 +181,17 @@ function stepOf<Answer>(
   const isNew = outcome !== undefined && !state.outcomes?.has(outcome.id);
   if (isNew) {
     const { id, fingerprint, applied } = outcome;
-    const atUs = ballotTimeUs(ballot);
+    // A reserved ballot has the time of the write before.
+    const atUs = ballotTimeUs(at.reserves?.ballot ?? ballot);
     state = withOutcome(state, id, { fingerprint, applied, atUs, ballot });
   }
   const settled = operation.settle?.(answer);
   if (settled) state = withSettlement(state, settled, ballot);
   return { answer, wrote, remembered: isNew || settled !== undefined, state };
+}
+
+interface Round extends Omit<RoundStart, 'cells'> {
+  readonly base: Base;
 }
 
 /** What a round starts from, and whether that is certainly chosen. */
@@ -181,8 +205,7 @@ interface Base {
  * A majority that has reached one ballot has accepted it: what its register holds is chosen, and
  * every later version descends from it.
  */
-function baseIn(cells: readonly Cell[]): Base {
-  const state = stateOf(cells);
+function baseIn(state: Cell, cells: readonly Cell[]): Base {
   const ballot = ballotOf(state);
   const isChosen = cells.every((cell) => ballotOf(cell) === ballot);
   return { ballot, register: registerOf(state), isChosen };
@@ -205,7 +228,7 @@ function withoutSettled(state: Cell, { isChosen }: Base): Cell {
 function withVersion(
   state: Cell,
   { version, seen = seenNothing }: Draft,
-  { ballot, base }: { ballot: number; base: Base },
+  { ballot, base, reserves }: Round,
 ): Cell {
   const dot: Dot = { actor: PI, counter: ballot };
   const past = without(merge(pastOf(state), seen.context), PI);
@@ -222,6 +245,8 @@ function withVersion(
     ...(past.size === 0 ? {} : { past }),
     ...(replaces.size === 0 ? {} : { replaces: [...replaces] }),
     ...(overtaken.length === 0 ? {} : { overtook: overtaken }),
+    ...followed(base),
+    ...(reserves && { reserves }),
   };
   const others = state.siblings.filter((one) => one.dot.actor !== PI);
   const siblings = [...others, register].sort((a, b) => compareDots(a.dot, b.dot));
@@ -243,12 +268,20 @@ function overtookIn(state: Cell, ballot: number): readonly string[] {
   return before?.dot.counter === ballot ? [...(before.overtook ?? []), before.writeId] : [];
 }
 
+/** The writes of a base that `verdictOf` would not look for, because its ballot is so much older than they are. */
+function followed({ register }: Base): Pick<Sibling, 'follows'> | undefined {
+  if (!register || !isBefore(register.dot.counter, register.writtenAtUs)) return undefined;
+  return { follows: [...(register.overtook ?? []), register.writeId] };
+}
+
 /** Rule B: the surviving consensus version under this ballot; everything else as it was. */
-function retagged(state: Cell, ballot: number): Cell {
+function retagged(state: Cell, { ballot, reserves }: Round): Cell {
   const dot: Dot = { actor: PI, counter: ballot };
   const lineage = lineageAfter(state, ballot);
   const siblings = state.siblings.map((sibling) =>
-    sibling.dot.actor === PI ? { ...sibling, dot, lineage } : sibling,
+    sibling.dot.actor === PI
+      ? { ...sibling, dot, lineage, ...(reserves && { reserves }) }
+      : sibling,
   );
   siblings.sort((a, b) => compareDots(a.dot, b.dot));
   return { ...state, siblings, context: including(state.context, dot) };

@@ -1,6 +1,7 @@
 import { ballotOf, ordinaryPart, type Cell } from '../causality/cell.ts';
 import { digestOf } from '../causality/cell-codec.ts';
 import type { Convergence } from '../causality/convergence.ts';
+import { keepsReservation, reservationOf } from '../paxos/reservation.ts';
 import {
   absentCell,
   ReplicaError,
@@ -23,6 +24,8 @@ export type JoinOutcome =
       readonly wrote: boolean;
       /** See `JoinRequest.retiresAs`. */
       readonly retired?: boolean;
+      /** The replica keeps what the cell's consensus version has reserved. */
+      readonly reserved?: true | undefined;
     }
   | {
       readonly status: 'refused';
@@ -82,24 +85,40 @@ export async function joinInto(
     const { stored } = await store.keepNewest(ref, { cell, stamp }, options);
     return { status: 'joined', cell, wrote: stored };
   }
-  let known = request.guess ?? absentCell;
-  let verified = false;
+  let found: StoredCell | undefined;
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const promisedTo = accept && overtaken(accept, known.cell, verified);
+    const known = found ?? request.guess ?? absentCell;
+    const promisedTo = accept && overtaken(accept, known.cell, found);
     if (promisedTo) return { status: 'refused', promised: promisedTo, tookOrdinary: false };
     const next = convergence.join(known.cell, cell);
-    if (verified && digestOf(next) === known.digest)
-      return { status: 'joined', cell: next, wrote: false };
-    const { digest: expected, cell: previous } = known;
+    if (digestOf(next) === found?.digest)
+      return {
+        status: 'joined',
+        cell: next,
+        wrote: false,
+        reserved: keepsReservation(found) || undefined,
+      };
+    // A reservation is promised with its version, whichever path brings that.
+    const reservation = ballotOf(next) > ballotOf(known.cell) ? reservationOf(next) : undefined;
     const retires = digestOf(next) === request.retiresAs;
-    const swap = { expected, previous, next, stamp: convergence.stampOf(next), retires };
-    const result = await store.swap(
-      ref,
-      accept ? { ...swap, ...votingFor(accept) } : swap,
-      options,
-    );
+    const swap: SwapRequest = {
+      expected: known.digest,
+      previous: known.cell,
+      next,
+      stamp: convergence.stampOf(next),
+      retires,
+      acceptedBy: accept?.by,
+      promises: reservation?.ballot ?? accept?.promises,
+    };
+    const result = await store.swap(ref, swap, options);
     if (result.status === 'swapped')
-      return { status: 'joined', cell: next, wrote: true, retired: retires };
+      return {
+        status: 'joined',
+        cell: next,
+        wrote: true,
+        retired: retires,
+        reserved: reservation && true,
+      };
     if (result.status === 'promised' && ballotOf(next) > ballotOf(result.current.cell)) {
       const { promised } = result;
       if (accept !== undefined) return { status: 'refused', promised, tookOrdinary: false };
@@ -107,8 +126,7 @@ export async function joinInto(
       await joinInto(store, rest, options);
       return { status: 'refused', promised, tookOrdinary: true };
     }
-    known = result.current;
-    verified = true;
+    found = result.current;
   }
   throw new ReplicaError(
     'REFUSED',
@@ -118,12 +136,10 @@ export async function joinInto(
 }
 
 /** The ballot that an accept must come after, where the row has gone another way. */
-function overtaken(accept: Accept, known: Cell, verified: boolean): number | undefined {
+function overtaken(accept: Accept, known: Cell, found: StoredCell | undefined): number | undefined {
   const ballot = ballotOf(known);
   if (ballot > accept.ballot) return ballot;
-  return accept.exact && verified && ballot < accept.ballot ? accept.ballot : undefined;
-}
-
-function votingFor({ by, promises }: Accept): Pick<SwapRequest, 'acceptedBy' | 'promises'> {
-  return { acceptedBy: by, ...(promises === undefined ? {} : { promises }) };
+  if (!found || ballot === accept.ballot) return undefined;
+  if (found.promised > accept.ballot) return found.promised;
+  return accept.exact ? accept.ballot : undefined;
 }

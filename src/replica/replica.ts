@@ -94,11 +94,11 @@ export interface SwapRequest {
   /** With `mintedBy`: how often the row must have been emptied; a mismatch says what is so. */
   readonly emptied?: number;
   /** An accept counts for the incarnation that was asked to promise: no other one may take it. */
-  readonly acceptedBy?: string;
+  readonly acceptedBy?: string | undefined;
   /** `next` has ended, and with this replica a majority of the key's replicas holds it: see `Retirement`. */
   readonly retires?: boolean;
-  /** With `acceptedBy`: a ballot of the same proposer that is promised with it, as `prepare` would. */
-  readonly promises?: number;
+  /** A ballot that is promised with it, as `prepare` would: the proposer's next one, or a reservation. */
+  readonly promises?: number | undefined;
   /**
    * LAST_WRITE_WINS cells: the sortable stamp of the version (see `stampOf`); absent for SIBLINGS.
    */

@@ -37,6 +37,7 @@ export interface LoggedVersion {
   /** See `Sibling`. */
   readonly lineage?: readonly number[];
   readonly overtook?: readonly string[];
+  readonly follows?: readonly string[];
 }
 
 /** Clocks of gateways and replicas may differ by this much. */
@@ -48,10 +49,15 @@ export function loggedVersions(
   { writeId, ballots }: HistoryRequest,
 ): readonly LoggedVersion[] {
   const found = new Map<string, LoggedVersion>();
-  for (const { dot, writeId: by, lineage, overtook } of cells.flatMap(({ siblings }) => siblings)) {
+  for (const version of cells.flatMap(({ siblings }) => siblings)) {
+    const { dot, writeId: by, lineage, overtook, follows } = version;
     const isOf = by === writeId || overtook?.includes(writeId) === true;
     if (!isOf && !(dot.actor === PI && ballots.includes(dot.counter))) continue;
-    const rest = { ...(lineage ? { lineage } : {}), ...(overtook ? { overtook } : {}) };
+    const rest = {
+      ...(lineage && { lineage }),
+      ...(overtook && { overtook }),
+      ...(follows && { follows }),
+    };
     found.set(dotName(dot), { dot, writeId: by, ...rest });
   }
   return [...found.values()];

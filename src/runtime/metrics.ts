@@ -21,6 +21,7 @@ export function createMetrics() {
   return {
     registry,
     ...ofTenants(counter),
+    ...ofLeaders(counter),
     requests: counter(
       'quorate_requests_total',
       'Fields answered, by field, level asked and result code',
@@ -69,6 +70,21 @@ export function createMetrics() {
     subscriptions: gauge('quorate_open_subscriptions', 'Open change subscriptions'),
     sockets: gauge('quorate_open_sockets', 'Open WebSocket connections'),
     feedEvents: counter('quorate_feed_events_total', 'Events sent to subscribers', ['kind']),
+  };
+}
+
+function ofLeaders(counter: Instruments['counter']) {
+  return {
+    leaderRounds: counter(
+      'quorate_leader_rounds_total',
+      'Rounds on keys with a leader: ordered there, overtaken there by another gateway, or with a prepare',
+      ['result'],
+    ),
+    elections: counter(
+      'quorate_elections_total',
+      'Replicas that this gateway has voted out or in as leaders',
+      ['replica', 'result'],
+    ),
   };
 }
 

@@ -8,6 +8,7 @@ import type { Clock } from '../runtime/clock.ts';
 import { changeView, type ChangeView } from './change-view.ts';
 import type { GatewayRoll } from './gateway-roll.ts';
 import { holdingsOf, strayKeys } from './holdings.ts';
+import { LeaderAdministration } from './leaders/leader-administration.ts';
 import {
   lostBy,
   membersAfter,
@@ -57,10 +58,12 @@ export class TopologyAdministration {
   readonly #deps: AdministrationDeps;
   /** The ranges of keyspaces that are cut by keys. */
   readonly ranges: RangeDesk;
+  readonly leaders: LeaderAdministration;
 
   constructor(deps: AdministrationDeps) {
     this.#deps = deps;
     this.ranges = deps.ranges;
+    this.leaders = new LeaderAdministration(deps);
   }
 
   /**

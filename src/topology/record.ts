@@ -5,6 +5,7 @@ import {
   type Ranges,
   type Topology,
 } from '../placement/membership.ts';
+import type { LeaderRecord } from './leaders/election.ts';
 
 /** A change of the topology that is under way, as gateways share it. */
 export interface TopologyChange {
@@ -37,6 +38,8 @@ export interface TopologyRecord {
   readonly copies?: Copies | undefined;
   readonly ranges?: Ranges | undefined;
   readonly change?: TopologyChange | undefined;
+  /** Absent until the first election. Every other change leaves it as it is. */
+  readonly leaders?: LeaderRecord | undefined;
 }
 
 /** The record as placement has it. */

@@ -11,6 +11,7 @@ import { majority } from '../placement/quorum.ts';
 import type { Decision } from '../paxos/proposer.ts';
 import type { CellRef } from '../replica/replica.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
+import { leaderRecordSchema, noElections, type LeaderRecord } from './leaders/election.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 
 /** So soon after a change every gateway that is not cut off places keys by it. */
@@ -44,6 +45,7 @@ const recordSchema = z.object({
   members: z.array(memberSchema),
   copies: copiesSchema,
   ranges: rangesSchema,
+  leaders: leaderRecordSchema.optional(),
   change: z
     .object({
       plan: z.string(),
@@ -130,9 +132,25 @@ export class TopologyKeeper {
     modify: (found: TopologyRecord) => TopologyRecord | undefined,
   ): Promise<TopologyRecord> {
     for (;;) {
-      const answer = await this.#round((found) => (found && modify(found)) ?? found);
+      const answer = await this.#round((found) => {
+        const next = (found && modify(found)) ?? found;
+        return next && !next.leaders && found?.leaders ? { ...next, leaders: found.leaders } : next;
+      });
       if (answer) return answer;
     }
+  }
+
+  /** As they were last read. */
+  get leaders(): LeaderRecord {
+    return this.#known?.leaders ?? noElections;
+  }
+
+  /** An election: as `change`, of that part alone. No key moves, so the epoch stays. */
+  async changeLeaders(modify: (found: LeaderRecord) => LeaderRecord | undefined): Promise<void> {
+    await this.change((found) => {
+      const leaders = modify(found.leaders ?? noElections);
+      return leaders && { ...found, leaders };
+    });
   }
 
   /**
@@ -205,6 +223,10 @@ export class TopologyKeeper {
 
   #adopt(record: TopologyRecord): void {
     if (this.#known && record.epoch < this.#known.epoch) return;
+    const { leaders = noElections } = record;
+    // A read that began before an election may end after it.
+    if (record.epoch === this.#known?.epoch && leaders.version < this.leaders.version) return;
+    if (leaders.elections !== this.leaders.elections) this.#cluster.leads.adopt(leaders);
     this.#known = record;
     const { epoch } = this.#cluster.topology;
     if (record.epoch <= epoch) return;

@@ -19,7 +19,7 @@ test('cells are kept up to so many bytes, the latest of them', () => {
   for (const [nth, name] of names.entries()) memory.keep(name, known(nth + 1, 0));
   expect(kept()).toEqual(names.slice(-11));
   memory.keep('key-0', known(1, 20_000));
-  expect(kept()).toEqual([]);
+  expect(kept()).toEqual(names.slice(-11));
 });
 
 // Guard: a kept cell would keep the texts in which it was sent, twice its own size.

@@ -21,6 +21,8 @@ export interface Habits {
   readonly read: LevelName;
   readonly write: LevelName;
   readonly timeoutMs?: number;
+  /** Of a client that only reads. */
+  readonly maxStalenessMs?: number | undefined;
   /** Carries its session token from request to request. */
   readonly session?: boolean;
   /** Hints may count in place of primaries. */
@@ -263,6 +265,7 @@ export class Client {
     );
     const asked = {
       level: line.level,
+      maxStalenessMs: habits.maxStalenessMs,
       timeoutMs,
       session: habits.session ? this.token : undefined,
     };
@@ -318,6 +321,8 @@ export class Client {
     delete operation.code;
     const values = shownValues(answer.entry);
     if (operation.op === 'read') operation.value = shownAs(values);
+    const { maxStalenessMs: maxMs } = this.habits;
+    if (maxMs !== undefined) operation.staleness = { maxMs, toldMs: answer.receipt.stalenessMs };
     if ('applied' in answer) operation.applied = answer.applied;
     this.#known.set(key, { values, context: gateway.store.contextOf(answer.entry) });
     if (operation.op !== 'read')

@@ -30,6 +30,8 @@ export interface Operation {
   readonly after?: Operation | undefined;
   /** Other values that the answer of a write showed. */
   shown?: readonly number[];
+  /** Of a read with `maxStalenessMs`: that bound, and what its receipt says. */
+  staleness?: { readonly maxMs: number; readonly toldMs: number | undefined };
   /** How long it was given, in ms. */
   readonly timeoutMs?: number;
   /** The name of a write whose outcome was unknown, as the failure gave it. */

@@ -7,6 +7,13 @@ import { deletions } from './workloads/deletions.ts';
 import { linearizableDisks, quorumDisks, quorumStandbys } from './workloads/disks.ts';
 import { handoff, outages, sloppy, strays } from './workloads/handoff.ts';
 import { linearizableAlone } from './workloads/alone.ts';
+import {
+  followers,
+  leader,
+  leaderDisks,
+  leaderSwitched,
+  resolveLeader,
+} from './workloads/leader.ts';
 import { linearizable } from './workloads/linearizable.ts';
 import { merging } from './workloads/merging.ts';
 import { mixed } from './workloads/mixed.ts';
@@ -40,10 +47,15 @@ export const scenarios: readonly Scenario[] = [
   linearizable,
   linearizableDisks,
   linearizableAlone,
+  leader,
+  leaderDisks,
+  leaderSwitched,
+  followers,
   mixed,
   merging,
   resolve,
   resolveLinearizable,
+  resolveLeader,
   resolveNewest,
   range,
   deletions,
@@ -51,13 +63,13 @@ export const scenarios: readonly Scenario[] = [
   changesOfKeys,
   changesMoved,
   availability,
-  ...[quorum, linearizable, session, causal].map((scenario) => moving(scenario)),
+  ...[quorum, linearizable, leader, session, causal].map((scenario) => moving(scenario)),
   ...[oneSiblings, oneLww].map((scenario) => moving(scenario)),
   moving(repair, { slowness: 2 }),
   moving(changes),
   moving(range, { founders: 4 }),
   moving(handoff, { founders: 4 }),
   moving(sloppy, { founders: 4 }),
-  ...[quorum, linearizable, session, changes, range].map((scenario) => cutting(scenario)),
+  ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
   singleMoving,
 ];

@@ -46,11 +46,14 @@ const causal = (travels: boolean, ofReads: boolean): Check => ({
   check: ({ rooms }) => rooms.flatMap((room) => checkCausal(room, { travels, ofReads })),
 });
 
+const registers: readonly Check[] = [
+  { checker: 'linearizable', check: ({ operations }) => checkLinearizable(operations) },
+  { checker: 'replicas equal', check: ({ final }) => divergence(final) },
+];
+
 const checks: Readonly<Record<GroupName, readonly Check[]>> = {
-  locks: [
-    { checker: 'linearizable', check: ({ operations }) => checkLinearizable(operations) },
-    { checker: 'replicas equal', check: ({ final }) => divergence(final) },
-  ],
+  locks: registers,
+  accounts: registers,
   orders: [{ checker: 'quorum', check: ({ operations }) => checkQuorum(operations) }, siblings],
   own: [causal(false, false), siblings],
   feeds: [causal(true, true), siblings],

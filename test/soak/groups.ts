@@ -19,12 +19,22 @@ export interface Group {
   readonly retried?: boolean;
 }
 
-/** A hundred keys. */
+/** A hundred and twenty keys. */
 export const groups = {
   locks: {
     keyspace: 'locks',
     level: 'LINEARIZABLE',
     settings: { minimumWriteLevel: 'LINEARIZABLE', defaultWriteLevel: 'LINEARIZABLE' },
+    keys: 20,
+    rooms: 1,
+    weight: 20,
+    blind: true,
+    retried: true,
+  },
+  accounts: {
+    keyspace: 'accounts',
+    level: 'LINEARIZABLE',
+    settings: { replication: 'LEADER' },
     keys: 20,
     rooms: 1,
     weight: 20,

@@ -6,6 +6,7 @@ type Step = (client: Client, seat: Seat, others: readonly Seat[]) => Promise<unk
 /** What a client does next in a group. */
 const steps: Readonly<Record<GroupName, Step>> = {
   locks: contend,
+  accounts: contend,
   orders: order,
   own,
   feeds: post,

@@ -136,7 +136,9 @@ export class Directory {
     const replicas = this.#cluster.topology.members.length;
     const settings = settingsWith(given, this.#defaultFactor);
     checkSettings(name, settings, replicas);
-    if (policies[settings.conflicts].merges) await keepEarlierOut(this.#deps, this.#cluster);
+    if (policies[settings.conflicts].merges)
+      await keepEarlierOut(this.#deps, this.#cluster, 'create a keyspace that merges');
+    await this.#prepareLeaders(settings);
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (before && !before.dropped) return undefined;
       const generation = (before?.generation ?? 0) + 1;
@@ -165,6 +167,7 @@ export class Directory {
   }
 
   async update(tenant: string, name: string, changes: KeyspaceChanges): Promise<Keyspace> {
+    await this.#prepareLeaders(changes);
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (!before || before.dropped) return undefined;
       const named = Object.fromEntries(
@@ -217,6 +220,11 @@ export class Directory {
   /** Resolves when the rows of dropped keyspaces are gone: for a clean shutdown, and for tests. */
   async idle(): Promise<void> {
     await Promise.allSettled(this.#drops);
+  }
+
+  async #prepareLeaders({ replication }: KeyspaceChanges): Promise<void> {
+    if (replication === 'LEADER')
+      await keepEarlierOut(this.#deps, this.#cluster, 'give a keyspace leaders');
   }
 
   #keyspaceOf(tenant: string, name: string, record: KeyspaceRecord): Keyspace {

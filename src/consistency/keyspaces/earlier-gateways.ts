@@ -7,12 +7,17 @@ import type { Cluster } from '../cluster.ts';
 const waitMs = 5_000;
 
 /**
- * Keeps gateways out whose version does not know keyspaces that merge: they could read no keyspace of the directory any
- * more. A majority of the replicas is enough, since a gateway needs one to read it.
+ * Keeps gateways out whose version does not know keyspaces that merge, or have leaders: with the first they could not read
+ * the directory any more, and with the second they would settle writes wrongly. A majority of the replicas is enough,
+ * since a gateway needs one to read the directory.
  *
  * Errors: BAD_USER_INPUT while such a gateway is connected; QUORUM_UNAVAILABLE.
  */
-export async function keepEarlierOut({ clock }: Deps, { members }: Cluster): Promise<void> {
+export async function keepEarlierOut(
+  { clock }: Deps,
+  { members }: Cluster,
+  act: string,
+): Promise<void> {
   const deadlineMs = clock.monotonicMs() + waitMs;
   const faults = await Promise.all(
     members.map((replica) =>
@@ -32,7 +37,7 @@ export async function keepEarlierOut({ clock }: Deps, { members }: Cluster): Pro
   const { replica = '', error } = refusal ?? silent[0] ?? {};
   throw new StoreError(
     'QUORUM_UNAVAILABLE',
-    `Cannot create a keyspace that merges: ${replica} answers "${error?.message ?? ''}"`,
+    `Cannot ${act}: ${replica} answers "${error?.message ?? ''}"`,
     { required: majority(members.length), alive: members.length - silent.length },
   );
 }

@@ -16,6 +16,7 @@ const settingsSchema = z.object({
   partitioner: z.enum(Object.keys(partitioners) as [keyof typeof partitioners]),
   splitKeys: z.array(z.string()),
   replicationFactor: z.int(),
+  replication: z.enum(['LEADERLESS', 'LEADER']).default('LEADERLESS'),
   conflicts: z.enum(Object.keys(policies) as [keyof typeof policies]),
   resolve: z.enum(Object.keys(resolutions) as [ResolveRule, ...ResolveRule[]]).default('NONE'),
   defaultReadLevel: levelName,
@@ -127,6 +128,17 @@ export function checkSettings(name: string, settings: KeyspaceSettings, replicas
   }
   if (settings.resolve !== 'NONE' && settings.conflicts !== 'SIBLINGS')
     throw refuse('resolve', 'is for conflicts SIBLINGS', settings.resolve);
+  if (settings.replication === 'LEADER') {
+    const { conflicts, minimumWriteLevel } = settings;
+    if (!policies[conflicts].consensus)
+      throw refuse('conflicts', 'must be SIBLINGS or MERGE with replication LEADER', conflicts);
+    if (minimumWriteLevel !== 'LINEARIZABLE')
+      throw refuse(
+        'minimumWriteLevel',
+        'must be LINEARIZABLE with replication LEADER',
+        minimumWriteLevel,
+      );
+  }
   checkSplitKeys(name, settings);
   checkLevels(name, settings);
 }
@@ -191,6 +203,7 @@ export function settingsWith(
     ...keyspaceDefaults,
     replicationFactor,
     ...named,
+    ...(given.replication === 'LEADER' && { minimumWriteLevel: 'LINEARIZABLE' }),
   } as KeyspaceSettings;
   return raisedDefaults({ ...settings, splitKeys: settings.splitKeys.toSorted(compareKeys) });
 }

@@ -16,6 +16,8 @@ export interface Keyspace {
   /** Sorted by bytes; only for RANGE. */
   readonly splitKeys: readonly string[];
   readonly replicationFactor: number;
+  /** LEADER: one replica of each partition orders its writes, which are all LINEARIZABLE. */
+  readonly replication: 'LEADERLESS' | 'LEADER';
   /** Only those of the system: each member has a copy where there are fewer. */
   readonly mayHaveFewer?: true;
   /** Only that of the topology: see `RepairKeyspace`. */
@@ -46,6 +48,7 @@ export const keyspaceDefaults: KeyspaceSettings = {
   partitioner: 'CONSISTENT_HASH',
   splitKeys: [],
   replicationFactor: 3,
+  replication: 'LEADERLESS',
   conflicts: 'SIBLINGS',
   resolve: 'NONE',
   defaultReadLevel: 'QUORUM',

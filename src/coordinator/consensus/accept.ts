@@ -8,7 +8,7 @@ import { ReplicaError, type StoredCell } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Hinting } from '../hinting.ts';
 import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
-import { scatter, type Round } from '../scatter.ts';
+import { scatter, type Attempt, type Round } from '../scatter.ts';
 
 /** What a replica is believed to hold, and, where it has promised, which incarnation did. */
 export interface Promiser {
@@ -24,6 +24,8 @@ export interface AcceptRequest {
   readonly isKept: boolean;
   /** The next ballot of this proposer, to be promised with it. */
   readonly promises: number | undefined;
+  /** The leader, which has accepted already. */
+  readonly first?: Attempt<JoinOutcome> | undefined;
 }
 
 export interface Accepted {
@@ -35,6 +37,9 @@ export interface Accepted {
   readonly promised: ReadonlyMap<string, string>;
 }
 
+/** How long a round that one replica has refused waits for the others: one of them may be frozen. */
+export const afterRefusalMs = 100;
+
 /** Paxos accept at all replicas of a key; a replica that misses it gets a hint. */
 export async function accept(
   deps: {
@@ -45,7 +50,7 @@ export async function accept(
   key: PlacedKey,
   what: AcceptRequest & { readonly plan: Pick<Plan, 'need' | 'deadlineMs'> },
 ): Promise<Accepted> {
-  const { cell, plan, promises } = what;
+  const { cell, plan, promises, first } = what;
   const hinting = new Hinting(deps, key, { cell });
   const promised = new Map<string, string>();
   const deletion = deps.deletions.follow(key.ref, cell, { majority: majorityOf(key) });
@@ -54,13 +59,17 @@ export async function accept(
     clock: deps.clock,
     plan,
     atOnce: key.targets.length,
+    afterRefusalMs,
     call: async ({ replica }) => {
       const promiser = what.known(replica.id);
       const by = replica.votes ? (promiser?.by ?? replica.incarnation) : undefined;
       const exact = what.isKept && promiser?.by !== undefined;
       const request = { ref: key.ref, convergence, cell, ...guessOf(promiser) };
       const vote = by === undefined ? undefined : { by, ballot: what.ballot, promises, exact };
-      const sent = acceptAt(replica, { ...request, accept: vote }, plan);
+      const taken = first?.target.replica === replica ? first.reply : undefined;
+      const sent = taken
+        ? Promise.resolve(taken)
+        : acceptAt(replica, { ...request, accept: vote }, plan);
       const outcome = await hinting.watch(sent, ({ status }) => status === 'joined');
       deletion?.joined(replica, outcome);
       // Only a swap takes the promise along, and only of what it has stored.
@@ -73,6 +82,8 @@ export async function accept(
     missed: hinting.missed,
   });
   deps.hints.follow(round.settled);
+  for (const attempt of round.attempts)
+    if (attempt.target === first?.target) attempt.elapsedMs = first.elapsedMs;
   return { round, promised };
 }
 

@@ -3,6 +3,10 @@ import type { GuardedReplica } from '../../replica/guarded-replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
 import { StoreError } from '../../errors.ts';
+import type { Reservation } from '../../causality/cell.ts';
+import { reservedFor } from '../../paxos/reservation.ts';
+import { tokenOf } from '../../placement/token.ts';
+import type { CellRef } from '../../replica/cell-ref.ts';
 
 /** Of these so many must have recorded a number. */
 export interface Recorders {
@@ -20,6 +24,13 @@ export interface BallotsOptions {
   readonly owner: string;
 }
 
+const keyGroups = 1_024;
+
+/** Keys share what a gateway must never forget of them, so that it takes bounded room. */
+function groupOf({ key }: CellRef): number {
+  return tokenOf(key) % keyGroups;
+}
+
 const claimMs = 2_000;
 const claimAttempts = 8;
 /** A number may be given to another after a day; long before that it is claimed again. */
@@ -32,7 +43,13 @@ const renewAfterMs = 6 * 3_600_000;
  */
 export class Ballots {
   readonly #options: BallotsOptions;
-  #last = 0;
+  /**
+   * The last ballot of each group of keys. Each ballot is a millisecond later than the last: one for all keys
+   * would run ahead of the clock from a thousand rounds a second on.
+   */
+  readonly #last = new Float64Array(keyGroups);
+  /** The greatest reserved ballot of each group that a leader may hold, and no majority is known to. */
+  readonly #spent = new Float64Array(keyGroups);
   #claim: Promise<number> | undefined;
   #claimedMs = 0;
   /** By which topology, and which number: others may have to record it, too. */
@@ -43,10 +60,36 @@ export class Ballots {
   }
 
   /**
-   * A ballot greater than `floor` and than all before. Rejects with QUORUM_UNAVAILABLE while no
+   * A ballot greater than `floor` and than all before of this key. Rejects with QUORUM_UNAVAILABLE while no
    * number can be claimed.
    */
-  async next(floor: number): Promise<number> {
+  async next(ref: CellRef, floor: number): Promise<number> {
+    const number = await this.number();
+    const group = groupOf(ref);
+    const nowMs = this.#options.clock.nowMs();
+    const ballot = nextBallot(Math.max(floor, this.#last[group] ?? 0), { number, nowMs });
+    this.#last[group] = ballot;
+    return ballot;
+  }
+
+  /** A ballot that was promised with an accept is used: all that are issued are greater. */
+  used(ref: CellRef, ballot: number): void {
+    raise(this.#last, ref, ballot);
+  }
+
+  /** This gateway's ballot among the reserved ones; undefined where it may have proposed with it before. */
+  reserved(ref: CellRef, reservation: Reservation, number: number): number | undefined {
+    const ballot = reservedFor(reservation, number);
+    return ballot > (this.#spent[groupOf(ref)] ?? 0) ? ballot : undefined;
+  }
+
+  /** A reserved ballot has not reached a majority, so a read may still find it free: it is never given out again. */
+  spend(ref: CellRef, ballot: number): void {
+    raise(this.#spent, ref, ballot);
+  }
+
+  /** This gateway's proposer number. Errors: as `next`. */
+  number(): Promise<number> {
     const { clock, members } = this.#options;
     const isOld = clock.monotonicMs() - this.#claimedMs > renewAfterMs;
     if (isOld || this.#claimed.epoch !== members().epoch) this.#claim = undefined;
@@ -54,14 +97,7 @@ export class Ballots {
       this.#claim = undefined;
       throw error;
     });
-    const number = await this.#claim;
-    this.#last = nextBallot(Math.max(floor, this.#last), { number, nowMs: clock.nowMs() });
-    return this.#last;
-  }
-
-  /** A ballot that was promised with an accept is used: all that are issued are greater. */
-  used(ballot: number): void {
-    this.#last = Math.max(this.#last, ballot);
+    return this.#claim;
   }
 
   async #claimNumber(): Promise<number> {
@@ -93,6 +129,11 @@ export class Ballots {
       },
     );
   }
+}
+
+function raise(marks: Float64Array, ref: CellRef, ballot: number): void {
+  const group = groupOf(ref);
+  marks[group] = Math.max(marks[group] ?? 0, ballot);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { ballotOf, type Cell } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import { refName } from '../../replica/cell-ref.ts';
@@ -6,7 +7,10 @@ import { giveUp, type Waiting } from './consensus-call.ts';
 import { KeptPromises } from './kept-promises.ts';
 import { byMajority, type PlacedKey } from '../plan.ts';
 import { whereItLies } from '../where-it-lies.ts';
-import { runProposal, type ConsensusDeps } from './run-proposal.ts';
+import { CellMemory } from '../write/cell-memory.ts';
+import { runProposal } from './run-proposal.ts';
+import type { ConsensusDeps, RunDeps } from './run.ts';
+import { nextTurn } from './turns.ts';
 import { SlotMap } from '../../runtime/slots.ts';
 
 interface Line {
@@ -17,9 +21,14 @@ interface Line {
   crowd: number;
   /** Called when one more waits. */
   joined: () => void;
+  /** What the last round has left. */
+  latest: Cell | undefined;
+  /** See `nextTurn`: one while the key changes, and more with each round in which it does not. */
+  told: number;
 }
 
 const groupMax = 64;
+const reservedBytes = 16_000_000;
 const yieldMs = 1;
 /** How long clients that were turned away may take to come back: some time, and two rounds more. */
 const returnMs = { least: 10, rounds: 2, most: 100 } as const;
@@ -30,20 +39,20 @@ const returnMs = { least: 10, rounds: 2, most: 100 } as const;
  *
  * Of several that expect the same value one writes, and the others are turned away. All are answered at the
  * same moment, so whichever client is quickest would be the only one to write, for ever. So after such a
- * round the next one waits a moment for the others, and takes them in any order.
+ * round the next one waits a moment for the others, and takes them in any order. Where the key has a leader
+ * they take turns instead (`nextTurn`).
  *
  * Source: Rystsov, "CASPaxos", 2018; docs/design/consensus.md (consensus as one more actor of
  * the version vector, rules A and B).
  */
 export class ConsensusLines implements Consensus {
-  readonly #deps: ConsensusDeps;
-  readonly #kept: KeptPromises;
+  readonly #deps: RunDeps;
   readonly #lines = new SlotMap<Line>();
 
   constructor(deps: ConsensusDeps) {
-    this.#deps = deps;
     const { clock, rules } = deps;
-    this.#kept = new KeptPromises({ clock, once: rules.keptOnce });
+    const kept = new KeptPromises({ clock, once: rules.keptOnce });
+    this.#deps = { ...deps, kept, reserved: new CellMemory(reservedBytes) };
   }
 
   /**
@@ -59,6 +68,16 @@ export class ConsensusLines implements Consensus {
   #queue<Answer>(key: PlacedKey, what: ConsensusRequest<Answer>): Promise<Agreed<Answer>> {
     const { clock } = this.#deps;
     const name = refName(key.ref);
+    const open = this.#lines.get(name);
+    const line: Line = open ?? {
+      key,
+      waiting: [],
+      crowd: 1,
+      joined: () => undefined,
+      latest: undefined,
+      told: 1,
+    };
+    if (key.epoch >= line.key.epoch) line.key = key;
     return new Promise((resolve, reject) => {
       const waiting: Waiting = {
         operation: guarded(what.operation as Operation<unknown>),
@@ -67,6 +86,7 @@ export class ConsensusLines implements Consensus {
         alwaysAccepts: what.alwaysAccepts === true,
         above: what.above ?? 0,
         resolve: (agreed) => {
+          line.latest = agreed.cell;
           if (agreed.answer instanceof StoreError) reject(agreed.answer);
           else resolve(agreed as Agreed<Answer>);
         },
@@ -81,36 +101,49 @@ export class ConsensusLines implements Consensus {
       };
       const leftMs = Math.max(0, what.plan.deadlineMs - clock.monotonicMs());
       waiting.cancel = clock.after(leftMs, () => giveUp(key, waiting));
-      const line = this.#lines.get(name);
-      if (line) {
-        if (key.epoch > line.key.epoch) line.key = key;
-        line.waiting.push(waiting);
-        return line.joined();
-      }
-      const opened: Line = { key, waiting: [waiting], crowd: 1, joined: () => undefined };
-      this.#lines.set(name, opened);
-      void this.#serve(name, opened);
+      line.waiting.push(waiting);
+      if (open) return line.joined();
+      this.#lines.set(name, line);
+      void this.#serve(name, line);
     });
   }
 
   async #serve(name: string, line: Line): Promise<void> {
-    const { clock } = this.#deps;
+    const { clock, random } = this.#deps;
     while (line.waiting.length > 0) {
-      const group = line.waiting.splice(0, groupMax).filter(({ settled }) => !settled);
+      const group = this.#nextGroup(line).filter(({ settled }) => !settled);
       if (group.length === 0) continue;
       for (const waiting of group) waiting.plan = byMajority(line.key, waiting.plan);
       const startMs = clock.monotonicMs();
-      const metRival = await runProposal({ ...this.#deps, kept: this.#kept }, line.key, group);
-      const isTurnedAway = ({ writeId, wrote }: Waiting): boolean =>
-        writeId !== undefined && !wrote;
-      line.crowd = Math.max(group.length + line.waiting.length, line.crowd - 1);
+      const before = line.latest && ballotOf(line.latest);
+      const metRival = await runProposal(this.#deps, line.key, group);
+      const isAtRest = before === (line.latest && ballotOf(line.latest));
+      line.told = isAtRest ? Math.min(groupMax, 4 * line.told) : 1;
+      const wanting = group.length + line.waiting.length;
+      line.crowd = line.key.lead ? wanting : Math.max(wanting, line.crowd - 1);
       if (line.crowd > 1 && group.some(isTurnedAway))
         await this.#gather(line, clock.monotonicMs() - startMs);
       // Where another gateway proposes too, it gets its turn: without a pause the one that has just
       // won wins again, round after round.
-      if (metRival) await this.#deps.clock.sleep(this.#deps.random.next() * yieldMs);
+      if (metRival && !line.key.lead) await clock.sleep(random.next() * yieldMs);
     }
     this.#lines.delete(name);
+  }
+
+  #nextGroup(line: Line): readonly Waiting[] {
+    const { key, waiting, latest, told } = line;
+    if (!key.lead || !latest) return waiting.splice(0, groupMax);
+    const { clock, random } = this.#deps;
+    const at = { latest, told, nowMs: clock.monotonicMs(), dice: random.next() };
+    // Of a long line only both ends are looked at: the longest waiting, and those that know the latest value.
+    const ends =
+      waiting.length > 2 * groupMax
+        ? [...waiting.slice(0, groupMax), ...waiting.slice(-groupMax)]
+        : waiting;
+    const group = nextTurn(ends, at);
+    const taken = new Set(group);
+    line.waiting = waiting.filter((one) => !taken.has(one));
+    return group;
   }
 
   /** Waits until as many operations as before want the key, or for as long as that should take. */
@@ -127,9 +160,14 @@ export class ConsensusLines implements Consensus {
       line.joined();
     });
     line.joined = () => undefined;
+    if (line.key.lead) return;
     const places = new Map(line.waiting.map((waiting) => [waiting, random.next()]));
     line.waiting.sort((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
   }
+}
+
+function isTurnedAway({ writeId, wrote }: Waiting): boolean {
+  return writeId !== undefined && !wrote;
 }
 
 /**
@@ -146,8 +184,9 @@ function fenced(key: PlacedKey): PlacedKey {
  * same round have nothing to do with it.
  */
 function guarded(operation: Operation<unknown>): Operation<unknown> {
-  const { remember, settle } = operation;
+  const { remember, settle, expects } = operation;
   return {
+    expects,
     decide: (state) => {
       try {
         return operation.decide(state);

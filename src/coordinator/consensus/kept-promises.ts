@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { ballotTimeUs } from '../../causality/ballot.ts';
 import { encodeCell } from '../../causality/cell-codec.ts';
 import { refName } from '../../replica/cell-ref.ts';
@@ -41,8 +42,10 @@ const shyMs = 1_000;
 export class KeptPromises {
   readonly #clock: Clock;
   readonly #once: boolean;
-  readonly #entries = new Map<string, Entry>();
-  #chars = 0;
+  readonly #entries = new LRUCache<string, Entry>({
+    maxSize: bounds.chars,
+    sizeCalculation: ({ chars }) => Math.max(chars, Math.floor(bounds.chars / bounds.keys)),
+  });
 
   /** `once` is off in a negative control only: what was kept first is used again and again. */
   constructor({ clock, once }: { clock: Clock; once: boolean }) {
@@ -58,7 +61,7 @@ export class KeptPromises {
     const name = refName(key.ref);
     const entry = this.#entries.get(name);
     if (!entry?.promise) return undefined;
-    if (this.#once) this.#forget(name);
+    if (this.#once) this.#entries.delete(name);
     const { promise, atMs, epoch } = entry;
     const issuedMs = ballotTimeUs(promise.ballot) / 1_000;
     const ageMs = Math.max(this.#clock.monotonicMs() - atMs, this.#clock.nowMs() - issuedMs);
@@ -89,18 +92,7 @@ export class KeptPromises {
   #enter(key: PlacedKey, what: Pick<Entry, 'promise' | 'chars'>): void {
     const name = refName(key.ref);
     if (!this.#once && this.#entries.get(name)?.promise) return;
-    this.#forget(name);
     const atMs = this.#clock.monotonicMs();
     this.#entries.set(name, { ...what, epoch: key.epoch, atMs });
-    this.#chars += what.chars;
-    for (const oldest of this.#entries.keys()) {
-      if (this.#entries.size <= bounds.keys && this.#chars <= bounds.chars) return;
-      this.#forget(oldest);
-    }
-  }
-
-  #forget(name: string): void {
-    this.#chars -= this.#entries.get(name)?.chars ?? 0;
-    this.#entries.delete(name);
   }
 }

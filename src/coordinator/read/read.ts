@@ -83,7 +83,8 @@ export async function askForRead<T>(
   const { plan, keys, call } = what;
   const subject = { verb: 'read', keyspace: key.keyspace } as const;
   refuseIfTooFewLive(key, { need: plan.need }, subject);
-  const targets = inOrderOfHealth(key.targets, 'read');
+  const preferred = plan.need === 1 ? key.lead?.nearestFirst : key.lead?.leaderFirst;
+  const targets = inOrderOfHealth(preferred ?? key.targets, 'read');
   const round = await scatter(targets, {
     clock: deps.clock,
     plan,

@@ -1,6 +1,6 @@
+import { LRUCache } from 'lru-cache';
 import type { Cell } from '../../causality/cell.ts';
 import type { StoredCell } from '../../replica/replica.ts';
-import { SlotMap } from '../../runtime/slots.ts';
 
 export type Known = Pick<StoredCell, 'cell' | 'digest' | 'emptied'>;
 
@@ -11,37 +11,31 @@ export type Known = Pick<StoredCell, 'cell' | 'digest' | 'emptied'>;
  * Bounded in bytes; the longest unused goes first.
  */
 export class CellMemory {
-  readonly #bytesMax: number;
-  readonly #cells = new SlotMap<{ readonly known: Known; readonly bytes: number }>();
-  #bytes = 0;
+  readonly #cells: LRUCache<string, Known>;
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.#cells = new LRUCache({
+      maxSize: bytesMax,
+      sizeCalculation: ({ cell }) => weightOf(cell),
+    });
   }
 
   get(name: string): Known | undefined {
-    return this.#cells.get(name)?.known;
+    return this.#cells.peek(name);
   }
 
   keep(name: string, known: Known): void {
-    this.forget(name);
-    const bytes = weightOf(known.cell);
     // A copy: the texts in which it was sent hang on the object, and are as large again.
-    this.#cells.set(name, { known: { ...known, cell: { ...known.cell } }, bytes });
-    this.#bytes += bytes;
-    for (const oldest of this.#cells.names()) {
-      if (this.#bytes <= this.#bytesMax) return;
-      this.forget(oldest);
-    }
+    this.#cells.set(name, { ...known, cell: { ...known.cell } });
   }
 
   forget(name: string): void {
-    this.#bytes -= this.#cells.get(name)?.bytes ?? 0;
     this.#cells.delete(name);
   }
 }
 
 /** About what it takes on the heap, its name with it. */
-function weightOf({ siblings }: Cell): number {
-  return siblings.reduce((sum, { value }) => sum + (value?.length ?? 0) + 450, 450);
+function weightOf({ siblings, outcomes }: Cell): number {
+  const own = 450 + 250 * (outcomes?.size ?? 0);
+  return siblings.reduce((sum, { value }) => sum + (value?.length ?? 0) + 450, own);
 }

@@ -21,6 +21,8 @@ export function writeReceipt(
     ).length,
     replicas: attempts.map((attempt) => outcomeOf(attempt)),
     epoch: key.epoch,
+    leader: key.lead?.leader.replica.id,
+    term: key.lead?.term,
     elapsedMs: roundedMs(clock.monotonicMs() - plan.startMs),
   };
 }

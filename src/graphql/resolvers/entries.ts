@@ -50,6 +50,9 @@ export const entryResolvers: Pick<
   },
   Receipt: {
     level: ({ level }) => level ?? null,
+    leader: ({ leader }) => leader ?? null,
+    term: ({ term }) => term ?? null,
+    stalenessMs: ({ stalenessMs }) => stalenessMs ?? null,
   },
   ReplicaOutcome: {
     zone: ({ zone }) => zone ?? null,

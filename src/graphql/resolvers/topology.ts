@@ -22,6 +22,7 @@ export const topologyResolvers: Pick<
     zone: ({ zone }) => zone ?? null,
   },
   Cluster: {
+    leaders: (_cluster, _args, { topology }) => topology.leaders.view(),
     ranges: async (_cluster, { keyspace, tenant }, context) =>
       context.topology.ranges.list(
         given(keyspace) === undefined
@@ -58,7 +59,9 @@ type Acts =
   | 'cancelTopology'
   | 'splitRange'
   | 'mergeRange'
-  | 'moveRange';
+  | 'moveRange'
+  | 'moveLeaders'
+  | 'returnLeaders';
 
 export const topologyMutations: Required<Pick<MutationResolvers, Acts>> = {
   commitTopology: (_root, { plan }, { topology }) => topology.commit(plan),
@@ -71,6 +74,8 @@ export const topologyMutations: Required<Pick<MutationResolvers, Acts>> = {
     context.topology.ranges.merge(await meant(context, args), args.at),
   moveRange: async (_root, args, context) =>
     context.topology.ranges.move(await meant(context, args), args.from, args.to),
+  moveLeaders: (_root, { from, to }, { topology }) => topology.leaders.move(from, given(to)),
+  returnLeaders: (_root, { to }, { topology }) => topology.leaders.bringBack(to),
 };
 
 /** The keyspace that an operator names; another tenant's is filed under a name of its own. */

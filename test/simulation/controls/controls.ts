@@ -60,6 +60,7 @@ import {
   withStaleReads,
   withWholeTokens,
 } from './stores.ts';
+import { leaderControls } from './leaders.ts';
 
 /** A product that is broken on purpose, and the scenario whose checker must notice. */
 export interface Control {
@@ -547,6 +548,7 @@ export const controls: readonly Control[] = [
     within: 10,
     defects: () => ({ store: downgrading }),
   },
+  ...leaderControls,
   ...movingControls,
   ...documentControls,
   ...cuttingControls,

@@ -119,3 +119,32 @@ export function withoutIdempotency({ store }: AssembledStore): Store {
       store.compareAndSet(caller, what, asked),
   });
 }
+
+/** A read believes the replica that its gateway takes for the leader, and asks no other one. */
+export function believingLeaders({ store, cluster, deps }: AssembledStore, world: World): Store {
+  return altered(store, {
+    async get(_caller, what, asked) {
+      const keyspace = world.keyspaces.find(({ name }) => name === what.keyspace)!;
+      const startMs = deps.clock.monotonicMs();
+      const plan = { need: 1, writeBack: false, startMs, deadlineMs: startMs + asked.timeoutMs! };
+      const { lead, ...key } = cluster.placeKey(keyspace, what.key);
+      const { cell, receipt } = await read(
+        deps,
+        { ...key, targets: [lead!.leader], replicationFactor: 1 },
+        plan,
+      );
+      const entry = entryOf(keyspace, what.key, { cell, nowMs: deps.clock.nowMs() });
+      return { entry, receipt: { ...receipt, level: asked.level, overlapping: true }, session: '' };
+    },
+  });
+}
+
+/** Whatever a follower answers is said to be within the bound. */
+export function believingFollowers({ store }: AssembledStore): Store {
+  return altered(store, {
+    async get(caller, what, { maxStalenessMs: stalenessMs, ...asked }) {
+      const { entry, receipt } = await store.get(caller, what, asked);
+      return { entry, receipt: { ...receipt, stalenessMs }, session: '' };
+    },
+  });
+}

@@ -31,6 +31,7 @@ function movingParts({ servers, gateways, options }: World, founders: number): P
     topology: {
       share: 1,
       pace: { everyMs: 150, adoptMs: options.adoptMs, leaseMs: 1_000 },
+      elections: { everyMs: 100, silentLooks: 3, returnMs: 1_200 },
       ...(isFirst ? { founders: ids } : {}),
     },
     hints: { claimMs: 1_500, lookEveryMs: 300 },

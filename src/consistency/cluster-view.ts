@@ -1,0 +1,52 @@
+import { everyMember, type Topology } from '../placement/membership.ts';
+import { createPlacement, partitionsByMember } from '../placement/preference-list.ts';
+import type { GuardedReplica } from '../replica/guarded-replica.ts';
+import type { ClusterView, ReplicaView } from './store.ts';
+
+/**
+ * The cluster as an operator sees it. Partitions are counted for hashed keyspaces of
+ * `replicationFactor`; latencies are those of about the half minute before `atMs`.
+ */
+export function clusterView(
+  { topology, replicas }: { topology: Topology; replicas: readonly GuardedReplica[] },
+  {
+    replicationFactor,
+    atMs,
+    hintsFor,
+  }: { replicationFactor: number; atMs: number; hintsFor: HintsFor },
+): ClusterView {
+  const owned = partitionsByMember(
+    createPlacement(topology, { partitioner: 'CONSISTENT_HASH', replicationFactor }),
+  );
+  const members = new Set(everyMember(topology).map(({ id }) => id));
+  return {
+    epoch: topology.epoch,
+    partitions: topology.partitions,
+    replicas: replicas.map((replica) => ({
+      id: replica.id,
+      zone: replica.zone,
+      state: replica.state,
+      incarnation: replica.incarnation ?? '',
+      isMember: members.has(replica.id),
+      ownedPartitions: owned.get(replica.id)?.held.length ?? 0,
+      heldPartitions: owned.get(replica.id)?.held ?? [],
+      arrivingPartitions: owned.get(replica.id)?.arriving ?? [],
+      ...hintsFor(replica.id, atMs),
+      reason: replica.reason === '' ? undefined : replica.reason,
+      slow: replica.pace('read').slow || replica.pace('write').slow,
+      readLatencyMs: replica.latencyMs,
+      ...latenciesOf(replica, atMs),
+    })),
+  };
+}
+
+/** What is kept elsewhere for a replica. */
+export type HintsFor = (replica: string, atMs: number) => Pick<ReplicaView, 'openHints' | 'lagMs'>;
+
+function latenciesOf(
+  replica: GuardedReplica,
+  atMs: number,
+): Pick<ReplicaView, 'readLatencyP50Ms' | 'readLatencyP99Ms'> {
+  const figures = replica.pace('read').figures(atMs);
+  return { readLatencyP50Ms: figures?.p50, readLatencyP99Ms: figures?.p99 };
+}

@@ -1,0 +1,60 @@
+import type { Lead, Target } from '../coordinator/plan.ts';
+import { allAtHome, leadersOf, type Leadership } from '../placement/leaders.ts';
+import type { Placement } from '../placement/placement.ts';
+
+/** Which replica leads which partition, by the last election that this gateway has heard of. */
+export class Leads {
+  /** Whether a keyspace with leaders has been asked for here: until then this gateway watches no leader. */
+  areInUse = false;
+  readonly #zone: string | undefined;
+  #leadership = allAtHome;
+  #leaders = new WeakMap<Placement, readonly string[]>();
+  /** By the primaries of a partition, which are one object for as long as they and the epoch stay. */
+  #leads = new WeakMap<readonly Target[], Lead>();
+
+  /** `zone`: that of this gateway. */
+  constructor(zone: string | undefined) {
+    this.#zone = zone;
+  }
+
+  adopt(leadership: Leadership): void {
+    this.#leadership = leadership;
+    this.#leaders = new WeakMap();
+    this.#leads = new WeakMap();
+  }
+
+  /** Replica ids, one for each partition. */
+  leadersOf(placement: Placement): readonly string[] {
+    this.areInUse = true;
+    const leaders = this.#leaders.get(placement) ?? leadersOf(placement, this.#leadership);
+    this.#leaders.set(placement, leaders);
+    return leaders;
+  }
+
+  termIn({ epoch }: { readonly epoch: number }): number {
+    return epoch + this.#leadership.elections;
+  }
+
+  of(placement: Placement, partition: number, primaries: readonly Target[]): Lead {
+    const known = this.#leads.get(primaries);
+    if (known) return known;
+    const id = this.leadersOf(placement)[partition];
+    const leader = primaries.find(({ replica }) => replica.id === id);
+    if (!leader) throw new Error('a partition is led by one of its primaries');
+    const followers = primaries.filter((target) => target !== leader);
+    const lead = {
+      leader,
+      term: this.termIn(placement),
+      nearestFirst: this.#byZone([...followers, leader]),
+      leaderFirst: [leader, ...this.#byZone(followers)],
+    };
+    this.#leads.set(primaries, lead);
+    return lead;
+  }
+
+  #byZone(targets: readonly Target[]): readonly Target[] {
+    if (this.#zone === undefined) return targets;
+    const distance = ({ replica }: Target): number => (replica.zone === this.#zone ? 0 : 1);
+    return targets.toSorted((a, b) => distance(a) - distance(b));
+  }
+}

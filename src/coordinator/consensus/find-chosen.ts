@@ -1,0 +1,98 @@
+import { ballotOf } from '../../causality/cell.ts';
+import { digestOf } from '../../causality/cell-codec.ts';
+import { stateOf } from '../../paxos/proposer.ts';
+import { keepsReservation } from '../../paxos/reservation.ts';
+import { joinInto } from '../../repair/join-into.ts';
+import { SharedCells, type StoredCell } from '../../replica/replica.ts';
+import { inOrderOfHealth } from '../faults.ts';
+import type { Target } from '../plan.ts';
+import { scatter, type Attempt } from '../scatter.ts';
+import { isRefusedAsOld } from '../where-it-lies.ts';
+import type { Known } from '../write/cell-memory.ts';
+import { planOf, type Run, type RunDeps } from './run.ts';
+
+/** What a majority holds of a key. */
+export interface Chosen {
+  readonly stored: Known;
+  /** That majority keeps the reservation of its consensus version. */
+  readonly isReserved: boolean;
+  /** What its replicas had promised when they were read. */
+  readonly promised: readonly number[];
+  readonly attempts: readonly Attempt<unknown>[];
+}
+
+/**
+ * Reads a majority, and brings those of it that are behind the latest version, under the ballot that it has. So a
+ * gateway finishes the write of another one, and takes no promise away from it.
+ *
+ * `overtaken`: a later ballot came between. `failed`: it takes a prepare, or other replicas.
+ */
+export async function findChosen(
+  deps: RunDeps,
+  run: Run,
+): Promise<Chosen | 'overtaken' | 'failed'> {
+  const { clock, hedging, rules } = deps;
+  const { ref, lead, targets } = run.key;
+  const plan = rules.catchUp ? planOf(run) : { ...planOf(run), need: 1 };
+  const options = { deadlineMs: plan.deadlineMs, shared: new SharedCells() };
+  const { verdict, attempts, replies } = await scatter(
+    inOrderOfHealth(lead?.leaderFirst ?? targets),
+    {
+      clock,
+      plan,
+      atOnce: plan.need,
+      hedge: hedging.of('read'),
+      call: ({ replica }) => replica.read(ref, options),
+    },
+  );
+  if (verdict !== 'met') {
+    run.isOver = isRefusedAsOld(attempts);
+    return 'failed';
+  }
+  const rows = new Map<Target, StoredCell>();
+  for (const { target, reply } of replies) if (reply) rows.set(target, reply);
+  const found = [...rows.values()];
+  const cell = stateOf(found.map((row) => row.cell));
+  const stored = found.find((row) => row.cell === cell) ?? { cell, digest: digestOf(cell) };
+  const isReserved = found.every(({ digest }) => digest === stored.digest)
+    ? found.every(keepsReservation)
+    : await catchUp(deps, run, { stored, rows });
+  if (typeof isReserved === 'string') return isReserved;
+  return { stored, isReserved, promised: found.map(({ promised }) => promised), attempts };
+}
+
+/** Has a majority accept the cell; whether that majority keeps its reservation. */
+async function catchUp(
+  { clock, hedging }: RunDeps,
+  run: Run,
+  { stored, rows }: { stored: Known; rows: ReadonlyMap<Target, StoredCell> },
+): Promise<boolean | 'overtaken' | 'failed'> {
+  const { ref, convergence, targets } = run.key;
+  const { cell, digest } = stored;
+  const plan = planOf(run);
+  const others = targets.filter((target) => !rows.has(target) && target.replica.votes);
+  const { verdict, attempts, replies } = await scatter([...rows.keys(), ...others], {
+    clock,
+    plan,
+    atOnce: rows.size,
+    hedge: hedging.of('write'),
+    afterRefusalMs: 0,
+    call: async (target) => {
+      const { replica } = target;
+      const guess = rows.get(target);
+      if (guess?.digest === digest) return { holds: true, reserved: keepsReservation(guess) };
+      const accept = { ballot: ballotOf(cell), by: replica.incarnation ?? '' };
+      const request = { ref, convergence, cell, accept, ...(guess && { guess }) };
+      const outcome = await joinInto(replica, request, plan);
+      const holds = outcome.status === 'joined';
+      return { holds, reserved: holds && outcome.reserved === true };
+    },
+    accepts: ({ holds }) => holds,
+  });
+  if (verdict === 'met') return replies.every(({ reply }) => reply?.reserved);
+  run.isOver = isRefusedAsOld(attempts);
+  const isPromisedAway = [...rows.values()].some(
+    (row) => row.digest !== digest && row.promised > ballotOf(cell),
+  );
+  return isPromisedAway || attempts.some(({ fault }) => fault) ? 'failed' : 'overtaken';
+}

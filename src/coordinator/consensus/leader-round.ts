@@ -1,0 +1,209 @@
+import { ballotTimeUs, proposerOf } from '../../causality/ballot.ts';
+import { ballotOf, registerOf, type Cell, type Reservation } from '../../causality/cell.ts';
+import { digestOf } from '../../causality/cell-codec.ts';
+import { lineOf } from '../../paxos/lineage.ts';
+import type { Step } from '../../paxos/proposal.ts';
+import { officeFor, reservationOf, reserve, type Office } from '../../paxos/reservation.ts';
+import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
+import { refName } from '../../replica/cell-ref.ts';
+import { patienceFor } from '../patience.ts';
+import type { PlacedKey, Target } from '../plan.ts';
+import { scatter, type Round } from '../scatter.ts';
+import type { Known } from '../write/cell-memory.ts';
+import { accept } from './accept.ts';
+import { answerAll, giveUp, type Waiting } from './consensus-call.ts';
+import { findChosen } from './find-chosen.ts';
+import { accepted, notAccepted, planOf, type Accept, type Run, type RunDeps } from './run.ts';
+
+/** `overtaken`: another gateway came first. `failed`: it takes a round with a prepare. */
+type Ended = 'settled' | 'overtaken' | 'failed';
+
+/** A reserved ballot that this gateway may propose with, at the leader that gives it away. */
+interface Turn {
+  readonly stored: Known;
+  readonly leader: Target;
+  readonly ballot: number;
+  readonly reserves: Reservation;
+}
+
+/** A gateway that is overtaken so often in a row prepares: that gets it a turn, however far away it is. */
+const turnsMax = 8;
+/** For so long after another gateway has written a key, each write begins with a read, and so lets it in. */
+const sharedForMs = 1_000;
+
+/**
+ * Decides a group without a prepare: at the leader's row, which gives the order, and then at a majority
+ * (docs/design/leaders.md). False where that cannot be: the key is new, or its leader is away or of an earlier term.
+ */
+export async function runAtLeader(deps: RunDeps, run: Run): Promise<boolean> {
+  const { proposal } = run;
+  const name = nameOf(run.key);
+  const remembered = deps.reserved.get(name);
+  deps.reserved.forget(name);
+  if (proposal.group.some(({ alwaysAccepts, operation }) => alwaysAccepts || operation.settle))
+    return false;
+  const number = await deps.ballots.number();
+  if (!proposal.goOn()) return true;
+  const turn = remembered && turnAfter(deps, run, { stored: remembered, number });
+  const step =
+    turn &&
+    proposal.onKept({ ballot: turn.ballot, cell: turn.stored.cell, reserves: turn.reserves });
+  let ended = step?.kind === 'accept' && turn ? await order(deps, run, turn, step) : 'overtaken';
+  for (let turns = 0; ended === 'overtaken' && turns < turnsMax; turns += 1)
+    ended = await afterReading(deps, run, number);
+  return ended === 'settled';
+}
+
+async function afterReading(deps: RunDeps, run: Run, number: number): Promise<Ended> {
+  const { proposal } = run;
+  const chosen = await findChosen(deps, run);
+  if (!proposal.goOn()) return 'settled';
+  if (typeof chosen === 'string') return chosen;
+  const { stored, attempts } = chosen;
+  const answer = ({ tried }: Pick<Step<Waiting>, 'tried'>): Ended => {
+    answerAll(deps.clock, run.key, { ...tried, attempts });
+    return 'settled';
+  };
+  const turn = chosen.isReserved ? turnAfter(deps, run, { stored, number }) : undefined;
+  const tried = !turn || proposal.isHalfAccepted ? proposal.onChosen(stored.cell) : undefined;
+  if (tried) return answer({ tried });
+  if (!turn) {
+    proposal.notPromised(chosen.promised, deps.clock.monotonicMs());
+    return 'failed';
+  }
+  const { lost, step } = proposal.promised(turn.ballot, [stored.cell], turn.reserves);
+  for (const waiting of lost) giveUp(run.key, waiting);
+  if (!step) return 'settled';
+  return step.kind === 'answer' ? answer(step) : order(deps, run, turn, step);
+}
+
+/** Undefined unless the cell has reserved its successor for the present leader, and that one is well. */
+function turnAfter(
+  { ballots, clock }: RunDeps,
+  run: Run,
+  { stored, number }: { stored: Known; number: number },
+): Turn | undefined {
+  const reservation = reservationOf(stored.cell);
+  const office = officeOf(run, stored.cell);
+  const leader = run.key.lead?.leader;
+  if (!reservation || reservation.leader !== office?.leader) return undefined;
+  if (leader?.replica.incarnation !== office.leader || leader.replica.state !== 'UP')
+    return undefined;
+  const ballot = ballots.reserved(run.key.ref, reservation, number);
+  if (ballot === undefined) return undefined;
+  return { stored, leader, ballot, reserves: reserve(office, { ballot, nowMs: clock.nowMs() }) };
+}
+
+/** The leader that the next version names. A gateway that finds a later term than it knows goes by that one. */
+export function officeOf(run: Run, state: Cell): Office | undefined {
+  const { lead, targets } = run.key;
+  if (!lead) return undefined;
+  // One that was never reached has no incarnation yet: the next write prepares again.
+  const known = { leader: lead.leader.replica.incarnation ?? '', term: lead.term };
+  const office = officeFor(state, known);
+  if (office === known) return known;
+  const leader = targets.find(({ replica }) => replica.incarnation === office.leader);
+  // A leader that holds the key no more, as after a restore into another cluster.
+  if (!leader) return known;
+  run.key = { ...run.key, lead: { ...lead, leader, term: office.term } };
+  return office;
+}
+
+/** No follower hears of a version, not by a hint either, before the leader has said that it holds it. */
+async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise<Ended> {
+  const { ballots, metrics, rules } = deps;
+  const { key, proposal } = run;
+  const { cell, ballot } = step;
+  const [first] = rules.leaderFirst ? (await acceptAtLeader(deps, run, turn, cell)).attempts : [];
+  let attempts = first ? [first] : [];
+  if (!first || first.status === 'OK') {
+    const promiser = { stored: turn.stored, by: undefined };
+    const request = {
+      cell,
+      ballot,
+      first,
+      known: () => promiser,
+      isKept: false,
+      promises: undefined,
+      plan: planOf(run),
+    };
+    const { round } = await accept(deps, key, request);
+    metrics.leaderRounds.inc({ result: 'ordered' });
+    if (round.verdict === 'met') {
+      rememberReserved(deps, run, round);
+      accepted(deps, run, step, round);
+      return 'settled';
+    }
+    attempts = [...attempts, ...round.attempts.filter(({ target }) => target !== first?.target)];
+  } else if (first.reply) metrics.leaderRounds.inc({ result: 'overtaken' });
+  notAccepted(run, step, attempts);
+  if (proposal.isHalfAccepted) ballots.spend(key.ref, ballot);
+  const isOvertaken = attempts.some(({ reply }) => reply?.status === 'refused');
+  return isOvertaken && !run.isOver ? 'overtaken' : 'failed';
+}
+
+/** A silent leader is waited for only so long that a round without it still has time. */
+function acceptAtLeader(
+  deps: RunDeps,
+  run: Run,
+  { leader, ballot, stored, reserves }: Turn,
+  cell: Cell,
+): Promise<Round<JoinOutcome>> {
+  const { clock } = deps;
+  const { ref, convergence } = run.key;
+  const nowMs = clock.monotonicMs();
+  const whole = planOf(run);
+  const patienceMs = Math.min(patienceFor(deps, leader, whole), (whole.deadlineMs - nowMs) / 2);
+  const plan = { need: 1, deadlineMs: nowMs + patienceMs };
+  const request = {
+    ref,
+    convergence,
+    cell,
+    guess: stored,
+    accept: { ballot, by: reserves.leader },
+  };
+  return scatter([leader], {
+    clock,
+    plan,
+    atOnce: 1,
+    call: async ({ replica }): Promise<JoinOutcome> => {
+      const outcome = await joinInto(replica, request, plan);
+      // A gateway that had our proposer number days ago may have left a version under this very ballot.
+      const isOther =
+        outcome.status === 'joined' &&
+        registerOf(outcome.cell)?.writeId !== registerOf(cell)?.writeId;
+      return isOther ? { status: 'refused', promised: ballot, tookOrdinary: false } : outcome;
+    },
+    accepts: ({ status }) => status === 'joined',
+  });
+}
+
+/** Spares the next write of the key its read, where this gateway is alone with it. */
+export function rememberReserved(
+  { reserved, clock }: RunDeps,
+  { key, proposal }: Run,
+  { replies }: Round<JoinOutcome>,
+): void {
+  const [first] = replies;
+  if (first?.reply?.status !== 'joined' || proposal.metRival) return;
+  const { cell } = first.reply;
+  const digest = digestOf(cell);
+  const isKept = replies.every(
+    ({ reply }) =>
+      reply?.status === 'joined' &&
+      reply.wrote &&
+      reply.reserved &&
+      digestOf(reply.cell) === digest,
+  );
+  const own = proposerOf(ballotOf(cell));
+  const sinceUs = (clock.nowMs() - sharedForMs) * 1_000;
+  const isShared = lineOf(cell).some(
+    (ballot) => proposerOf(ballot) !== own && ballotTimeUs(ballot) > sinceUs,
+  );
+  if (isKept && !isShared) reserved.keep(nameOf(key), { cell, digest });
+}
+
+/** With the epoch: promises of two topologies are never added up. */
+function nameOf({ ref, epoch }: PlacedKey): string {
+  return `${refName(ref)}\0${epoch}`;
+}

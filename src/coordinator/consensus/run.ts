@@ -1,0 +1,75 @@
+import type { Proposal, Step } from '../../paxos/proposal.ts';
+import type { ConsensusRules } from '../../paxos/proposer.ts';
+import type { JoinOutcome } from '../../repair/join-into.ts';
+import type { Deps } from '../deps.ts';
+import type { PlacedKey, Plan } from '../plan.ts';
+import type { Attempt, Round } from '../scatter.ts';
+import { isRefusedAsOld } from '../where-it-lies.ts';
+import type { CellMemory } from '../write/cell-memory.ts';
+import type { Ballots } from './ballots.ts';
+import { answerAll, type Waiting } from './consensus-call.ts';
+import type { KeptPromises } from './kept-promises.ts';
+
+export interface ConsensusDeps extends Pick<
+  Deps,
+  'clock' | 'random' | 'metrics' | 'hints' | 'deletions' | 'hedging' | 'mintMs'
+> {
+  readonly ballots: Ballots;
+  readonly rules: ConsensusRules;
+}
+
+/** With what a gateway remembers from one proposal to the next. */
+export interface RunDeps extends ConsensusDeps {
+  readonly kept: KeptPromises;
+  /** Cells whose reservation a majority has promised. */
+  readonly reserved: CellMemory;
+}
+
+/** One proposal on its way. */
+export interface Run {
+  readonly proposal: Proposal<Waiting>;
+  /** Where the key lies, as far as is known. */
+  key: PlacedKey;
+  /** A replica has refused that place as out of date. */
+  isOver: boolean;
+}
+
+export type Accept = Extract<Step<Waiting>, { kind: 'accept' }>;
+
+/** What the next round of a run waits for, and how long. */
+export function planOf({ proposal: { group } }: Run): Pick<Plan, 'need' | 'deadlineMs'> {
+  return {
+    need: group[0]?.plan.need ?? 1,
+    deadlineMs: Math.max(...group.map(({ plan }) => plan.deadlineMs)),
+  };
+}
+
+/** A majority has accepted the step: every operation gets its answer. */
+export function accepted(
+  { clock }: RunDeps,
+  { key }: Run,
+  { tried }: Accept,
+  { attempts, replies }: Round<JoinOutcome>,
+): true {
+  const cells = replies.flatMap(({ reply }) => (reply?.status === 'joined' ? [reply.cell] : []));
+  return answerAll(clock, key, { ...tried, attempts, accepted: cells });
+}
+
+/** No majority has: the proposal learns why, and whether a replica may hold it all the same. */
+export function notAccepted(
+  run: Run,
+  step: Accept,
+  attempts: readonly Attempt<JoinOutcome>[],
+): false {
+  for (const waiting of run.proposal.group) waiting.attempts = attempts;
+  run.isOver = isRefusedAsOld(attempts);
+  run.proposal.notAccepted(step, {
+    refusals: attempts.flatMap(({ reply }) =>
+      reply?.status === 'refused' ? [reply.promised] : [],
+    ),
+    isNowhere: attempts.every(
+      ({ reply, fault }) => reply?.status === 'refused' || fault?.maybeApplied === false,
+    ),
+  });
+  return false;
+}

@@ -1,0 +1,86 @@
+import { consensusRules, type ConsensusRules } from '../../../src/paxos/proposer.ts';
+import { isReservation } from '../../../src/paxos/reservation.ts';
+import { MemoryReplica } from '../../../src/replica/memory/memory-replica.ts';
+import type { Replica, StoredCell, SwapRequest } from '../../../src/replica/replica.ts';
+import type { Control } from './controls.ts';
+import { LyingLogs } from './settlement-links.ts';
+import { believingFollowers, believingLeaders } from './stores.ts';
+
+/** Goes on taking what the old leader has ordered, after it has promised a gateway that takes the key over. */
+class LoyalReplica extends MemoryReplica {
+  readonly #prepared = new Set<number>();
+
+  override prepare(...[ref, ballot, options]: Parameters<Replica['prepare']>) {
+    this.#prepared.add(ballot);
+    return super.prepare(ref, ballot, options);
+  }
+
+  protected override mayTake(row: StoredCell, request: SwapRequest): boolean {
+    const isOrdered =
+      isReservation(request.promises ?? 0) && !this.#prepared.has(request.next.context.get('pi')!);
+    return (isOrdered && !isReservation(row.promised)) || super.mayTake(row, request);
+  }
+}
+
+const without = (rule: keyof ConsensusRules) => () => ({
+  parts: { rules: { ...consensusRules, [rule]: false } },
+});
+
+export const leaderControls: readonly Control[] = [
+  {
+    name: 'a write of an old term is accepted',
+    scenario: 'leader',
+    within: 300,
+    caughtBy: 1,
+    defects: () => ({ replica: (options) => new LoyalReplica(options) }),
+  },
+  {
+    name: 'a leader that has not caught up goes on from its own row',
+    scenario: 'leader',
+    within: 100,
+    caughtBy: 1,
+    defects: without('catchUp'),
+  },
+  {
+    name: 'a read asks the leader, and no majority whether it still is one',
+    scenario: 'leader',
+    within: 100,
+    caughtBy: 1,
+    defects: () => ({ store: believingLeaders }),
+  },
+  {
+    name: 'followers are sent what the leader has not ordered',
+    scenario: 'leader',
+    within: 100,
+    caughtBy: 1,
+    defects: without('leaderFirst'),
+  },
+  {
+    name: 'a lost disk, or an older copy, is not noticed',
+    scenario: 'leader-disks',
+    within: 400,
+    caughtBy: 1,
+    defects: () => ({ unnoticed: true }),
+  },
+  {
+    name: 'a write of an old term is accepted',
+    scenario: 'leader-switched',
+    within: 400,
+    caughtBy: 1,
+    defects: () => ({ replica: (options) => new LoyalReplica(options) }),
+  },
+  {
+    name: 'any follower is taken to be within the bound',
+    scenario: 'followers',
+    within: 20,
+    caughtBy: 1,
+    defects: () => ({ store: believingFollowers }),
+  },
+  {
+    name: 'logs name another writer of every round',
+    scenario: 'resolve-leader',
+    within: 100,
+    caughtBy: 1,
+    defects: () => ({ link: (link) => new LyingLogs(link) }),
+  },
+];

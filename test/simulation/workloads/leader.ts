@@ -1,0 +1,128 @@
+import { reinstated, relieved } from '../../../src/topology/leaders/election.ts';
+import { checkLinearizable } from '../checkers/linearizable.ts';
+import { checkStaleness } from '../checkers/staleness.ts';
+import { Client } from '../client.ts';
+import type { Scenario } from '../scenario.ts';
+import type { World } from '../world/world.ts';
+import { linearizableDisks } from './disks.ts';
+import { contend, linearizable } from './linearizable.ts';
+import { resolveLinearizable } from './resolve.ts';
+
+const keyspace = 'locks';
+/** Mild enough for most writes to go through a leader: where little arrives, every round prepares. */
+const weather = { loss: 0.02, tail: 0.15, nearMs: 8, farMs: 200, duplicate: 0.05 };
+
+/** Gateways that write one key through its leader, while leaders fail, are voted out, are moved, and come home. */
+export const leader: Scenario = {
+  ...linearizable,
+  name: 'leader',
+  promise: 'LEADER',
+  setting: { founders: 3, gateways: 3, weather, requestMs: 700 },
+  faults: {
+    crash: 2,
+    freeze: 2,
+    isolate: 1,
+    oneWay: 2,
+    gatewayCrash: 1,
+    everyMs: 700,
+    lastMs: 600,
+  },
+  repairEveryMs: 30,
+  repairLoops: 2,
+  async setup(world) {
+    await world.createKeyspace('t', keyspace, { replication: 'LEADER' });
+  },
+  clients: (world, thinkMs = 50) =>
+    withOperator(
+      world,
+      Promise.all(Array.from({ length: 6 }, () => contend(world, thinkMs, { count: 20 }))),
+    ),
+  check: (world) => checkLinearizable(world.history.operations),
+};
+
+/** A leader that has forgotten which ballot it gave away must not give it again. */
+export const leaderDisks: Scenario = {
+  ...leader,
+  name: 'leader-disks',
+  promise: 'LEADER, through lost disks and older copies',
+  setting: { ...linearizableDisks.setting, ...leader.setting },
+  faults: linearizableDisks.faults!,
+  clients: (world) => leader.clients(world, 150),
+};
+
+/** The keyspace gets leaders, and loses them again, while it is written; gateways hear of it seconds apart. */
+export const leaderSwitched: Scenario = {
+  ...leader,
+  name: 'leader-switched',
+  promise: 'LINEARIZABLE, while `replication` changes',
+  setup: linearizable.setup,
+  async clients(world) {
+    const switching = async (): Promise<void> => {
+      for (const [nth, replication] of (['LEADER', 'LEADERLESS', 'LEADER'] as const).entries()) {
+        await world.gateways[nth]!.ask((store) =>
+          store.updateKeyspace({ tenant: 't' }, keyspace, { replication }),
+        ).catch(() => undefined);
+        await world.sleep(2_500);
+      }
+    };
+    await Promise.all([switching(), leader.clients(world, 150)]);
+  },
+};
+
+/** Writes of unknown outcome at a leader, settled. */
+export const resolveLeader: Scenario = {
+  ...resolveLinearizable,
+  name: 'resolve-leader',
+  promise: 'outcomes of writes through a leader, settled',
+  setting: { ...leader.setting, gateways: 4 },
+  repairEveryMs: 30,
+  async setup(world) {
+    await world.createKeyspace('t', 'payments', { replication: 'LEADER' });
+  },
+};
+
+/** One writer counts up, and others read from followers. */
+export const followers: Scenario = {
+  ...leader,
+  name: 'followers',
+  promise: '`maxStalenessMs`',
+  checker:
+    'no read lacks a write that is older than its receipt says; no receipt is past its bound',
+  repairEveryMs: 400,
+  clients(world) {
+    const work = async (maxStalenessMs?: number): Promise<void> => {
+      const client = new Client(world, {
+        keyspace,
+        read: 'ONE',
+        write: 'LINEARIZABLE',
+        blind: true,
+        maxStalenessMs,
+      });
+      for (let done = 0; done < 30; done += 1) {
+        await client.think(60);
+        await (maxStalenessMs === undefined
+          ? client.write('k1', world.newValue())
+          : client.read('k1'));
+      }
+    };
+    return withOperator(world, Promise.all([work(), work(0), work(100), work(300), work(2_000)]));
+  },
+  check: (world) => checkStaleness(world.history.operations),
+};
+
+/** Meanwhile an operator moves leaders off replicas, and back, at any gateway. */
+async function withOperator(world: World, clients: Promise<unknown>): Promise<void> {
+  const random = world.chance('leaders');
+  const pick = <T>(all: readonly T[]): T => all[Math.floor(random.next() * all.length)]!;
+  const done = clients.then(() => true);
+  while (
+    !(await Promise.race([done, world.sleep(random.next() * 1_200 * world.options.slowness)]))
+  ) {
+    const { id } = pick(world.servers);
+    pick(world.gateways)
+      .assembled.topology!.keeper.changeLeaders(
+        (found) => reinstated(found, id) ?? relieved(found, { replica: id }),
+      )
+      .catch(() => undefined);
+  }
+}
