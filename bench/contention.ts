@@ -1,83 +1,132 @@
-import type { AssembledStore } from '../src/assembly/store.ts';
-import { StoreError } from '../src/errors.ts';
+import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
 import { startTestCluster } from '../test/support/cluster.ts';
-import { openStore } from '../test/support/store.ts';
+import { Quorate } from '../test/support/quorate.ts';
+import { secretAt } from './harness/load.ts';
+import { post } from './harness/post.ts';
 
 /**
- * How much a counter slows down when many clients increment it by compare-and-set at once, through
- * two gateways, compared with one client alone: in turn, on the same replicas, with `fsync` on.
+ * Many clients increment one counter by compare-and-set, over HTTP and through two gateways, with and without
+ * leaders: in turn, on the same replicas, with `fsync` on. In the end the counter's leader is killed under them.
  *
- * Usage: node bench/contention.ts [rounds] [seconds]
+ * Usage: npm run bench:contention -- [--clients 64] [--rounds 3] [--seconds 5]
  */
-const [rounds = 3, seconds = 10] = process.argv.slice(2).map(Number);
-const clients = 32;
-const me = { tenant: 'bench' };
-const at = { keyspace: 'counters', key: 'one' };
-const linearizable = { level: 'LINEARIZABLE' } as const;
+const { values: given } = parseArgs({
+  options: {
+    clients: { type: 'string', default: '64' },
+    rounds: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '5' },
+  },
+});
+const [clients, rounds, seconds] = [
+  Number(given.clients),
+  Number(given.rounds),
+  Number(given.seconds),
+];
+const kinds = ['LEADERLESS', 'LEADER'] as const;
 
-interface Counted {
-  confirmed: number;
-  refused: number;
-  unknown: number;
+interface Answer {
+  readonly data?: { readonly it: Shown } | null;
 }
+interface Shown {
+  readonly applied?: boolean;
+  readonly entry: { readonly current: { readonly value: number } };
+  readonly receipt: { readonly leader: string };
+}
+
+const shown = 'entry { current { value } } receipt { leader }';
+const queries = {
+  begin: `mutation ($in: String!) { it: put(keyspace: $in, key: "n", value: 0) { ${shown} } }`,
+  get: `query ($in: String!) { it: get(keyspace: $in, key: "n", consistency: LINEARIZABLE) { ${shown} } }`,
+  next: `mutation ($in: String!, $from: JSON!, $to: JSON!) { it: compareAndSet(keyspace: $in, key: "n", expect: { value: $from }, value: $to) { applied ${shown} } }`,
+};
 
 const cluster = await startTestCluster({ settings: { fsync: 'on', synchronous_commit: 'on' } });
-const gateways = [openStore(cluster.replicas), openStore(cluster.replicas)] as const;
+const quorate = new Quorate();
+const origins: string[] = [];
 try {
-  await gateways[0].store.createKeyspace(me, at.keyspace, {});
-  await gateways[0].store.put(me, { ...at, value: '0' }, linearizable);
-  const ratios: number[] = [];
-  for (let round = 1; round <= rounds; round += 1) {
-    const alone = await count(1, seconds / 3);
-    const together = await count(clients, seconds);
-    ratios.push(together / alone);
+  const secretHash = createHash('sha256').update(secretAt(0)).digest('hex');
+  const config = quorate.configure('gateway.json', {
+    replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
+    signingKeys: ['the key that both gateways of the bench share'],
+    listen: { port: 0, host: '127.0.0.1' },
+    auth: { apiKeys: [{ tenant: 'bench', secretHash, role: 'WRITER' }] },
+    keyspaces: kinds.map((name) => ({
+      tenant: 'bench',
+      name,
+      replication: name,
+      minimumWriteLevel: 'LINEARIZABLE',
+    })),
+    logLevel: 'error',
+  });
+  while (origins.length < 2) {
+    const [, port] = await quorate
+      .run(['serve', '--config', config])
+      .says(/ready at http:\/\/[^:]+:(\d+)/, 120_000);
+    origins.push(`http://127.0.0.1:${port}`);
   }
-  const median = ratios.toSorted((a, b) => a - b)[Math.floor(ratios.length / 2)] ?? 0;
-  console.log(`${clients} clients against one, median of ${rounds}: ${median.toFixed(2)}`);
+  for (const kind of kinds) await ask(0, queries.begin, { in: kind });
+  const ratios: number[] = [];
+  for (let round = 0; round <= rounds; round += 1) {
+    console.log(round === 0 ? 'to warm up' : `round ${round}`);
+    const without = await count('LEADERLESS');
+    const led = await count('LEADER');
+    if (round > 0) ratios.push(led / without);
+  }
+  const median = ratios.toSorted((a, b) => a - b)[ratios.length >> 1] ?? NaN;
+  console.log(
+    `${clients} clients, with leaders against without, median of ${rounds}: ${median.toFixed(1)} ×`,
+  );
+  const { leader } = (await present('LEADER')).receipt;
+  console.log(`kill -9 of the leader, ${leader}, after a second`);
+  await Promise.all([count('LEADER'), sleep(1_000).then(() => cluster.kill(leader))]);
 } finally {
-  await Promise.all(gateways.map((gateway) => gateway.close()));
+  await quorate.close();
   await cluster.stop();
 }
+process.exit(0);
 
 /** Confirmed increments a second. Throws when the counter does not say what was confirmed. */
-async function count(howMany: number, forSeconds: number): Promise<number> {
-  const counted: Counted = { confirmed: 0, refused: 0, unknown: 0 };
-  const before = await valueOf(gateways[0]);
-  const untilMs = performance.now() + forSeconds * 1_000;
-  await Promise.all(
-    Array.from({ length: howMany }, (_, index) =>
-      client(gateways[index % 2 === 0 ? 0 : 1], untilMs, counted),
-    ),
-  );
-  const grown = (await valueOf(gateways[1])) - before;
-  const { confirmed, refused, unknown } = counted;
-  if (grown < confirmed || grown > confirmed + unknown) {
+async function count(keyspace: string): Promise<number> {
+  const before = (await present(keyspace)).entry.current.value;
+  const seen = { confirmed: 0, refused: 0, failed: 0, slowestMs: 0, pauseMs: 0 };
+  const writers = new Set<number>();
+  const startMs = performance.now();
+  let lastMs = startMs;
+  const client = async (_: unknown, nth: number): Promise<void> => {
+    for (let from = before; performance.now() < startMs + seconds * 1_000;) {
+      const askedMs = performance.now();
+      const answer = await ask(nth, queries.next, { in: keyspace, from, to: from + 1 });
+      const nowMs = performance.now();
+      seen[answer?.applied ? 'confirmed' : answer ? 'refused' : 'failed'] += 1;
+      seen.slowestMs = Math.max(seen.slowestMs, nowMs - askedMs);
+      from = answer?.entry.current.value ?? from;
+      if (!answer?.applied) continue;
+      writers.add(nth);
+      seen.pauseMs = Math.max(seen.pauseMs, nowMs - lastMs);
+      lastMs = nowMs;
+    }
+  };
+  await Promise.all(Array.from({ length: clients }, client));
+  const { confirmed, refused, failed, slowestMs, pauseMs } = seen;
+  const rate = (1_000 * confirmed) / (performance.now() - startMs);
+  const grown = (await present(keyspace)).entry.current.value - before;
+  if (grown < confirmed || grown > confirmed + failed)
     throw new Error(`the counter grew by ${grown}, and ${confirmed} increments were confirmed`);
-  }
-  const rate = confirmed / forSeconds;
   console.log(
-    `${howMany} clients: ${rate.toFixed(0)}/s confirmed, ${refused} refused, ${unknown} unknown`,
+    `  ${keyspace.padEnd(10)} ${rate.toFixed(0)}/s by ${writers.size} clients, ${refused} refused, ${failed} failed; slowest answer ${slowestMs.toFixed(0)} ms, longest pause ${pauseMs.toFixed(0)} ms`,
   );
   return rate;
 }
 
-async function client(gateway: AssembledStore, untilMs: number, counted: Counted): Promise<void> {
-  let now = await valueOf(gateway);
-  while (performance.now() < untilMs) {
-    try {
-      const what = { ...at, expect: { value: String(now) }, value: String(now + 1) };
-      const { applied, entry } = await gateway.store.compareAndSet(me, what, {});
-      counted[applied ? 'confirmed' : 'refused'] += 1;
-      now = Number(entry.live[0]?.value);
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      if (error.outcome === 'UNKNOWN') counted.unknown += 1;
-      now = await valueOf(gateway);
-    }
-  }
+async function present(keyspace: string): Promise<Shown> {
+  const answer = await ask(0, queries.get, { in: keyspace });
+  if (!answer) throw new Error('the counter cannot be read');
+  return answer;
 }
 
-async function valueOf({ store }: AssembledStore): Promise<number> {
-  const { entry } = await store.get(me, at, linearizable);
-  return Number(entry.live[0]?.value);
+async function ask(nth: number, query: string, variables: object): Promise<Shown | undefined> {
+  const text = await post(origins[nth % origins.length] ?? '', { query, variables });
+  return (JSON.parse(text) as Answer).data?.it;
 }

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { Agent, request } from 'node:http';
 import { parseArgs } from 'node:util';
 import { seededRandom } from '../src/runtime/random.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { Quorate } from '../test/support/quorate.ts';
 import { fill } from './harness/fill.ts';
 import { keyAt, secretAt } from './harness/load.ts';
+import { post } from './harness/post.ts';
 
 /**
  * What clients notice while replicas are added and taken away again: two gateways as processes, real Postgres with
@@ -34,7 +34,6 @@ const [from, to, keys, rounds] = [given.from, given.to, given.keys, given.rounds
 const stretchMs = 10_000;
 const calmMs = 1_000 * Number(given.seconds);
 const random = seededRandom(1);
-const agent = new Agent({ keepAlive: true });
 
 interface Asked {
   readonly kind: 'get' | 'put';
@@ -95,7 +94,6 @@ try {
   await clients;
 } finally {
   isOver = true;
-  agent.destroy();
   await quorate.close();
   await cluster.stop();
 }
@@ -182,7 +180,7 @@ async function stream(kind: Asked['kind'], perSecond: number): Promise<void> {
     if (waitMs > 0.5) await sleep(waitMs);
     const atMs = performance.now();
     const variables = { key: keyAt(Math.floor(random.next() * keys)) };
-    void post(nth % 2, { query, variables })
+    void post(originOf(nth % 2), { query, variables })
       .then((text) => !text.includes('"errors"'))
       .catch(() => false)
       .then((isServed) => {
@@ -194,34 +192,12 @@ async function stream(kind: Asked['kind'], perSecond: number): Promise<void> {
 /** Asks until it is answered: a gateway that has just heard of a database may say that it is not there yet. */
 async function ask<T>(query: string, variables: object): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
-    const text = await post(0, { query, variables });
+    const text = await post(originOf(0), { query, variables });
     const { data, errors } = JSON.parse(text) as { data: T; errors?: { message: string }[] };
     if (!errors) return data;
     if (attempt === 60) throw new Error(errors[0]?.message);
     await sleep(1_000);
   }
-}
-
-function post(gateway: number, body: object): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const headers = {
-      'content-type': 'application/json',
-      authorization: `Bearer ${secretAt(0)}`,
-    };
-    const sent = request(
-      `${originOf(gateway)}/graphql`,
-      { method: 'POST', agent, headers },
-      (got) => {
-        let text = '';
-        got.setEncoding('utf8');
-        got.on('data', (part: string) => (text += part));
-        got.on('end', () => resolve(text));
-        got.on('error', reject);
-      },
-    );
-    sent.on('error', reject);
-    sent.end(JSON.stringify(body));
-  });
 }
 
 function originOf(gateway: number): string {

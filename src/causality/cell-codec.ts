@@ -115,39 +115,51 @@ export function digestOf(cell: Cell): bigint {
     ({ dot, value, expiresAtMs }) =>
       `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs ?? ''}`,
   );
-  const digest = hash(
-    'sha1',
-    `${siblings.join(',')}|${encodeVector(cell.context)}${encodeOutcomes(cell.outcomes)}`,
-    'buffer',
-  ).readBigInt64BE(0);
+  const state = `${siblings.join(',')}|${encodeVector(cell.context)}${encodeOutcomes(cell.outcomes)}`;
+  // By way of text: to make a buffer for the hash costs more than the hash.
+  const digest = BigInt.asIntN(64, BigInt(`0x${hash('sha1', state).slice(0, 16)}`));
   const named = digest === 0n ? 1n : digest;
   digests.set(cell, named);
   return named;
 }
 
+/** The members of `SiblingHeader`, in its order. */
 function encodeSibling(sibling: Sibling): string {
-  const header: SiblingHeader = {
-    dot: [sibling.dot.actor, sibling.dot.counter],
-    writeId: sibling.writeId,
-    at: new Date(sibling.writtenAtUs / 1000).toISOString(),
-    atUs: sibling.writtenAtUs,
-    ...(sibling.expiresAtMs === undefined ? {} : { expiresAtMs: sibling.expiresAtMs }),
-    ...(sibling.dependencies?.length ? { after: sibling.dependencies.map(storedDependency) } : {}),
-    ...(sibling.dependsOnQuorum ? { afterQuorum: true as const } : {}),
-    ...(sibling.lineage ? { lineage: sibling.lineage } : {}),
-    ...(sibling.past?.size ? { past: Object.fromEntries(sibling.past) } : {}),
-    ...(sibling.replaces?.length ? { replaces: sibling.replaces } : {}),
-    ...(sibling.overtook ? { overtook: sibling.overtook } : {}),
-    ...(sibling.follows ? { follows: sibling.follows } : {}),
-    ...(sibling.reserves ? { reserves: sibling.reserves } : {}),
-    ...(sibling.earlier
-      ? { earlier: sibling.earlier.map(({ actor, counter }) => [actor, counter] as const) }
-      : {}),
-    ...(sibling.parts ? { parts: sibling.parts } : {}),
-    ...(sibling.value === null ? { deleted: true as const } : { chars: sibling.value.length }),
-  };
-  const text = JSON.stringify(header).slice(1, -1);
-  return `{"header":${text.length},${text}${valueMark}${sibling.value ?? 'null'}}`;
+  const { dot, writeId, writtenAtUs, dependencies, past, replaces, earlier, value } = sibling;
+  const text =
+    `"dot":[${JSON.stringify(dot.actor)},${dot.counter}],"writeId":${JSON.stringify(writeId)}` +
+    `,"at":"${timeText(writtenAtUs)}","atUs":${writtenAtUs}` +
+    member('expiresAtMs', sibling.expiresAtMs) +
+    (dependencies?.length ? member('after', dependencies.map(storedDependency)) : '') +
+    member('afterQuorum', sibling.dependsOnQuorum) +
+    member('lineage', sibling.lineage) +
+    (past?.size ? member('past', Object.fromEntries(past)) : '') +
+    (replaces?.length ? member('replaces', replaces) : '') +
+    member('overtook', sibling.overtook) +
+    member('follows', sibling.follows) +
+    member('reserves', sibling.reserves) +
+    member(
+      'earlier',
+      earlier?.map(({ actor, counter }) => [actor, counter] as const),
+    ) +
+    member('parts', sibling.parts) +
+    (value === null ? ',"deleted":true' : `,"chars":${value.length}`);
+  return `{"header":${text.length},${text}${valueMark}${value ?? 'null'}}`;
+}
+
+function member<Name extends keyof SiblingHeader>(name: Name, value: SiblingHeader[Name]): string {
+  return value === undefined ? '' : `,"${name}":${JSON.stringify(value)}`;
+}
+
+/** Versions that are written together are of one second, mostly. */
+const lastTime = { second: NaN, text: '' };
+
+function timeText(atUs: number): string {
+  const ms = Math.floor(atUs / 1_000);
+  const second = Math.floor(ms / 1_000);
+  if (second !== lastTime.second)
+    Object.assign(lastTime, { second, text: new Date(ms).toISOString().slice(0, -4) });
+  return `${lastTime.text}${String(ms - second * 1_000).padStart(3, '0')}Z`;
 }
 
 const storedDependency = ({ storageName, key, dots }: Dependency): StoredDependency => ({

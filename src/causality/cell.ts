@@ -11,6 +11,7 @@ import {
 import type { StoredParts } from './stored-parts.ts';
 import {
   covers,
+  includes,
   including,
   merge,
   nothingSeen,
@@ -116,6 +117,7 @@ export const emptyCell: Cell = { siblings: [], context: nothingSeen };
 export function join(a: Cell, b: Cell): Cell {
   if (a === b || b.context.size === 0) return a;
   if (a.context.size === 0) return b;
+  if (hasReplaced(b, a)) return b;
   const inA = new Set(a.siblings.map((sibling) => dotName(sibling.dot)));
   const inB = new Set(b.siblings.map((sibling) => dotName(sibling.dot)));
   const siblings = [
@@ -124,6 +126,12 @@ export function join(a: Cell, b: Cell): Cell {
   ];
   const context = merge(a.context, b.context);
   return { siblings: siblings.sort(byDot), context, ...joinedOutcomes(a, b, context) };
+}
+
+/** The usual case of a write: `later` has seen all of `earlier`, and holds nothing that this one has seen. */
+function hasReplaced(later: Cell, earlier: Cell): boolean {
+  if (later.outcomes || earlier.outcomes || !includes(later.context, earlier.context)) return false;
+  return !later.siblings.some(({ dot }) => covers(earlier.context, dot));
 }
 
 /** The records of both sides; nothing at all where there are none, which is nearly everywhere. */
@@ -166,11 +174,9 @@ export const seenNothing: Seen = { context: nothingSeen, writeIds: [] };
 /** What a reader of this cell has seen. */
 export function seenOf(cell: Cell): Seen {
   const register = registerOf(cell);
-  const ids = [
-    ...(register ? [register.writeId, ...(register.replaces ?? [])] : []),
-    ...shown(cell).flatMap(({ replaces = [] }) => replaces),
-  ];
-  return { context: pastOf(cell), writeIds: [...new Set(ids)] };
+  const ids = new Set(register ? [register.writeId, ...(register.replaces ?? [])] : undefined);
+  for (const { replaces = [] } of shown(cell)) for (const id of replaces) ids.add(id);
+  return { context: pastOf(cell), writeIds: [...ids] };
 }
 
 /** Everything that this state stands for: its context, and what its versions say beyond that. */

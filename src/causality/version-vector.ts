@@ -40,7 +40,7 @@ export function without(seen: VersionVector, actor: string): VersionVector {
 
 /** Whether `a` has seen everything that `b` has. */
 export function includes(a: VersionVector, b: VersionVector): boolean {
-  if (a === b) return true;
+  if (a === b || b.size === 0) return true;
   for (const [actor, counter] of b) if ((a.get(actor) ?? 0) < counter) return false;
   return true;
 }
@@ -48,6 +48,7 @@ export function includes(a: VersionVector, b: VersionVector): boolean {
 /** The canonical text: a JSON object with its actors sorted. Equal vectors have equal texts. */
 export function encodeVector(seen: VersionVector): string {
   if (seen.size === 0) return '{}';
+  if (seen.size === 1) for (const [actor, counter] of seen) return `{"${actor}":${counter}}`;
   const parts = [...seen].sort(([a], [b]) => (a < b ? -1 : 1));
   return `{${parts.map(([actor, counter]) => `"${actor}":${counter}`).join(',')}}`;
 }
@@ -60,6 +61,7 @@ export function decodeVector(text: string): VersionVector {
   if (text === '{}') return nothingSeen;
   // Of one actor, which most are: its name is plain, and stands between quotes.
   const end = text.includes(',') || text.includes('\\') ? -1 : text.indexOf('":');
-  if (end > 0) return new Map([[text.slice(2, end), Number(text.slice(end + 2, -1))]]);
+  if (end > 0)
+    return new Map<string, number>().set(text.slice(2, end), Number(text.slice(end + 2, -1)));
   return new Map(Object.entries(JSON.parse(text) as Record<string, number>));
 }

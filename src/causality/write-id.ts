@@ -26,12 +26,14 @@ const timed = /^([0-9a-f]{8})-([0-9a-f]{4})-7([0-9a-f]{3})-[89ab][0-9a-f]{3}-[0-
 
 /** The name of a write that begins now; `chance` is a UUID of version 4, whose second half it keeps. */
 export function newWriteId(nowUs: number, chance: string): string {
-  const ms = Math.floor(nowUs / 1_000)
-    .toString(16)
-    .padStart(12, '0');
+  const ms = Math.floor(nowUs / 1_000);
   const low = Number.parseInt(chance[0] ?? '0', 16) & 3;
-  const fraction = ((nowUs % 1_000) * 4 + low).toString(16).padStart(3, '0');
-  return `${ms.slice(0, 8)}-${ms.slice(8)}-7${fraction}-${chance.slice(19)}`;
+  const fraction = hex((nowUs % 1_000) * 4 + low, 3);
+  return `${hex(Math.floor(ms / 0x10000), 8)}-${hex(ms % 0x10000, 4)}-7${fraction}-${chance.slice(19)}`;
+}
+
+function hex(number: number, digits: number): string {
+  return number.toString(16).padStart(digits, '0');
 }
 
 /** The name of a write that carries an idempotency key. */

@@ -37,6 +37,7 @@ export class Cluster {
   #lists = new WeakMap<Placement, (PlacedPartition | undefined)[]>();
   /** By the partitions themselves: hashed keyspaces give every range the same ones. */
   #owners = new WeakMap<readonly number[], Owners>();
+  #recorders: Recorders | undefined;
   readonly #hintsFor: HintsFor;
 
   constructor(
@@ -99,6 +100,7 @@ export class Cluster {
     this.#replicas = new Map(replicas.map((replica) => [replica.id, replica]));
     this.#lists = new WeakMap();
     this.#owners = new WeakMap();
+    this.#recorders = undefined;
   }
 
   /** Whether keys lie there by now; not so for one that is only being cleared. */
@@ -122,10 +124,12 @@ export class Cluster {
   /** Those that record proposer numbers: a majority of all members, in both places while data moves. */
   get recorders(): Recorders {
     const { epoch, members, move } = this.#topology;
+    if (this.#recorders?.epoch === epoch) return this.#recorders;
     const replicas = this.members;
     const least = Math.min(members.length, move?.members.length ?? Infinity);
     const all = everyMember(this.#topology).length;
-    return { epoch, replicas, needed: majority(least) + extraOf(all, least) };
+    this.#recorders = { epoch, replicas, needed: majority(least) + extraOf(all, least) };
+    return this.#recorders;
   }
 
   /** `most`: see `countedBy`. */

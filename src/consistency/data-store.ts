@@ -108,7 +108,9 @@ export class DataStore implements Store {
     // Keys that were read as one have one receipt.
     const receipts = [...new Set(reads.map((one) => one.receipt))];
     const receipt = receipts.length > 0 ? combineReceipts(receipts) : this.#receiptOfNone(begun);
-    const entries = keys.flatMap((key) => results.get(key)?.entry ?? []);
+    const entries = keys
+      .map((key) => results.get(key)?.entry)
+      .filter((entry) => entry !== undefined);
     const next = begun.isListed
       ? this.#keeper.afterReads(session, reads, granted)
       : afterMany(begun, entries);

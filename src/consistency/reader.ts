@@ -135,10 +135,10 @@ export class Reader {
   async #readTogether(all: readonly Located[], terms: ReadTerms): Promise<readonly EntryRead[]> {
     const { coordinator } = this.#deps;
     const isAgreed = terms.level.route === 'consensus';
-    const planned = new Map<string, { plan: Plan; ats: Located[] }>();
+    const planned = new Map<number, { plan: Plan; ats: Located[] }>();
     for (const at of all) {
       const plan = isAgreed ? terms.plan : this.#planFor(at, terms);
-      const name = `${plan.need} ${plan.writeBack}`;
+      const name = plan.writeBack ? plan.need : -plan.need;
       const same = planned.get(name);
       if (same) same.ats.push(at);
       else planned.set(name, { plan, ats: [at] });
@@ -148,11 +148,12 @@ export class Reader {
       const usable = isAgreed ? { usable: agree } : {};
       const many = readMany(coordinator, keys, { plan, ...usable });
       const results = await (isForSession(plan, terms) ? forSession(many) : many);
-      return Promise.all(
-        ats.map(async (at, index) => this.#concluded(at, { terms, plan, result: results[index] })),
+      const reads = ats.map((at, index) =>
+        this.#concluded(at, { terms, plan, result: results[index] }),
       );
+      return reads.every(isDone) ? reads : Promise.all(reads.map(async (one) => one));
     });
-    return (await Promise.all(reading)).flat();
+    return (await Promise.all(reading)).reduce((some, more) => some.concat(more), []);
   }
 
   /** A majority is asked where one replica could not tell what the session, or the bound on staleness, asks for. */
@@ -257,6 +258,10 @@ export class Reader {
       ? result
       : this.#completed(at, { terms: next, plan: again, found: result });
   }
+}
+
+function isDone(read: EntryRead | Promise<EntryRead>): read is EntryRead {
+  return !(read instanceof Promise);
 }
 
 function isForSession(plan: Plan, terms: ReadTerms): boolean {

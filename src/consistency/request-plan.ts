@@ -76,7 +76,8 @@ export function grant(
   if (level.strength < levels[minimum].strength)
     throw tooWeak(keyspace, side, { asked: name, minimum });
   const need = needOf(level, side, keyspace.replicationFactor);
-  return { side, name, level, plan: { ...times, need, writeBack: level.writeBack } };
+  const { startMs, deadlineMs } = times;
+  return { side, name, level, plan: { startMs, deadlineMs, need, writeBack: level.writeBack } };
 }
 
 const stalenessMaxMs = 3_600_000;

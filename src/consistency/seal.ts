@@ -100,10 +100,25 @@ function padsOf(key: string): Pads {
   return { inner: pad(0x36), outer: pad(0x5c) };
 }
 
-/** HMAC by two plain hashes: `createHmac` makes an object that costs more than both of them. */
-function hmac({ inner, outer }: Pads, message: string): Buffer {
-  const digest = hash('sha256', Buffer.concat([inner, Buffer.from(message)]), 'buffer');
-  return hash('sha256', Buffer.concat([outer, digest]), 'buffer');
+/**
+ * HMAC by two plain hashes, each answered as text: the object of `createHmac`, and a buffer for a hash, cost more than
+ * the hashing.
+ */
+function hmac({ inner, outer }: Pads, message: string): string {
+  return hashAfter(outer, hashAfter(inner, message, 'utf8'), 'binary');
+}
+
+const scratch = Buffer.alloc(32_768);
+
+function hashAfter(pad: Buffer, text: string, encoding: 'utf8' | 'binary'): string {
+  const bytesMax = blockBytes + 3 * text.length;
+  const into = bytesMax <= scratch.length ? scratch : Buffer.allocUnsafe(bytesMax);
+  into.set(pad);
+  return hash(
+    'sha256',
+    into.subarray(0, blockBytes + into.write(text, blockBytes, encoding)),
+    'binary',
+  );
 }
 
 /** Lengths before the parts: no two different lists of parts may run together into the same text. */
@@ -114,5 +129,5 @@ function messageOf(kind: SealKind, boundTo: readonly string[], payload: string):
 }
 
 function macOf(key: Pads, message: string): Buffer {
-  return hmac(key, message).subarray(0, macBytes);
+  return Buffer.from(hmac(key, message).slice(0, macBytes), 'binary');
 }

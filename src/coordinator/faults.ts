@@ -41,6 +41,9 @@ export function refuseIfTooFewLive(
   { need, sloppy }: Pick<Plan, 'need' | 'sloppy'>,
   subject: Subject,
 ): void {
+  const isWell = ({ replica }: Target): boolean =>
+    replica.state === 'UP' && !replica.isFullFor(key.ref.tenant);
+  if (key.targets.length >= need && key.targets.every(isWell)) return;
   const isRead = subject.verb === 'read';
   const live = isRead ? votersOf(key.targets) : key.targets.filter(isLive);
   const away = key.targets.length - live.length;

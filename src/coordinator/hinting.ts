@@ -85,7 +85,7 @@ export class Hinting {
   }
 
   /** Where hints count, a primary is not waited for as long as it may take. */
-  async patiently<T>(call: Promise<T>, patienceMs: number): Promise<T> {
+  patiently<T>(call: Promise<T>, patienceMs: number): Promise<T> {
     if (this.#request.countsUntilMs === undefined) return call;
     const { clock } = this.#deps;
     const leftMs = Math.max(0, this.#request.countsUntilMs - clock.monotonicMs());

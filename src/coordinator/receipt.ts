@@ -20,7 +20,7 @@ export interface ReplicaOutcome {
 export interface Receipt {
   readonly replicationFactor: number;
   /** Replicas that hold the key, where they are more than that: while it is being moved. */
-  readonly holders?: number;
+  readonly holders?: number | undefined;
   readonly required: number;
   /**
    * Replicas that answered a read, or acknowledged a write, before the answer. Hints never count.

@@ -70,7 +70,7 @@ class Scatter<T> {
   /** Half of the time that there was to begin with. */
   #halfMs = 0;
   /** Targets that another replica may stand in for, and whether one does. */
-  readonly #standIns = new Map<Attempt<T>, 'open' | 'counts'>();
+  #standIns: Map<Attempt<T>, 'open' | 'counts'> | undefined;
   #next = 0;
   #open = 0;
   #done = false;
@@ -193,10 +193,11 @@ class Scatter<T> {
     const standIn = this.#options.missed?.(attempt);
     if (!standIn) return;
     this.#open += 1;
-    this.#standIns.set(attempt, 'open');
+    const standIns = (this.#standIns ??= new Map());
+    standIns.set(attempt, 'open');
     void standIn.then((counts) => {
-      if (counts) this.#standIns.set(attempt, 'counts');
-      else this.#standIns.delete(attempt);
+      if (counts) standIns.set(attempt, 'counts');
+      else standIns.delete(attempt);
       this.#open -= 1;
       this.#judge();
       if (this.#open === 0) this.#allSettled(this.#attempts);
@@ -210,7 +211,7 @@ class Scatter<T> {
       return this.#finish('met');
     let [acks, faults] = [0, 0];
     for (const attempt of this.#attempts) {
-      const standIn = this.#standIns.get(attempt);
+      const standIn = this.#standIns?.get(attempt);
       if (isGood(attempt) || standIn === 'counts') acks += 1;
       else if (isFault(attempt) && !standIn) faults += 1;
     }
@@ -257,14 +258,16 @@ export function outcomeOf(
   status: ReplicaStatus = attempt.status,
 ): ReplicaOutcome {
   const { replica, role } = attempt.target;
-  return {
+  const reason = attempt.fault?.message ?? reasons[status];
+  const line: { -readonly [Name in keyof ReplicaOutcome]: ReplicaOutcome[Name] } = {
     replica: replica.id,
-    ...(replica.zone === undefined ? {} : { zone: replica.zone }),
     role: role === 'primary' ? 'PRIMARY' : 'FALLBACK',
     status,
-    ...(attempt.elapsedMs === undefined ? {} : { elapsedMs: roundedMs(attempt.elapsedMs) }),
-    ...(attempt.fault === undefined ? reasonOfStatus(status) : { reason: attempt.fault.message }),
   };
+  if (replica.zone !== undefined) line.zone = replica.zone;
+  if (attempt.elapsedMs !== undefined) line.elapsedMs = roundedMs(attempt.elapsedMs);
+  if (reason !== undefined) line.reason = reason;
+  return line;
 }
 
 /** Microseconds are as fine as any clock here is. */
@@ -272,9 +275,8 @@ export function roundedMs(ms: number): number {
   return Math.round(ms * 1000) / 1000;
 }
 
-function reasonOfStatus(status: ReplicaStatus): { reason?: string } {
-  if (status === 'PENDING') return { reason: 'had not answered yet when the answer was given' };
-  if (status === 'TIMEOUT') return { reason: 'no answer in time' };
-  if (status === 'REFUSED') return { reason: 'a newer ballot was promised there' };
-  return {};
-}
+const reasons: Partial<Record<ReplicaStatus, string>> = {
+  PENDING: 'had not answered yet when the answer was given',
+  TIMEOUT: 'no answer in time',
+  REFUSED: 'a newer ballot was promised there',
+};

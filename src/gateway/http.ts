@@ -206,7 +206,8 @@ function createRouter(routes: Routes) {
   const console = createConsole();
 
   return (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const [path = '/'] = (request.url ?? '/').split('?', 1);
+    const { url = '/' } = request;
+    const path = url.includes('?') ? url.slice(0, url.indexOf('?')) : url;
     const isPost = path === '/graphql' && request.method === 'POST';
     return isPost ? serveGraphql(request, response) : serveOther(path, request, response);
   };

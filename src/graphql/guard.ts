@@ -80,7 +80,7 @@ function guarded(resolve: Resolver, rule: FieldRule | undefined): Resolver {
       // A refusal is recorded as one, by the engine.
       if (code !== 'FORBIDDEN' && isAct(info.operation.operation, rule))
         await recordAct(context, { field, args, outcome: code, answer });
-      context.metrics.requests.inc({ ...labels, code });
+      context.metrics.requests.inc({ field, level: labels.level, code });
       const seconds = (context.clock.monotonicMs() - startedMs) / 1000;
       if (info.operation.operation !== OperationTypeNode.SUBSCRIPTION)
         context.metrics.requestSeconds.observe(labels, seconds);

@@ -27,9 +27,9 @@ export class Reads {
 
   load(request: ReadRequest): Promise<EntryAnswer> {
     if (!this.#first) {
-      const { asked, ...what } = request;
-      const answer = this.#store.get(this.#principal, what, asked);
-      this.#first = { ...request, answer };
+      const { keyspace, key, asked } = request;
+      const answer = this.#store.get(this.#principal, { keyspace, key }, asked);
+      this.#first = { keyspace, key, asked, answer };
       return answer;
     }
     this.#others ??= new DataLoader<ReadRequest, EntryAnswer, string>(

@@ -39,6 +39,7 @@ export function withKnownOutcomes(state: Cell): Cell {
  * tell the line of the ballot, a record does.
  */
 export function carrying(cell: Cell, before: Line, ballot: number): Cell {
+  if (!cell.outcomes && registerOf(cell)) return cell;
   const outcomes = new Map<string, OutcomeRecord>();
   for (const [id, record] of cell.outcomes ?? []) {
     const stands = record.ballot === ballot || isInLine(before, record.ballot ?? 0);
@@ -77,9 +78,9 @@ export function withSettlement(
  * its ballot may or may not have been chosen.
  */
 export function shownState(state: Cell, ballot: number): Cell {
-  if (![...(state.outcomes?.values() ?? [])].some(({ settlement }) => settlement)) return state;
+  if (!state.outcomes?.values().some(({ settlement }) => settlement)) return state;
   const line = lineOf(state);
-  const records = [...(state.outcomes ?? [])].map(([id, record]) => {
+  const records = [...state.outcomes].map(([id, record]) => {
     const { ballot: own, settlement, ...rest } = record;
     const isFact = own === ballot || isInLine(line, own ?? 0);
     if (!settlement || !isFact) return [id, record] as const;

@@ -28,8 +28,11 @@ export function isReservation(promised: number): boolean {
 }
 
 /** Whether this replica's row still keeps the reserved ballots from all other proposers. */
-export function keepsReservation(row: { readonly cell: Cell; readonly promised: number }): boolean {
-  return row.promised === reservationOf(row.cell)?.ballot;
+export function keepsReservation(row: {
+  readonly cell: Cell;
+  readonly promised?: number | undefined;
+}): boolean {
+  return row.promised !== undefined && row.promised === reservationOf(row.cell)?.ballot;
 }
 
 /** The leader of a key: that of the later term. So the term of a key never decreases. */

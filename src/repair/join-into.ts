@@ -1,7 +1,7 @@
 import { ballotOf, ordinaryPart, type Cell } from '../causality/cell.ts';
 import { digestOf } from '../causality/cell-codec.ts';
 import type { Convergence } from '../causality/convergence.ts';
-import { keepsReservation, reservationOf } from '../paxos/reservation.ts';
+import { reservationOf } from '../paxos/reservation.ts';
 import {
   absentCell,
   ReplicaError,
@@ -24,8 +24,8 @@ export type JoinOutcome =
       readonly wrote: boolean;
       /** See `JoinRequest.retiresAs`. */
       readonly retired?: boolean;
-      /** The replica keeps what the cell's consensus version has reserved. */
-      readonly reserved?: true | undefined;
+      /** What the row has promised by now, where that is known. */
+      readonly promised?: number | undefined;
     }
   | {
       readonly status: 'refused';
@@ -41,7 +41,7 @@ export interface JoinRequest {
    * What the replica is believed to hold. Only an assumption: a wrong one costs one more round
    * trip, never a lost version.
    */
-  readonly guess?: Pick<StoredCell, 'cell' | 'digest'>;
+  readonly guess?: Pick<StoredCell, 'cell' | 'digest'> | undefined;
   /**
    * Paxos accept: refused by a replica that has gone past this ballot, which an ordinary join would
    * not mind, and by any other incarnation than the one that promised.
@@ -76,7 +76,7 @@ export async function joinInto(
   request: JoinRequest,
   options: CallOptions,
 ): Promise<JoinOutcome> {
-  const { ref, cell, convergence, accept } = request;
+  const { ref, cell, convergence, accept, guess = absentCell } = request;
   if (cell.context.size === 0) return { status: 'joined', cell, wrote: false };
   const stamp = convergence.stampOf(cell);
   // A cell that carries outcomes is joined by swap: a blind upsert would drop those that the
@@ -87,37 +87,21 @@ export async function joinInto(
   }
   let found: StoredCell | undefined;
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const known = found ?? request.guess ?? absentCell;
-    const promisedTo = accept && overtaken(accept, known.cell, found);
+    const known = found ?? guess;
+    const promisedTo = overtaken(request, known.cell, found);
     if (promisedTo) return { status: 'refused', promised: promisedTo, tookOrdinary: false };
     const next = convergence.join(known.cell, cell);
     if (digestOf(next) === found?.digest)
-      return {
-        status: 'joined',
-        cell: next,
-        wrote: false,
-        reserved: keepsReservation(found) || undefined,
-      };
-    // A reservation is promised with its version, whichever path brings that.
-    const reservation = ballotOf(next) > ballotOf(known.cell) ? reservationOf(next) : undefined;
-    const retires = digestOf(next) === request.retiresAs;
-    const swap: SwapRequest = {
-      expected: known.digest,
-      previous: known.cell,
-      next,
-      stamp: convergence.stampOf(next),
-      retires,
-      acceptedBy: accept?.by,
-      promises: reservation?.ballot ?? accept?.promises,
-    };
+      return { status: 'joined', cell: next, wrote: false, promised: found.promised };
+    const swap = swapOf(request, known, next);
     const result = await store.swap(ref, swap, options);
     if (result.status === 'swapped')
       return {
         status: 'joined',
         cell: next,
         wrote: true,
-        retired: retires,
-        reserved: reservation && true,
+        retired: swap.retires === true,
+        promised: swap.promises,
       };
     if (result.status === 'promised' && ballotOf(next) > ballotOf(result.current.cell)) {
       const { promised } = result;
@@ -135,11 +119,37 @@ export async function joinInto(
   );
 }
 
-/** The ballot that an accept must come after, where the row has gone another way. */
-function overtaken(accept: Accept, known: Cell, found: StoredCell | undefined): number | undefined {
+function swapOf(
+  { convergence, accept, retiresAs }: JoinRequest,
+  known: Pick<StoredCell, 'cell' | 'digest'>,
+  next: Cell,
+): SwapRequest {
+  // A reservation is promised with its version, whichever path brings that.
+  const reservation = ballotOf(next) > ballotOf(known.cell) ? reservationOf(next) : undefined;
+  return {
+    expected: known.digest,
+    previous: known.cell,
+    next,
+    stamp: convergence.stampOf(next),
+    retires: digestOf(next) === retiresAs,
+    acceptedBy: accept?.by,
+    promises: reservation?.ballot ?? accept?.promises,
+  };
+}
+
+/** The ballot that an accept must come after, where the row has gone another way. `found`: what the replica has said. */
+function overtaken(
+  { accept, cell }: JoinRequest,
+  known: Cell,
+  found: StoredCell | undefined,
+): number | undefined {
+  if (!accept) return undefined;
   const ballot = ballotOf(known);
   if (ballot > accept.ballot) return ballot;
-  if (!found || ballot === accept.ballot) return undefined;
+  if (!found) return undefined;
+  // A gateway that had our proposer number days ago may have left another version under a reserved ballot.
+  if (ballot === accept.ballot)
+    return reservationOf(known)?.ballot === reservationOf(cell)?.ballot ? undefined : ballot;
   if (found.promised > accept.ballot) return found.promised;
   return accept.exact ? accept.ballot : undefined;
 }

@@ -142,14 +142,14 @@ export class SessionKeeper {
     { level, plan }: { level: Level; plan: Plan },
   ): Session {
     if (isForgotten(level, plan)) return session;
-    const shown = reads.flatMap(({ entry, receipt }): Shown[] => {
+    const found = reads.filter(({ entry }) => entry.cell.siblings.length > 0);
+    const shown = found.map(({ entry, receipt }): Shown => {
       const { siblings: versions } = entry.cell;
-      if (versions.length === 0) return [];
       const { reflects } = policies[entry.keyspace.conflicts];
       const areEverywhere = (dots: VersionVector): boolean =>
         isEverywhere(level, receipt) && reflects(entry.cell, dots);
       const isOfQuorum = receipt.required >= majority(entry.keyspace.replicationFactor);
-      return [{ at: place(entry), versions, areEverywhere, isOfQuorum }];
+      return { at: place(entry), versions, areEverywhere, isOfQuorum };
     });
     return shown.length === 0 ? session : afterShown(session, shown);
   }

@@ -64,12 +64,10 @@ export async function accept(
       const promiser = what.known(replica.id);
       const by = replica.votes ? (promiser?.by ?? replica.incarnation) : undefined;
       const exact = what.isKept && promiser?.by !== undefined;
-      const request = { ref: key.ref, convergence, cell, ...guessOf(promiser) };
       const vote = by === undefined ? undefined : { by, ballot: what.ballot, promises, exact };
+      const request = { ref: key.ref, convergence, cell, guess: promiser?.stored, accept: vote };
       const taken = first?.target.replica === replica ? first.reply : undefined;
-      const sent = taken
-        ? Promise.resolve(taken)
-        : acceptAt(replica, { ...request, accept: vote }, plan);
+      const sent = taken ? Promise.resolve(taken) : acceptAt(replica, request, plan);
       const outcome = await hinting.watch(sent, ({ status }) => status === 'joined');
       deletion?.joined(replica, outcome);
       // Only a swap takes the promise along, and only of what it has stored.
@@ -96,10 +94,6 @@ async function acceptAt(
   const outcome = await joinInto(replica, request, options);
   if (request.accept) return outcome;
   throw new ReplicaError('REFUSED', replica.reason, true);
-}
-
-function guessOf(promiser: Promiser | undefined): Pick<JoinRequest, 'guess'> {
-  return promiser ? { guess: promiser.stored } : {};
 }
 
 /**

@@ -32,7 +32,10 @@ export interface Waiting extends Proposed {
 export function answerAll(
   clock: Clock,
   key: PlacedKey,
-  what: Tried<Waiting> & { attempts: readonly Attempt<unknown>[]; accepted?: readonly Cell[] },
+  what: Pick<Tried<Waiting>, 'group' | 'plan'> & {
+    attempts: readonly Attempt<unknown>[];
+    accepted?: readonly Cell[];
+  },
 ): true {
   const { group, plan, attempts, accepted = [] } = what;
   group.forEach((waiting, index) => {
@@ -53,6 +56,7 @@ export function answerAll(
 
 /** With what the replicas that accepted remember of idempotent writes beside what was proposed. */
 function withOutcomesOf(cell: Cell, accepted: readonly Cell[]): Cell {
+  if (!accepted.some(({ outcomes }) => outcomes)) return cell;
   return accepted.reduce(
     (known, one) => ({ ...known, ...joinedOutcomes(known, one, known.context) }),
     cell,

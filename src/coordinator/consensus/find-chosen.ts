@@ -82,10 +82,10 @@ async function catchUp(
       const guess = rows.get(target);
       if (guess?.digest === digest) return { holds: true, reserved: keepsReservation(guess) };
       const accept = { ballot: ballotOf(cell), by: replica.incarnation ?? '' };
-      const request = { ref, convergence, cell, accept, ...(guess && { guess }) };
+      const request = { ref, convergence, cell, accept, guess };
       const outcome = await joinInto(replica, request, plan);
       const holds = outcome.status === 'joined';
-      return { holds, reserved: holds && outcome.reserved === true };
+      return { holds, reserved: holds && keepsReservation(outcome) };
     },
     accepts: ({ holds }) => holds,
   });

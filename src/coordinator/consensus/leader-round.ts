@@ -1,9 +1,15 @@
 import { ballotTimeUs, proposerOf } from '../../causality/ballot.ts';
-import { ballotOf, registerOf, type Cell, type Reservation } from '../../causality/cell.ts';
+import { ballotOf, type Cell, type Reservation } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import { lineOf } from '../../paxos/lineage.ts';
 import type { Step } from '../../paxos/proposal.ts';
-import { officeFor, reservationOf, reserve, type Office } from '../../paxos/reservation.ts';
+import {
+  keepsReservation,
+  officeFor,
+  reservationOf,
+  reserve,
+  type Office,
+} from '../../paxos/reservation.ts';
 import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import { patienceFor } from '../patience.ts';
@@ -13,7 +19,15 @@ import type { Known } from '../write/cell-memory.ts';
 import { accept } from './accept.ts';
 import { answerAll, giveUp, type Waiting } from './consensus-call.ts';
 import { findChosen } from './find-chosen.ts';
-import { accepted, notAccepted, planOf, type Accept, type Run, type RunDeps } from './run.ts';
+import {
+  accepted,
+  isNowhere,
+  notAccepted,
+  planOf,
+  type Accept,
+  type Run,
+  type RunDeps,
+} from './run.ts';
 
 /** `overtaken`: another gateway came first. `failed`: it takes a round with a prepare. */
 type Ended = 'settled' | 'overtaken' | 'failed';
@@ -112,7 +126,7 @@ export function officeOf(run: Run, state: Cell): Office | undefined {
 /** No follower hears of a version, not by a hint either, before the leader has said that it holds it. */
 async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise<Ended> {
   const { ballots, metrics, rules } = deps;
-  const { key, proposal } = run;
+  const { key } = run;
   const { cell, ballot } = step;
   const [first] = rules.leaderFirst ? (await acceptAtLeader(deps, run, turn, cell)).attempts : [];
   let attempts = first ? [first] : [];
@@ -137,7 +151,7 @@ async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise
     attempts = [...attempts, ...round.attempts.filter(({ target }) => target !== first?.target)];
   } else if (first.reply) metrics.leaderRounds.inc({ result: 'overtaken' });
   notAccepted(run, step, attempts);
-  if (proposal.isHalfAccepted) ballots.spend(key.ref, ballot);
+  if (!isNowhere(attempts)) ballots.spend(key.ref, ballot);
   const isOvertaken = attempts.some(({ reply }) => reply?.status === 'refused');
   return isOvertaken && !run.isOver ? 'overtaken' : 'failed';
 }
@@ -166,14 +180,7 @@ function acceptAtLeader(
     clock,
     plan,
     atOnce: 1,
-    call: async ({ replica }): Promise<JoinOutcome> => {
-      const outcome = await joinInto(replica, request, plan);
-      // A gateway that had our proposer number days ago may have left a version under this very ballot.
-      const isOther =
-        outcome.status === 'joined' &&
-        registerOf(outcome.cell)?.writeId !== registerOf(cell)?.writeId;
-      return isOther ? { status: 'refused', promised: ballot, tookOrdinary: false } : outcome;
-    },
+    call: ({ replica }) => joinInto(replica, request, plan),
     accepts: ({ status }) => status === 'joined',
   });
 }
@@ -192,7 +199,7 @@ export function rememberReserved(
     ({ reply }) =>
       reply?.status === 'joined' &&
       reply.wrote &&
-      reply.reserved &&
+      keepsReservation(reply) &&
       digestOf(reply.cell) === digest,
   );
   const own = proposerOf(ballotOf(cell));

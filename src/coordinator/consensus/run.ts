@@ -1,3 +1,4 @@
+import type { Cell } from '../../causality/cell.ts';
 import type { Proposal, Step } from '../../paxos/proposal.ts';
 import type { ConsensusRules } from '../../paxos/proposer.ts';
 import type { JoinOutcome } from '../../repair/join-into.ts';
@@ -51,8 +52,9 @@ export function accepted(
   { tried }: Accept,
   { attempts, replies }: Round<JoinOutcome>,
 ): true {
-  const cells = replies.flatMap(({ reply }) => (reply?.status === 'joined' ? [reply.cell] : []));
-  return answerAll(clock, key, { ...tried, attempts, accepted: cells });
+  const cells: Cell[] = [];
+  for (const { reply } of replies) if (reply?.status === 'joined') cells.push(reply.cell);
+  return answerAll(clock, key, { group: tried.group, plan: tried.plan, attempts, accepted: cells });
 }
 
 /** No majority has: the proposal learns why, and whether a replica may hold it all the same. */
@@ -67,9 +69,14 @@ export function notAccepted(
     refusals: attempts.flatMap(({ reply }) =>
       reply?.status === 'refused' ? [reply.promised] : [],
     ),
-    isNowhere: attempts.every(
-      ({ reply, fault }) => reply?.status === 'refused' || fault?.maybeApplied === false,
-    ),
+    isNowhere: isNowhere(attempts),
   });
   return false;
+}
+
+/** Whether certainly no replica has taken what was sent. */
+export function isNowhere(attempts: readonly Attempt<JoinOutcome>[]): boolean {
+  return attempts.every(
+    ({ reply, fault }) => reply?.status === 'refused' || fault?.maybeApplied === false,
+  );
 }

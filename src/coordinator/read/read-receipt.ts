@@ -30,7 +30,7 @@ export function readReceipt(
   };
   return {
     replicationFactor: key.replicationFactor,
-    ...(plan.extra ? { holders: key.targets.length } : {}),
+    holders: plan.extra ? key.targets.length : undefined,
     required: plan.need - (plan.extra ?? 0),
     answered: round.attempts.filter(({ reply }) => reply).length,
     stale: round.attempts.filter(({ reply }) => reply && isBehind(reply)).length,

@@ -166,6 +166,7 @@ async function liftDoubt(
 
 /** Versions that `cell` shows, and that may be fenced, by what the replicas that hold it now know. */
 export function doubtsOf(cell: Cell, held: readonly Cell[]): readonly string[] {
+  if (!cell.outcomes && held.length === 0) return [];
   const shown = visible(cell);
   return [cell, ...held].flatMap((known) => {
     const doubted = doubtedIn(known);
@@ -225,7 +226,8 @@ async function ask(deps: Deps, key: PlacedKey, target: Target): Promise<Holding[
 }
 
 export function holdingsOf(attempts: readonly Attempt<StoredCell>[]): Holding[] {
-  return attempts.flatMap(({ target, reply }) =>
-    reply ? [{ store: target.replica, stored: reply }] : [],
-  );
+  const holdings: Holding[] = [];
+  for (const { target, reply } of attempts)
+    if (reply) holdings.push({ store: target.replica, stored: reply });
+  return holdings;
 }

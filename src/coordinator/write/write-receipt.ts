@@ -11,7 +11,7 @@ export function writeReceipt(
 ): Receipt {
   return {
     replicationFactor: key.replicationFactor,
-    ...(plan.extra ? { holders: key.targets.length } : {}),
+    holders: plan.extra ? key.targets.length : undefined,
     required: plan.need - (plan.extra ?? 0),
     answered: attempts.filter(({ status }) => status === 'OK').length,
     stale: 0,

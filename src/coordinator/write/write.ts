@@ -228,12 +228,13 @@ async function keepNewest(
   deps.hints.follow(round.settled);
   deps.metrics.quorums.inc({ kind: 'write', verdict: round.verdict });
   if (round.verdict !== 'met') throw newestFailure(key, { plan, cell }, { round, hinting });
-  refuseDisputed(
-    change,
-    round.replies.flatMap(({ reply }) => (reply?.cell ? [reply.cell] : [])),
-  );
-  const losses = round.replies.flatMap(({ reply }) => (reply?.stored === false ? [reply] : []));
-  const winners = losses.flatMap(({ by }) => by ?? []);
+  if (change.retryable)
+    refuseDisputed(
+      change,
+      round.replies.flatMap(({ reply }) => reply?.cell ?? []),
+    );
+  const losses = round.replies.filter(({ reply }) => reply?.stored === false);
+  const winners = losses.flatMap(({ reply }) => reply?.by ?? []);
   for (const winner of winners) observeStamp(deps, winner);
   const isKnown = losses.length > 0 && winners.length === losses.length;
   return {

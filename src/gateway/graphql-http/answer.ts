@@ -77,7 +77,7 @@ export function send(
   const length = Buffer.byteLength(text);
   const headers = ['content-type', `${type}; charset=utf-8`, 'content-length', String(length)];
   if (isGet) headers.push('cache-control', 'no-store'); // what was read may have changed since
-  if (!isList) headers.push(...headersOf(outcome).flat());
+  if (!isList) for (const [name, value] of headersOf(outcome)) headers.push(name, value);
   // As a text it leaves in one piece with the headers.
   response.writeHead(status, headers);
   // All of ASCII is the same in both, and is written out without being coded.

@@ -36,11 +36,16 @@ export function* selectedFields(
 }
 
 /** Whether a field of entries is answered with values, and not only with keys and what is known of them. */
-export function showsValues({
-  fieldNodes,
-  fragments,
-  variableValues,
-}: GraphQLResolveInfo): boolean {
+export function showsValues(info: GraphQLResolveInfo): boolean {
+  const shows = showing.get(info.fieldNodes) ?? selectsValue(info);
+  // Only a compiled document asks with the same list again, and no variable decides what that one selects.
+  showing.set(info.fieldNodes, shows);
+  return shows;
+}
+
+const showing = new WeakMap<readonly FieldNode[], boolean>();
+
+function selectsValue({ fieldNodes, fragments, variableValues }: GraphQLResolveInfo): boolean {
   const within = { fragments, variables: variableValues };
   // Fragments may spread each other many times over: each selection is looked at once.
   const seen = new Set<SelectionSetNode>();

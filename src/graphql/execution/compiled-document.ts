@@ -50,6 +50,8 @@ export interface FieldPlan {
   readonly parent: GraphQLObjectType;
   /** Undefined: a property of the source, or what it returns when it is a function. */
   readonly resolve: GraphQLFieldResolver<unknown, unknown> | undefined;
+  /** The same, where it looks at nothing but its source: nothing else need be put together for it. */
+  readonly read?: ((source: unknown) => unknown) | undefined;
   readonly args: ArgumentsPlan | undefined;
   readonly value: ValuePlan;
 }
@@ -167,7 +169,9 @@ class Compiler {
     const inner = nodes.flatMap(({ selectionSet }) => selectionSet ?? []);
     const value = this.#value(field.type, inner);
     const args = planArguments(field, node);
-    return { key, label: labelOf(key), nodes, field, parent, resolve, args, value };
+    const read =
+      resolve?.length === 1 && field.args.length === 0 ? (resolve as FieldPlan['read']) : undefined;
+    return { key, label: labelOf(key), nodes, field, parent, resolve, read, args, value };
   }
 
   #value(type: GraphQLOutputType, inner: readonly SelectionSetNode[]): ValuePlan {

@@ -2,24 +2,26 @@ import {
   getNullableType,
   getVariableValues,
   isLeafType,
+  isListType,
   isNonNullType,
   typeFromAST,
   type GraphQLError,
-  type GraphQLLeafType,
   type GraphQLSchema,
+  type GraphQLType,
   type OperationDefinitionNode,
 } from 'graphql';
 
 type Values = Readonly<Record<string, unknown>>;
 
-/** A variable whose values are scalars or words of an enum. */
+/** A variable whose values are scalars or words of an enum, or lists of them. */
 export interface LeafVariable {
   readonly name: string;
-  readonly type: GraphQLLeafType;
+  /** Undefined, or an error, for a value that does not fit. */
+  readonly parse: (value: unknown) => unknown;
   readonly isRequired: boolean;
 }
 
-/** Undefined where one is a list or an object, or has a default: then graphql-js coerces them. */
+/** Undefined where one holds an object, or has a default: then graphql-js coerces them. */
 export function planVariables(
   schema: GraphQLSchema,
   { variableDefinitions = [] }: OperationDefinitionNode,
@@ -27,11 +29,22 @@ export function planVariables(
   const plan = variableDefinitions.flatMap((definition): LeafVariable[] => {
     const { name } = definition.variable;
     const given = typeFromAST(schema, definition.type);
-    const type = getNullableType(given);
-    if (definition.defaultValue || !isLeafType(type) || name.value === '__proto__') return [];
-    return [{ name: name.value, type, isRequired: isNonNullType(given) }];
+    const parse = parserOf(getNullableType(given));
+    if (definition.defaultValue || !parse || name.value === '__proto__') return [];
+    return [{ name: name.value, parse, isRequired: isNonNullType(given) }];
   });
   return plan.length === variableDefinitions.length ? plan : undefined;
+}
+
+function parserOf(type: GraphQLType | undefined): LeafVariable['parse'] | undefined {
+  if (isLeafType(type)) return (value): unknown => type.parseValue(value);
+  const parse = isListType(type) ? parserOf(getNullableType(type.ofType)) : undefined;
+  if (!parse) return undefined;
+  return (value) => {
+    if (!Array.isArray(value) || value.includes(null)) return undefined;
+    const items = value.map(parse);
+    return items.includes(undefined) ? undefined : items;
+  };
 }
 
 const coercionErrorsMax = 50;
@@ -63,7 +76,7 @@ function coercedLeaves(
   given: Values,
 ): Record<string, unknown> | undefined {
   const coerced: Record<string, unknown> = {};
-  for (const { name, type, isRequired } of plan) {
+  for (const { name, parse, isRequired } of plan) {
     const value = Object.hasOwn(given, name) ? given[name] : undefined;
     if (value === undefined || value === null) {
       if (isRequired) return undefined;
@@ -71,7 +84,7 @@ function coercedLeaves(
       continue;
     }
     try {
-      const parsed: unknown = type.parseValue(value);
+      const parsed = parse(value);
       if (parsed === undefined) return undefined;
       coerced[name] = parsed;
     } catch {

@@ -138,7 +138,8 @@ function settledValue(found: unknown, where: Where): unknown {
 
 function resolved(field: FieldPlan, path: Path, { source, run }: At): unknown {
   if (field.value.kind === 'typeName') return field.value.name;
-  const { resolve } = field;
+  const { resolve, read } = field;
+  if (read) return read(source);
   if (!resolve) {
     const own = (source as Data | null | undefined)?.[field.field.name];
     if (typeof own !== 'function') return own;
@@ -224,10 +225,12 @@ function listOf(plan: ValuePlan, value: unknown, where: Where): unknown {
     const name = `${where.field.parent.name}.${where.field.field.name}`;
     throw new GraphQLError(`Expected Iterable, but did not find one for field "${name}".`);
   }
-  const items = Array.from(value, (item, index) => {
-    const path = { prev: where.path, key: index, typename: undefined };
-    return itemOf(plan, item, { ...where, path });
-  });
+  const { field, run } = where;
+  const items: unknown[] = [];
+  for (const item of value) {
+    const path = { prev: where.path, key: items.length, typename: undefined };
+    items.push(itemOf(plan, item, { field, path, run }));
+  }
   return items.some(isPromise) ? Promise.all(items) : items;
 }
 
@@ -248,5 +251,7 @@ function isList(value: unknown): value is Iterable<unknown> {
 }
 
 function isPromise(value: unknown): value is Promise<unknown> {
-  return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
+  return (
+    typeof value === 'object' && typeof (value as { then?: unknown } | null)?.then === 'function'
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * A column of parameters as Postgres reads an array. `pg` does the same for any type and any nesting,
- * at several times the cost; a batch has up to sixteen columns of plain values.
+ * A column of parameters as Postgres reads an array, for the types that are not sent in binary. `pg` does the same
+ * for any type and any nesting, at several times the cost.
  */
 export function arrayText(column: readonly unknown[]): string {
   return `{${column.map(elementText).join(',')}}`;
@@ -20,7 +20,6 @@ function elementText(value: unknown): string {
   }
 }
 
-/** By plain texts: a pattern takes twice as long, and what a cell is stored as is full of quotes. */
 function escaped(text: string): string {
   const plain = text.includes('\\') ? text.replaceAll('\\', '\\\\') : text;
   return plain.includes('"') ? plain.replaceAll('"', '\\"') : plain;

@@ -172,10 +172,8 @@ export const readKind: CallKind<ReadCall, readonly BriefCell[]> = {
     const rowOf = placed(rows);
     let before = 0;
     return calls.map(({ refs, shared }) => {
-      const own = rowOf.slice(before + 1, before + 1 + refs.length);
-      before += refs.length;
-      const texts = own.flatMap((row) => (row ? [row[1] as string | null] : []));
-      return texts.length === refs.length ? cellsIn(texts, shared) : absentRow();
+      const texts = refs.map(() => rowOf[(before += 1)]?.[1]);
+      return texts.includes(undefined) ? absentRow() : cellsIn(texts as (string | null)[], shared);
     });
   },
 };

@@ -2,10 +2,10 @@ import pg from 'pg';
 import type { Cancel, Clock } from '../../runtime/clock.ts';
 import { NotOpened, ReplicaError } from '../replica.ts';
 import type { ReplicaIdentity } from '../identity.ts';
-import { arrayText } from './array-text.ts';
 import { clockOffset, type ClockReading } from './clock-offset.ts';
 import { codeOf, faultOf } from './faults.ts';
 import { identityOf } from './identity-rows.ts';
+import { parametersOf } from './parameters.ts';
 import { dropSession, openSession, streamOf } from './session.ts';
 import { identify } from './statements/identity-statements.ts';
 import { endWhenAbandoned, type Statement } from './statements/statements.ts';
@@ -220,7 +220,7 @@ async function query(
   statement: Statement,
   values: readonly unknown[],
 ): Promise<readonly Row[]> {
-  const written = values.map((value) => (Array.isArray(value) ? arrayText(value) : value));
+  const written = parametersOf(statement, values);
   const config: pg.QueryArrayConfig = { ...statement, rowMode: 'array', values: written };
   const { rows } = await client.query<unknown[]>(config);
   return rows;

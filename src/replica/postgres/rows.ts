@@ -1,12 +1,7 @@
+import { LRUCache } from 'lru-cache';
 import type { Cell } from '../../causality/cell.ts';
 import { decodeCell, type CellText } from '../../causality/cell-codec.ts';
-import {
-  absentCell,
-  SharedCells,
-  type BriefCell,
-  type CellDigest,
-  type StoredCell,
-} from '../replica.ts';
+import { absentCell, SharedCells, type BriefCell, type StoredCell } from '../replica.ts';
 import type { Row } from './connection.ts';
 
 /** Between two fields of a cell that comes as one text. See `readCells`. */
@@ -14,7 +9,9 @@ export const fieldMark = '\u001f';
 
 /** Texts of this length at most are remembered, so many of them. */
 const remembered = { chars: 1_024, texts: 2_048 } as const;
-const latest = new Map<string, { readonly text: Required<CellText>; readonly cell: Cell }>();
+const latest = new LRUCache<string, { readonly text: Required<CellText>; readonly cell: Cell }>({
+  max: remembered.texts,
+});
 
 /**
  * The N replicas of a key answer with the same text, one soon after the other: it is read once. A cell
@@ -27,7 +24,6 @@ function decoded(text: Required<CellText>): Cell {
   const cell = decodeCell(text);
   if (siblings.length + context.length + outcomes.length > remembered.chars) return cell;
   latest.set(siblings, { text, cell });
-  if (latest.size > remembered.texts) latest.delete(latest.keys().next().value as string);
   return cell;
 }
 
@@ -68,15 +64,40 @@ export function cellsIn(
 
 function cellIn(text: string | null): BriefCell {
   if (text === null) return absentCell;
-  const [digest = '', promised, emptied, siblings, context = '', outcomes, ...more] =
-    text.split(fieldMark);
-  const counted = Number(emptied);
-  const state: CellDigest = {
-    digest: BigInt(digest),
-    promised: Number(promised),
-    ...(counted === 0 ? {} : { emptied: counted }),
-  };
-  if (siblings === undefined) return state;
-  if (outcomes === undefined || more.length > 0) throw new Error('a cell is not readable');
-  return { cell: decodeCell({ siblings, context, outcomes }), ...state };
+  const fields = new Fields(text);
+  const digest = BigInt(fields.next());
+  const promised = Number(fields.next());
+  const emptied = Number(fields.next());
+  const found = fields.isOver ? { digest, promised } : { cell: fields.cell(), digest, promised };
+  return emptied === 0 ? found : { ...found, emptied };
+}
+
+/** The fields of a row that came as one text, one after the other: `split` costs several times as much. */
+export class Fields {
+  readonly #text: string;
+  #at = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  get isOver(): boolean {
+    return this.#at > this.#text.length;
+  }
+
+  next(): string {
+    if (this.isOver) throw new Error('a cell is not readable');
+    const start = this.#at;
+    const mark = this.#text.indexOf(fieldMark, start);
+    const end = mark < 0 ? this.#text.length : mark;
+    this.#at = end + 1;
+    return this.#text.slice(start, end);
+  }
+
+  /** The last three. */
+  cell(): Cell {
+    const text = { siblings: this.next(), context: this.next(), outcomes: this.next() };
+    if (!this.isOver) throw new Error('a cell is not readable');
+    return decodeCell(text);
+  }
 }

@@ -1,5 +1,5 @@
-import { decodeCell } from '../../causality/cell-codec.ts';
 import { SharedPages, type ScanPage } from '../replica.ts';
+import { Fields } from './rows.ts';
 import { pageMarks } from './statements/scan-statements.ts';
 
 type Cells = ScanPage['cells'];
@@ -23,19 +23,14 @@ function readBeside(latest: SharedPages, rows: readonly string[]): Cells {
 }
 
 function cellOf(row: string): Cells[number] {
-  const fields = row.split(pageMarks.field);
-  const [digest = '', promised, counted, quoted = '', siblings = '', context = ''] = fields;
-  const outcomes = fields[6];
-  if (outcomes === undefined || fields.length > 7)
-    throw new Error('a page of a range is not readable');
-  const emptied = Number(counted);
+  const fields = new Fields(row);
+  const digest = BigInt(fields.next());
+  const promised = Number(fields.next());
+  const emptied = Number(fields.next());
+  const quoted = fields.next();
+  const stored = { cell: fields.cell(), digest, promised };
   return {
     key: quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1),
-    stored: {
-      cell: decodeCell({ siblings, context, outcomes }),
-      digest: BigInt(digest),
-      promised: Number(promised),
-      ...(emptied === 0 ? {} : { emptied }),
-    },
+    stored: emptied === 0 ? stored : { ...stored, emptied },
   };
 }

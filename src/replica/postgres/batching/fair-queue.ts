@@ -176,6 +176,8 @@ export class FairQueue<W extends Waiting> {
   /** Puts into the batch what the flow has and may. Whether it had anything that could go. */
   #takeTurn(flow: Flow<W>, batch: Batch<W>): boolean {
     if (flow !== this.#brokenOff) flow.credit += Math.max(1, this.#options.weightOf(flow.name));
+    // With no other flow to take turns with, a turn for each call would only cost time.
+    const isAlone = this.#turns.length === 1;
     this.#brokenOff = undefined;
     const stay: W[] = [];
     let hadSome = false;
@@ -193,21 +195,26 @@ export class FairQueue<W extends Waiting> {
       }
       hadSome = true;
       if (place === 'is gone for') continue;
-      if (flow.credit < one.size) {
+      const price = isAlone ? flow.credit : one.size;
+      if (flow.credit < price) {
         looked -= 1;
         break;
       }
-      flow.credit -= one.size;
+      flow.credit -= price;
       batch.calls.set(place.at, one);
       batch.rows += one.rows;
     }
     this.#size -= looked - stay.length;
     flow.waiting.splice(0, looked, ...stay);
+    this.#endTurn(flow, batch, hadSome);
+    return hadSome;
+  }
+
+  #endTurn(flow: Flow<W>, batch: Batch<W>, hadSome: boolean): void {
     const someWait = flow.waiting.length > 0;
     if (someWait && batch.rows >= batch.most) this.#brokenOff = flow;
     // A flow saves up nothing while none of its calls could go.
     if (!someWait || !hadSome) flow.credit = 0;
-    return hadSome;
   }
 
   /** Where in the batch it would stand; or another one goes for it; or it cannot go with this batch. */

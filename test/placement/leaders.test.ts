@@ -1,0 +1,61 @@
+import { expect, test } from '@jest/globals';
+import { Leads } from '../../src/consistency/leads.ts';
+import { allAtHome, leadersOf } from '../../src/placement/leaders.ts';
+import { createTopology } from '../../src/placement/membership.ts';
+import { createPlacement } from '../../src/placement/preference-list.ts';
+import { missed, noElections, returned } from '../../src/topology/leaders/election.ts';
+
+function placed(count: number) {
+  const members = Array.from({ length: count }, (_, nth) => ({ id: `r${nth}`, zone: `z${nth}` }));
+  return createPlacement(createTopology({ epoch: 1, members }), {
+    partitioner: 'CONSISTENT_HASH',
+    replicationFactor: 3,
+  });
+}
+
+function spread(leaders: readonly string[]): number {
+  const counts = [...Map.groupBy(leaders, (id) => id).values()].map(({ length }) => length);
+  return Math.max(...counts) - Math.min(...counts);
+}
+
+test.each([3, 5, 12])(
+  '%i replicas lead about as much each, and an outage moves only what it must',
+  (count) => {
+    const placement = placed(count);
+    const homes = leadersOf(placement, allAtHome);
+    const during = leadersOf(placement, { ...allAtHome, away: ['r1'] });
+    expect(new Set(homes).size).toBe(count);
+    for (const leaders of [homes, during])
+      expect(spread(leaders)).toBeLessThanOrEqual(count === 3 ? 1 : 4);
+    during.forEach((id, partition) => {
+      expect(id === homes[partition]).toBe(homes[partition] !== 'r1');
+      expect(placement.preferenceList(partition).find(({ replica }) => replica === id)?.role).toBe(
+        'primary',
+      );
+    });
+  },
+);
+
+test('a replica in maintenance leads where no other one is there', () => {
+  const leadership = { elections: 3, away: ['r0', 'r1'], relieved: [{ replica: 'r2' }] };
+  expect(new Set(leadersOf(placed(3), leadership))).toEqual(new Set(['r2']));
+});
+
+test('a gateway that still misses a replica keeps the others from bringing it back, in the same term', () => {
+  const away = missed(noElections, 'r1');
+  const still = missed(away, 'r1');
+  expect(still.elections).toBe(away.elections);
+  expect(returned(still, 'r1', away.version)).toBeUndefined();
+  expect(returned(still, 'r1', still.version)).toMatchObject({ away: [], elections: 2 });
+});
+
+test('one answer is asked for in the zone of the gateway, and without one at a follower', () => {
+  const placement = placed(3);
+  const primaries = placement
+    .preferenceList(0)
+    .map(({ replica: id, zone, role }) => ({ replica: { id, zone }, role }));
+  for (const zone of ['z0', 'z1', 'z2'])
+    expect(new Leads(zone).of(placement, 0, primaries).nearestFirst[0].replica.zone).toBe(zone);
+  const { leader, nearestFirst } = new Leads(undefined).of(placement, 0, primaries);
+  expect(nearestFirst.at(-1)).toBe(leader);
+});
