@@ -1,7 +1,7 @@
 import { readWriteName, type WriteName } from '../causality/write-id.ts';
 import { awaitVersion } from '../coordinator/in-doubt/await-version.ts';
 import type { Deps } from '../coordinator/deps.ts';
-import { settle, type Resolution } from '../coordinator/in-doubt/resolve.ts';
+import { settle, type Doubt, type Resolution } from '../coordinator/in-doubt/resolve.ts';
 import { settleNewest } from '../coordinator/in-doubt/settle-newest.ts';
 import { badInput, failures, StoreError } from '../errors.ts';
 import { checkKey } from './arguments.ts';
@@ -42,7 +42,7 @@ export class Settler {
     what: WriteRef,
     asked: { timeoutMs?: number | undefined },
   ): Promise<Resolution> {
-    const name = checkWriteId(what.writeId);
+    const name = this.#doubtOf(what.writeId);
     try {
       return await this.#settle(caller, { ...what, name }, asked);
     } catch (error) {
@@ -52,7 +52,7 @@ export class Settler {
 
   async #settle(
     caller: Caller,
-    what: WriteRef & { name: WriteName },
+    what: WriteRef & { name: WriteName & Doubt },
     asked: { timeoutMs?: number | undefined },
   ): Promise<Resolution> {
     const { coordinator, cluster } = this.#deps;
@@ -71,7 +71,7 @@ export class Settler {
     what: WriteRef & { level: LevelName },
     asked: { timeoutMs?: number | undefined },
   ): Promise<LevelledReceipt> {
-    const doubt = checkWriteId(what.writeId);
+    const doubt = this.#doubtOf(what.writeId);
     const { level } = what;
     const { keyspace, granted } = await this.#begin(caller, what, { ...asked, level });
     const key = this.#deps.cluster.placeKey(keyspace, checkKey(what.key));
@@ -80,6 +80,14 @@ export class Settler {
     const receipt = await awaitVersion(this.#deps.coordinator, key, { plan, doubt, byConsensus });
     if (!receipt) throw notByConsensus();
     return levelled(keyspace, granted, receipt);
+  }
+
+  #doubtOf(writeId: string): WriteName & Doubt {
+    const witnesses = this.#deps.cluster.replicas.map((replica) => ({
+      replica,
+      role: 'fallback' as const,
+    }));
+    return { ...checkWriteId(writeId), witnesses };
   }
 
   async #begin(

@@ -94,7 +94,7 @@ function seated(id: string, seat: string, zoneOf: (id: string) => string | undef
 }
 
 /** Its own, unless the one that has replaced it before still sits there. */
-function freeSeat(id: string, members: readonly Member[]): string {
+export function freeSeat(id: string, members: readonly Member[]): string {
   const taken = new Set(members.map(seatOf));
   let seat = id;
   for (let nth = 2; taken.has(seat); nth += 1) seat = `${id}/${nth}`;

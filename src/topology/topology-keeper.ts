@@ -171,6 +171,7 @@ export class TopologyKeeper {
       if (next === undefined) throw new Error('the record of the topology is gone');
       const answer = { record: next, isHere };
       if (next === found) return { kind: 'answer', answer };
+      topologyOf(next); // throws: a record that no gateway can adopt could never be changed again
       const version = { writeId, writtenAtUs: hybridClock.tick(), value: JSON.stringify(next) };
       return { kind: 'write', answer, draft: { version } };
     };

@@ -66,10 +66,19 @@ export const scenarios: readonly Scenario[] = [
   ...[quorum, linearizable, leader, session, causal].map((scenario) => moving(scenario)),
   ...[oneSiblings, oneLww].map((scenario) => moving(scenario)),
   moving(repair, { slowness: 2 }),
-  moving(changes),
-  moving(range, { founders: 4 }),
-  moving(handoff, { founders: 4 }),
-  moving(sloppy, { founders: 4 }),
+  ...[quorumDisks, quorumStandbys, linearizableDisks, linearizableAlone].map((scenario) =>
+    moving(scenario),
+  ),
+  ...[sessionBulk, sessionNewest, mixed, merging, deletions, followers].map((scenario) =>
+    moving(scenario),
+  ),
+  ...[resolve, resolveLinearizable, resolveNewest, resolveLeader].map((scenario) =>
+    moving(scenario),
+  ),
+  ...[leaderDisks, leaderSwitched, changes, changesOfKeys, changesMoved].map((scenario) =>
+    moving(scenario),
+  ),
+  ...[range, handoff, sloppy, outages, strays].map((scenario) => moving(scenario, { founders: 4 })),
   ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
   singleMoving,
 ];

@@ -23,6 +23,8 @@ export type Resolution = 'APPLIED' | 'SUPERSEDED' | 'NEVER';
 export interface Doubt {
   readonly writeId: string;
   readonly sinceUs: number;
+  /** All databases whose logs may tell of it: a fallback may have minted it, and a replica that has left since. */
+  readonly witnesses: readonly Target[];
 }
 
 /**
@@ -158,7 +160,7 @@ async function hear(
     // Ballots further back, which the answers have named, are worth another question.
     const learnt = testimonies.size > before || versionsIn(testimonies) > versionsBefore;
     if (!learnt || verdict.ballots.length === 0)
-      return { verdict: undefined, missing: missingText(verdict, key) };
+      return { verdict: undefined, missing: missingText(verdict, doubt) };
     ballots = verdict.ballots;
   }
 }
@@ -178,8 +180,7 @@ export async function everyLog(
   const { writeId, sinceUs } = doubt;
   const nowMs = deps.clock.monotonicMs();
   const deadlineMs = nowMs + (plan.deadlineMs - nowMs) / 2;
-  // A fallback that stood in for a primary mints dots of its own.
-  const round = await askAll(deps, [...key.targets, ...key.fallbacks], {
+  const round = await askAll(deps, doubt.witnesses, {
     deadlineMs,
     call: ({ replica }) => replica.history(key.ref, { writeId, sinceUs, ballots }, { deadlineMs }),
     ...(enough ? { enough } : {}),
@@ -205,12 +206,12 @@ function versionsIn(testimonies: ReadonlyMap<string, Testimony>): number {
 
 function missingText(
   { actors, ballots }: Extract<ReturnType<typeof verdictOf>, { kind: 'missing' }>,
-  { targets, fallbacks }: PlacedKey,
+  { witnesses }: Doubt,
 ): string {
-  const all = [...targets, ...fallbacks];
   const names = actors.map(
     (actor) =>
-      all.find(({ replica }) => replica.incarnation === incarnationOf(actor))?.replica.id ?? actor,
+      witnesses.find(({ replica }) => replica.incarnation === incarnationOf(actor))?.replica.id ??
+      actor,
   );
   if (names.length > 0) return `the change log of ${names.join(', ')} can be read that far back`;
   return `the change log of the replica that took round ${ballots.join(', ')} can be read`;

@@ -8,6 +8,7 @@ import {
 } from '../../causality/outcomes.ts';
 import type { WriteName } from '../../causality/write-id.ts';
 import { badInput } from '../../errors.ts';
+import { majority } from '../../placement/quorum.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { ReplicaError } from '../../replica/replica.ts';
 import type { LoggedWrites } from '../../replica/write-history.ts';
@@ -16,7 +17,7 @@ import type { Deps } from '../deps.ts';
 import { readFailure } from '../faults.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
 import { bringTo } from '../read/read-covering.ts';
-import { askAll, behindLocks, uncertain, type Resolution } from './resolve.ts';
+import { askAll, behindLocks, uncertain, type Doubt, type Resolution } from './resolve.ts';
 import { scatter } from '../scatter.ts';
 import { whereItLies } from '../where-it-lies.ts';
 
@@ -24,7 +25,7 @@ const pauseMs = 10;
 
 interface Uncertain {
   readonly plan: Plan;
-  readonly name: WriteName;
+  readonly name: WriteName & Doubt;
 }
 
 /**
@@ -87,21 +88,26 @@ async function verdictOf(
   { plan, name, closing }: Uncertain & { closing: Cell },
 ): Promise<'SUPERSEDED' | 'NEVER'> {
   const { writeId, sinceUs } = name;
+  // The key may have moved since: the logs of the replicas that it has now do not tell what a majority held then.
+  const asked = key.epoch > 1 ? name.witnesses : key.targets;
+  const minority = key.replicationFactor - majority(key.replicationFactor);
   const count = (logs: readonly LoggedWrites[]) => {
     const hasLogged = ({ versions }: LoggedWrites): boolean =>
       versions.some((one) => one.writeId === writeId);
     const taken = logs.filter(hasLogged).length;
     const not = logs.filter((log) => log.complete && !hasLogged(log)).length;
-    if (not >= plan.need) return 'NEVER';
-    return taken > key.targets.length - plan.need ? 'SUPERSEDED' : undefined;
+    if (asked.length - not <= minority) return 'NEVER';
+    return taken > minority ? 'SUPERSEDED' : undefined;
   };
   const nowMs = deps.clock.monotonicMs();
   const deadlineMs = nowMs + (plan.deadlineMs - nowMs) / 2;
-  const { replies } = await askAll(deps, key.targets, {
+  const { replies } = await askAll(deps, asked, {
     deadlineMs,
     call: async ({ replica }) => {
-      const { status } = await joinInto(replica, { ...key, cell: closing }, { deadlineMs });
-      if (status !== 'joined') throw new ReplicaError('REFUSED', 'it was not closed', false);
+      if (key.targets.some((target) => target.replica === replica)) {
+        const { status } = await joinInto(replica, { ...key, cell: closing }, { deadlineMs });
+        if (status !== 'joined') throw new ReplicaError('REFUSED', 'it was not closed', false);
+      }
       return replica.history(key.ref, { writeId, sinceUs, ballots: [] }, { deadlineMs });
     },
     enough: (logs) => count(logs) !== undefined,

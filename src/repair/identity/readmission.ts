@@ -65,6 +65,8 @@ export class Readmission {
   readonly #deps: AdmissionDeps;
   /** Those that wait for each other, as last logged. */
   #stuck = '';
+  /** How often in a row the others have not told their greatest ballots. */
+  #untold = 0;
 
   constructor(deps: AdmissionDeps) {
     this.#deps = deps;
@@ -98,7 +100,7 @@ export class Readmission {
   }
 
   async #bringUp(replica: GuardedReplica): Promise<void> {
-    const { owner, replicas, settings, isMember } = this.#deps;
+    const { clock, owner, replicas, settings, isMember } = this.#deps;
     const { register } = replica;
     const found = await register.look(this.#within(statementMs));
     if (found.standing !== 'repairing') return;
@@ -112,6 +114,7 @@ export class Readmission {
     await this.#leased(replica, async () => {
       const isSettled = !isMember(replica) || found.standingMs >= settings.settleMs;
       const before = others.map((other) => other.register.latest?.incarnation);
+      const startMs = clock.monotonicMs();
       const isComplete = await this.#deps.rebuild(replica, found);
       if (!isComplete || !isSettled) return;
       // Nor can one that has lost its past while it was asked.
@@ -122,9 +125,7 @@ export class Readmission {
         ({ incarnation, standing }, at) => standing === 'admitted' && incarnation === before[at],
       );
       if (!isSame) return;
-      const ballots = await Promise.all(
-        others.map((other) => other.register.greatestBallot(this.#within(ballotsMs))),
-      );
+      const ballots = await this.#greatestBallots(others, clock.monotonicMs() - startMs);
       for (const other of others) await this.#learnNumbers(replica, other);
       await this.#grant(replica, { found, ballots });
     });
@@ -177,6 +178,22 @@ export class Readmission {
         throw refused(`"${id}" has become another one meanwhile; look again`);
       return missing;
     });
+  }
+
+  /**
+   * Each reads all of its rows for that, much as for the comparison before, and is given a few times as long; longer
+   * with each attempt. With `ballotsMs` from the start one lost answer would keep the replica out for ten minutes.
+   */
+  async #greatestBallots(others: readonly GuardedReplica[], comparedMs: number): Promise<number[]> {
+    this.#untold += 1;
+    const options = this.#within(
+      Math.min(ballotsMs, this.#untold * (statementMs + 2 * comparedMs)),
+    );
+    const ballots = await Promise.all(
+      others.map(({ register }) => register.greatestBallot(options)),
+    );
+    this.#untold = 0;
+    return ballots;
   }
 
   /** Keeps the lease for as long as the work takes: another gateway would only do the same. */

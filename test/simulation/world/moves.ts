@@ -1,5 +1,6 @@
 import { seatOf, type Member } from '../../../src/placement/membership.ts';
 import type { Random } from '../../../src/runtime/random.ts';
+import { freeSeat } from '../../../src/topology/plan.ts';
 import { begun, cancelled, paused, type TopologyRecord } from '../../../src/topology/record.ts';
 import type { World } from './world.ts';
 
@@ -99,9 +100,8 @@ function membersAfter(
   const count = least + Math.floor(((dice * 7) % 1) * (ids.length - least + 1));
   const chosen = ids.slice(0, count);
   const staying = members.filter(({ id }) => chosen.includes(id));
-  const taken = new Set(staying.map(seatOf));
   const coming = chosen
     .filter((id) => !isMember(id))
-    .map((id): Member => (taken.has(id) ? { id, seat: `${id} again` } : { id }));
+    .map((id): Member => ({ id, seat: freeSeat(id, staying) }));
   return [...staying, ...coming];
 }
