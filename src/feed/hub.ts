@@ -173,6 +173,8 @@ export class Hub {
   side(replica: string): Promise<ChangeSession> {
     const open = this.#side.get(replica);
     if (open) return open;
+    // For a subscription that has ended while it waited: nothing would close the connection again.
+    if (this.#tails.size === 0) return Promise.reject(new Error('no log is followed any more'));
     const source = this.#options.sources().find(({ id }) => id === replica);
     if (!source) return Promise.reject(new Error(`there is no replica "${replica}"`));
     const forget = (): void => {
