@@ -16,7 +16,7 @@ export default {
       },
     ],
   },
-  testEnvironment: 'node',
+  testEnvironment: '<rootDir>/jest.environment.js',
   // Starting real databases is slow on a small machine; a pure test that needs a minute has a bug of its own.
   testTimeout: 60_000,
   // Suites with real databases wait for half of their time, for timeouts and for processes that start: four at a time

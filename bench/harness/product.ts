@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Contender, Running, Template } from './contender.ts';
 import { fill, send } from './fill.ts';
@@ -84,6 +85,21 @@ export function product(options: ProductOptions = {}): Contender {
       };
     },
   };
+}
+
+/** Runs the product alone, in a folder of its own, for as long as `work` takes. */
+export async function withProduct(
+  { keys }: { keys: number },
+  work: (origin: string, directory: string) => Promise<void>,
+): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
+  chmodSync(directory, 0o755); // under root, Postgres runs as another user
+  try {
+    const running = await product().start({ directory, keys });
+    await work(running.origin, directory).finally(() => running.stop());
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 }
 
 function configText(
