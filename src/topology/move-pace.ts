@@ -16,6 +16,8 @@ const leastPart = 1 / 4;
 /** What is quicker than this is no hardship, however much quicker it was. */
 const noticedMs = 1;
 const judgeEveryMs = 250;
+/** The time of a step with a few rows is spent waiting behind requests, and takes nothing from them. */
+const rowsMin = 50;
 const restMaxMs = 2_000;
 
 /**
@@ -33,6 +35,8 @@ export class MovePace {
   /** How quickly each replica answered before the change began, in ms. */
   readonly #usualMs = new Map<string, number>();
   #part = 1;
+  /** Since the last rest. */
+  #rows = 0;
   #judgedMs = -Infinity;
 
   constructor(parts: MovePaceParts) {
@@ -50,8 +54,11 @@ export class MovePace {
     }
   }
 
-  /** To be waited for after so many ms of work. */
-  async rest(workedMs: number): Promise<void> {
+  /** To be waited for after so many ms of work on so many rows. */
+  async rest(workedMs: number, rows = Infinity): Promise<void> {
+    this.#rows += rows;
+    if (this.#rows < rowsMin) return;
+    this.#rows = 0;
     const { clock, share } = this.#parts;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#judgedMs >= judgeEveryMs) {

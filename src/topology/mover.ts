@@ -1,6 +1,7 @@
 import type { Cluster } from '../consistency/cluster.ts';
 import type { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
+import type { RepairSummary } from '../repair/anti-entropy/repair-summary.ts';
 import { copyRows } from '../repair/hand-over/copy-rows.ts';
 import { handOver } from '../repair/hand-over/hand-over.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
@@ -151,7 +152,7 @@ export class Mover {
   /** Brings to the new place what any member of the old one holds. */
   async #copy(lost: readonly string[]): Promise<string> {
     const { clock, antiEntropy, keyspaces, copyPace } = this.#deps;
-    const rest = (workedMs: number): Promise<void> => copyPace.rest(workedMs);
+    const rest = (workedMs: number, rows: number) => copyPace.rest(workedMs, rows);
     const missing = new Set<string>();
     for (const keyspace of await keyspaces()) {
       const primariesOf = (partition: number) =>
@@ -159,8 +160,8 @@ export class Mover {
       const view = { ...keyspace, primariesOf };
       await copyRows(view, { clock, rest, onCopied: this.#copied });
       let startMs = clock.monotonicMs();
-      const onStretch = async (): Promise<boolean> => {
-        await rest(clock.monotonicMs() - startMs);
+      const onStretch = async (_: number, { compared }: RepairSummary): Promise<boolean> => {
+        await rest(clock.monotonicMs() - startMs, compared);
         startMs = clock.monotonicMs();
         return true;
       };
@@ -174,7 +175,7 @@ export class Mover {
   /** Empties what members hold that is not theirs any more. */
   async #clear(members: readonly GuardedReplica[]): Promise<string> {
     const { clock, keyspaces, cluster, copyPace } = this.#deps;
-    const rest = (workedMs: number): Promise<void> => copyPace.rest(workedMs);
+    const rest = (workedMs: number, rows: number) => copyPace.rest(workedMs, rows);
     const missing = new Set<string>();
     for (const keyspace of await keyspaces()) {
       // Members that leave keep the record of the topology: a gateway that was cut off still reads it there, and

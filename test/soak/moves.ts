@@ -4,6 +4,7 @@ import { pause } from './client.ts';
 import type { Fault } from './faults.ts';
 import { operatorKey, type GatewayProcess } from './gateways.ts';
 import { Refused, type GraphQLClient } from './graphql-client.ts';
+import { groupNames } from './groups.ts';
 import { MoverDeaths } from './mover-deaths.ts';
 import type { Turn } from './turn.ts';
 
@@ -55,11 +56,18 @@ export class Moves {
     return this.#deaths.hits;
   }
 
-  /** One change after the other while clients work. */
+  /** All replicas join, keys get a copy on each and lose it again, and then any change, for as long as clients work. */
   async run(
     faults: Fault[],
     { tick, isOver }: { tick: () => number; isOver: () => boolean },
   ): Promise<void> {
+    const free = this.#parts.cluster.replicas
+      .map(({ id }) => id)
+      .filter((id) => !this.#members.includes(id));
+    await this.#make({ add: free }, { faults, tick });
+    if (!isOver() && this.#parts.kills)
+      for (const copies of [this.#members.length, membersUsual])
+        await this.#copy(copies, { faults, tick });
     while (!isOver()) await this.#make(this.#something(), { faults, tick });
   }
 
@@ -121,6 +129,29 @@ export class Moves {
     say(`the data has moved: ${target}`);
   }
 
+  /** Gives every keyspace so many copies, one after the other. */
+  async #copy(
+    copies: number,
+    { faults, tick }: { faults: Fault[]; tick: () => number },
+  ): Promise<void> {
+    const { gateways, turn, say } = this.#parts;
+    const target = `${copies} copies`;
+    const fault: Fault = { kind: 'topology', target, startNs: tick(), endNs: undefined };
+    faults.push(fault);
+    say(`the data moves: ${target}`);
+    const isOver = (): boolean => fault.endNs !== undefined;
+    const killing = this.#deaths.killOnce({ gateways, coming: [], turn, say, isOver });
+    const query =
+      'mutation ($name: String!, $copies: Int) { updateKeyspace(name: $name, input: { replicationFactor: $copies }) { name } }';
+    for (const name of groupNames) {
+      await this.#ask(query, { name, copies }, { isOperator: false });
+      await this.#ended(target);
+    }
+    fault.endNs = tick();
+    await killing;
+    say(`the data has moved: ${target}`);
+  }
+
   async #ended(target: string): Promise<void> {
     const untilMs = performance.now() + endsWithinMs;
     for (let waitsFor: string | null = null; performance.now() < untilMs;) {
@@ -137,12 +168,17 @@ export class Moves {
   }
 
   /** At any gateway, until one answers: each of these may be asked again. */
-  async #ask<T>(query: string, variables: object): Promise<T> {
+  async #ask<T>(query: string, variables: object, { isOperator = true } = {}): Promise<T> {
     const { gateways, http } = this.#parts;
     const untilMs = performance.now() + endsWithinMs;
     for (let refusal = ''; ;) {
       try {
-        return (await http.run(this.#pick(gateways).port, query, variables, operatorKey)) as T;
+        return (await http.run(
+          this.#pick(gateways).port,
+          query,
+          variables,
+          isOperator ? operatorKey : undefined,
+        )) as T;
       } catch (error) {
         if (performance.now() > untilMs) throw error;
         // What stands against a change is over by itself: a replica that is away, or new.

@@ -80,13 +80,14 @@ async function bring(
       if (outcome.wrote) tally.repaired += 1;
       return;
     }
-    tally.refused += 1;
     const { promised } = outcome;
     const name = refName(ref);
     const again = () =>
       joinInto(replica, { ref, cell, convergence: keyspace.convergence }, options);
     const settle = async (above: number) => keyspace.settle?.(ref.key, above);
-    await leftPromises.watch({ name, promised, again, settle });
+    // A round that was only under way is no refusal: a move would begin its comparison anew for each.
+    const isThrough = await leftPromises.watch({ name, promised, again, settle });
+    tally[isThrough ? 'repaired' : 'refused'] += 1;
   } catch (error) {
     tally.fail(replica.id, error, 1);
   }

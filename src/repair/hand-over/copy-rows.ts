@@ -6,7 +6,7 @@ import { bucketsOf, territoryOf, type RepairKeyspace } from '../anti-entropy/rep
 export interface CopyOptions {
   readonly clock: Clock;
   /** Waited for after each page, with how long that has taken: the time is left to requests. */
-  readonly rest: (workedMs: number) => Promise<void>;
+  readonly rest: (workedMs: number, rows: number) => Promise<void>;
   /** After each page: how much of it was new there. */
   readonly onCopied: (keys: number, bytes: number) => void;
 }
@@ -74,7 +74,11 @@ async function copyPartition(
       newcomers.map((newcomer) => newcomer.copyIn(rows, { deadlineMs, epoch })),
     );
     onCopied(Math.max(...taken), rows.bytes);
-    await rest(clock.monotonicMs() - startMs);
+    // A few large rows weigh as much as many small ones.
+    await rest(
+      clock.monotonicMs() - startMs,
+      Math.max(rows.count, (pageRows * rows.bytes) / pageBytes),
+    );
     if (rows.exhausted) return;
     after = rows.last;
   }

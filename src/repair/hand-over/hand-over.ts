@@ -35,7 +35,7 @@ export async function handOver(
   clock: Clock,
   keyspace: RepairKeyspace,
   holder: Replica,
-  rest: (workedMs: number) => Promise<void> = () => Promise.resolve(),
+  rest: (workedMs: number, rows: number) => Promise<void> = () => Promise.resolve(),
 ): Promise<HandedOver> {
   const inTime = (): CallOptions => ({ deadlineMs: clock.monotonicMs() + callMs });
   while ((await holder.fillTokens(fillRows, inTime())) > 0);
@@ -59,7 +59,7 @@ export async function handOver(
       const isGone = await emptied(keyspace, { holder, primaries, rows, options: inTime() });
       sum.gone += isGone.filter(Boolean).length;
       sum.left += isGone.filter((one) => !one).length;
-      await rest(clock.monotonicMs() - startMs);
+      await rest(clock.monotonicMs() - startMs, rows.length);
       if (exhausted) return;
       after = keys.at(-1)?.key;
     }

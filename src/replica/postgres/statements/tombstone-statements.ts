@@ -46,8 +46,8 @@ export const collectCells: Statement = {
         and c.promised = 0 and c.pi = 0 and c.emptied = 0 and not j.handed_over
       returning j.n
     )
-    select j.n::int, g.n is not null, j.in_time, case when j.in_time is null then ${closedBefore} end
-    from judged j left join (select n from emptied union all select n from removed) as g on g.n = j.n`,
+    select j.n::int, j.n in (select n from emptied union all select n from removed), j.in_time, case when j.in_time is null then ${closedBefore} end
+    from judged j`,
 };
 
 /** A pass that is over begins anew when it is due; one that is not goes on where it was left. */
