@@ -23,6 +23,8 @@ replicas:
 replicationFactor: 3
 # Fixed for the life of the data: it decides which replicas hold a key. Default: 256.
 partitions: 256
+# Where this gateway runs: reads from followers go to replicas of that zone first. Default: none.
+zone: a
 
 topology: # while replicas come or go, and data moves
   share: 0.5 # of its time in which a gateway copies; the rest is left to requests
@@ -140,6 +142,7 @@ keyspaces:
     conflicts: SIBLINGS # or MERGE, or LAST_WRITE_WINS
     resolve: NONE # what a key in conflict shows: or NEWEST, LARGEST, SMALLEST, UNION
     partitioner: CONSISTENT_HASH # or MODULO_HASH, or RANGE, with splitKeys: [m, t] if you like
+    replication: LEADERLESS # or LEADER, which makes every write LINEARIZABLE
     replicationFactor: 3 # left out: the one of all
     defaultReadLevel: QUORUM # for requests that name no level; raised to the minimum where that is stronger
     defaultWriteLevel: QUORUM

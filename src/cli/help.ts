@@ -34,7 +34,6 @@ export const commands = {
         value: 'N',
         help: 'how many databases (default 3); where there is data, it is moved while it is served',
       },
-      replication: { value: 'KIND', help: 'LEADERLESS (default) or LEADER' },
       'replication-factor': {
         value: 'N',
         help: 'copies of each key in new keyspaces (default 3, at most --replicas)',
@@ -231,6 +230,7 @@ export const commands = {
         value: 'N',
         help: 'copies of each key; default: that of the cluster',
       },
+      replication: { value: 'KIND', help: 'LEADERLESS (default) or LEADER' },
       'default-read-level': { value: 'LEVEL', help: `for reads that name none: ${level}` },
       'default-write-level': { value: 'LEVEL', help: 'for writes that name none' },
       'minimum-read-level': { value: 'LEVEL', help: 'weaker reads are refused' },

@@ -43,7 +43,7 @@ test('a keyspace is created with its settings, takes a write, is listed and drop
   );
   expect(errors).toBeUndefined();
   expect((await run('list'))[1]).toMatch(
-    /^KEYSPACE .*\n(.*\n)*carts +LAST_WRITE_WINS .* ONE +QUORUM\n/,
+    /^KEYSPACE .*\n(.*\n)*carts +LAST_WRITE_WINS .* ONE +QUORUM +LEADERLESS\n/,
   );
   expect((await run('drop carts'))[0]).toBe(0);
   expect(await run('drop carts')).toEqual([1, 'There is no keyspace carts.\n']);

@@ -45,7 +45,7 @@ const given: Readonly<Record<string, string>> = {
   plan: '"7c1e5a20"',
   at: '"m"',
   from: '"m"',
-  to: '["replica-1"]',
+  to: '"replica-1"',
 };
 
 function documentOf(path: string, keyspace = 'demo'): string {

@@ -91,6 +91,11 @@ export const memoryTopology: Services['topology'] = {
   change: () => Promise.resolve(undefined),
   pause: () => Promise.resolve(undefined),
   cancel: () => Promise.resolve(undefined),
+  leaders: {
+    view: () => Promise.resolve({ term: 1, replicas: [] }),
+    move: refused,
+    bringBack: refused,
+  },
   ranges: {
     list: () => Promise.resolve([]),
     split: refused,

@@ -178,6 +178,11 @@ export type CancelMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 export type CancelMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
 
+export type LeadersQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type LeadersQuery = { readonly cluster: { readonly leaders: { readonly replicas: ReadonlyArray<{ readonly id: string, readonly partitions: number }> } } };
+
 export type LiveConflictsSubscriptionVariables = Exact<{
   keyspace: string;
 }>;
@@ -237,11 +242,11 @@ export type KeyQueryVariables = Exact<{
 }>;
 
 
-export type KeyQuery = { readonly get: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type KeyQuery = { readonly get: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type StateFragment = { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly json: string | null }> };
 
-export type ReceiptFragment = { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> };
+export type ReceiptFragment = { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> };
 
 export type CopiesQueryVariables = Exact<{
   keyspace: string;
@@ -261,7 +266,7 @@ export type PutMutationVariables = Exact<{
 }>;
 
 
-export type PutMutation = { readonly put: { readonly entry: { readonly current: { readonly inConflict: boolean } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type PutMutation = { readonly put: { readonly entry: { readonly current: { readonly inConflict: boolean } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type DeleteMutationVariables = Exact<{
   keyspace: string;
@@ -271,7 +276,7 @@ export type DeleteMutationVariables = Exact<{
 }>;
 
 
-export type DeleteMutation = { readonly delete: { readonly entry: { readonly current: { readonly inConflict: boolean } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type DeleteMutation = { readonly delete: { readonly entry: { readonly current: { readonly inConflict: boolean } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type ChangesSubscriptionVariables = Exact<{
   keyspace: string;
@@ -424,6 +429,7 @@ export const ReceiptFragmentDoc = new TypedDocumentString(`
   repaired
   hinted
   overlapping
+  leader
   elapsedMs
   replicas {
     replica
@@ -614,6 +620,18 @@ export const CancelMoveDocument = new TypedDocumentString(`
   keysCopied
   waitsFor
 }`) as unknown as TypedDocumentString<CancelMoveMutation, CancelMoveMutationVariables>;
+export const LeadersDocument = new TypedDocumentString(`
+    query Leaders {
+  cluster {
+    leaders {
+      replicas {
+        id
+        partitions
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<LeadersQuery, LeadersQueryVariables>;
 export const LiveConflictsDocument = new TypedDocumentString(`
     subscription LiveConflicts($keyspace: String!) {
   conflicts(keyspace: $keyspace) {
@@ -744,6 +762,7 @@ fragment Receipt on Receipt {
   repaired
   hinted
   overlapping
+  leader
   elapsedMs
   replicas {
     replica
@@ -804,6 +823,7 @@ export const PutDocument = new TypedDocumentString(`
   repaired
   hinted
   overlapping
+  leader
   elapsedMs
   replicas {
     replica
@@ -841,6 +861,7 @@ export const DeleteDocument = new TypedDocumentString(`
   repaired
   hinted
   overlapping
+  leader
   elapsedMs
   replicas {
     replica

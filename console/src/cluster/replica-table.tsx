@@ -1,4 +1,9 @@
-import type { ClusterQuery, ReplicaState } from '../api/operations.generated.ts';
+import {
+  LeadersDocument,
+  type ClusterQuery,
+  type ReplicaState,
+} from '../api/operations.generated.ts';
+import { useAnswer } from '../api/use-answer.ts';
 import { count, duration } from '../parts/format.ts';
 import { ReplicaName } from '../parts/replica.tsx';
 import { Table, type Column } from '../parts/table.tsx';
@@ -56,6 +61,7 @@ export function ReplicaTable({ replicas, latencies, onPoint }: ReplicaTableProps
       isNumber: true,
       cell: ({ ownedPartitions }) => count(ownedPartitions),
     },
+    ...useLeadsColumn(),
   ];
   return (
     <Table
@@ -66,6 +72,18 @@ export function ReplicaTable({ replicas, latencies, onPoint }: ReplicaTableProps
       onPoint={onPoint}
     />
   );
+}
+
+const nothing = {};
+const leadersEveryMs = 2_000;
+
+/** None where no keyspace has leaders. Asked for apart: it needs a majority, and the rest of the table does not. */
+function useLeadsColumn(): readonly Column<Replica>[] {
+  const leaders =
+    useAnswer(LeadersDocument, nothing, leadersEveryMs).data?.cluster.leaders.replicas ?? [];
+  if (leaders.every(({ partitions }) => partitions === 0)) return [];
+  const cell = ({ id }: Replica) => count(leaders.find((one) => one.id === id)?.partitions ?? 0);
+  return [{ title: 'Leads', isNumber: true, cell }];
 }
 
 function State({ state, isMember, slow, reason }: Replica) {

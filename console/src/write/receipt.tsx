@@ -40,6 +40,7 @@ export function Receipt({ receipt, side }: ReceiptProps) {
               <span class="name">
                 {replica}
                 {role === 'FALLBACK' && <small> stands in</small>}
+                {replica === receipt.leader && <small> leads</small>}
               </span>
               <span class="lane" aria-hidden="true">
                 <span class={`way ${isOpen ? 'open' : ''}`} />
