@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals';
+import { AcceptFirst } from '../../src/gateway/accept-first.ts';
+
+/** In which turn a request of the first one is begun, when so many connections come, one in each. */
+function begunIn(connections: number, turnMs: number): number {
+  const tasks: (() => void)[] = [];
+  let turn = 0;
+  let begun: number | undefined;
+  const first = new AcceptFirst({
+    endOfTurn: (task) => tasks.push(task),
+    monotonicMs: () => turn * turnMs,
+  });
+  for (; begun === undefined; turn += 1) {
+    if (turn < connections) first.accepted();
+    if (turn === 0) first.begin(() => (begun = turn));
+    for (const task of tasks.splice(0)) task();
+  }
+  return begun;
+}
+
+test('a request waits for a burst of connections, and for nothing else', () => {
+  expect([0, 1, 30].map((connections) => begunIn(connections, 1))).toEqual([0, 1, 30]);
+});
+
+test('connections that come without end hold a request up for 200 ms', () => {
+  expect(begunIn(Infinity, 10)).toBe(20);
+});
