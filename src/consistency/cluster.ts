@@ -153,6 +153,7 @@ export class Cluster {
       convergence: policies[keyspace.conflicts],
       epoch,
       isAgreedOnly: levels[keyspace.minimumWriteLevel].route === 'consensus',
+      settingsVersion: keyspace.version,
       lead:
         keyspace.replication === 'LEADER'
           ? this.leads.of(placement, partition, targets)

@@ -35,6 +35,8 @@ export interface PlacedKey {
   readonly epoch: number;
   /** No ordinary write is let through to it, as far as this gateway knows. */
   readonly isAgreedOnly: boolean;
+  /** Counts the changes of its keyspace's settings. */
+  readonly settingsVersion?: number | undefined;
   /** Only with `replication: LEADER`. */
   readonly lead?: Lead | undefined;
   /** The same key where it lies by now. Resolves once this gateway has looked for a newer topology. */

@@ -1,4 +1,5 @@
 import { following, proposerOf, roundsBetween } from '../causality/ballot.ts';
+import { isReservation } from './reservation.ts';
 
 /**
  * THE ACCEPTOR'S RULES, as pure conditions. Postgres has them in SQL (replica/postgres/statements/statements),
@@ -9,8 +10,7 @@ import { following, proposerOf, roundsBetween } from '../causality/ballot.ts';
 /**
  * A promise that no accept has followed yet is not overtaken by a ballot less than this much later:
  * two proposers that meet would otherwise interrupt each other for ever. Refusing is always safe,
- * and the time is short enough that a proposer that died costs the others nothing. Reservations rest on it
- * too: it keeps prepares away from reserved ballots (paxos/reservation).
+ * and the time is short enough that a proposer that died costs the others nothing.
  */
 export const courtesyMs = 20;
 
@@ -22,13 +22,15 @@ export const keptForMs = 5_000;
 
 /**
  * Whether a row may promise `ballot`: it is greater, and interrupts no proposer in a round. A proposer
- * whose promise came with its last accept (`following`) is in none: it may never use it.
+ * whose promise came with its last accept (`following`) is in none: it may never use it. Ballots that
+ * are reserved are promised to no proposer (paxos/reservation).
  */
 export function mayPromise(
   row: { readonly promised: number; readonly current: number },
   ballot: number,
 ): boolean {
   if (ballot <= row.promised) return false;
+  if (isReservation(row.promised)) return roundsBetween(row.promised, ballot) > 0;
   const isSettled = row.promised <= row.current || row.promised === following(row.current);
   const isOwn = proposerOf(ballot) === proposerOf(row.promised);
   return isSettled || isOwn || roundsBetween(row.promised, ballot) > courtesyMs;

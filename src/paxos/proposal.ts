@@ -1,4 +1,4 @@
-import { following, laterBy, proposerOf } from '../causality/ballot.ts';
+import { following, laterBy, proposerOf, roundsBetween } from '../causality/ballot.ts';
 import { ballotOf, type Cell, type Reservation } from '../causality/cell.ts';
 import { courtesyMs } from './acceptor.ts';
 import { baseOf, fateOf, type HalfAccepted } from './lineage.ts';
@@ -11,6 +11,8 @@ import {
   type RoundStart,
 } from './proposer.ts';
 import { isReservation } from './reservation.ts';
+
+const aheadMaxMs = 1_000;
 
 /** One operation of a proposal. */
 export interface Proposed {
@@ -62,6 +64,8 @@ export class Proposal<Item extends Proposed> {
   #pending: readonly Tried<Item>[] = [];
   #above: number;
   #blocked = { by: 0, sinceMs: 0 };
+  /** The last reservation that refused a prepare. */
+  #reserved: number | undefined;
   #wasRefused = false;
   #metRival = false;
 
@@ -164,7 +168,10 @@ export class Proposal<Item extends Proposed> {
   notPromised(refusals: readonly number[], nowMs: number): void {
     this.#wasRefused = true;
     const highest = Math.max(0, ...refusals);
-    this.#above = Math.max(this.#above, highest, this.#pastCourtesy(highest, nowMs));
+    const past = isReservation(highest)
+      ? this.#pastReservation(highest)
+      : this.#pastCourtesy(highest, nowMs);
+    this.#above = Math.max(this.#above, highest, past);
   }
 
   /** No majority has accepted the step; `isNowhere`: certainly no replica has. */
@@ -216,12 +223,18 @@ export class Proposal<Item extends Proposed> {
     return isAlone ? following(ballot) : undefined;
   }
 
+  /** The reservation of a busy key moves on while a prepare travels: the next one aims twice as far ahead of it. */
+  #pastReservation(promised: number): number {
+    const movedMs = roundsBetween(this.#reserved ?? promised, promised);
+    this.#reserved = promised;
+    return laterBy(promised, Math.min(2 * movedMs, aheadMaxMs));
+  }
+
   /**
    * A ballot beyond the courtesy that a promise enjoys, once it has blocked this proposal for that
-   * long: its proposer has died, or its clock is ahead of ours. A reservation has no proposer to wait for.
+   * long: its proposer has died, or its clock is ahead of ours.
    */
   #pastCourtesy(promised: number, nowMs: number): number {
-    if (isReservation(promised)) return laterBy(promised, courtesyMs);
     if (this.#blocked.by !== promised) this.#blocked = { by: promised, sinceMs: nowMs };
     return nowMs - this.#blocked.sinceMs > courtesyMs ? laterBy(promised, courtesyMs) : 0;
   }

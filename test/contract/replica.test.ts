@@ -510,6 +510,25 @@ describe.each([
       expect(await replica.prepare(ref(), rival, inTime())).toMatchObject({ promised: true });
     });
 
+    test('reserved ballots are promised to no proposer, the next ones to any, and one of them is accepted', async () => {
+      const [held, reserved] = [withBallot(emptyCell, laterBy(2, 1_000)), laterBy(0, 1_001)];
+      await swap(held, 0n, 'key', { promises: reserved });
+      for (const number of [1, 2, 4_095])
+        expect(await replica.prepare(ref(), reserved + number, inTime())).toMatchObject({
+          promised: false,
+        });
+      const next = withBallot(held, reserved + 7);
+      expect(await swap(next, digestOf(held), 'key', { promises: following(reserved) })).toEqual({
+        status: 'swapped',
+      });
+      expect(await swap(withBallot(next, reserved + 8), digestOf(next))).toMatchObject({
+        status: 'promised',
+      });
+      expect(await replica.prepare(ref(), laterBy(reserved + 1, 2), inTime())).toMatchObject({
+        promised: true,
+      });
+    });
+
     test('a promise that comes with an accept which is refused, or lost its race, is not given', async () => {
       await replica.prepare(ref(), 9, inTime());
       const vote = { acceptedBy: replica.incarnation, promises: 4_104 };

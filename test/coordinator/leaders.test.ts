@@ -161,6 +161,35 @@ describe('clients that count one key up through two gateways', () => {
   });
 });
 
+describe('a key that a nearer gateway writes without a pause', () => {
+  test.each([2, 4, 10])(
+    'is written and settled through one that needs %i ms for a call',
+    async (farMs) => {
+      const { bench, put, second } = await written();
+      for (const one of bench.replicas) one.fate = () => ({ afterMs: 1 });
+      for (const replica of second.cluster.replicas)
+        for (const call of ['read', 'swap', 'prepare']) {
+          const near = replica[call].bind(replica);
+          replica[call] = (...given) => bench.clock.sleep(farMs - 1).then(() => near(...given));
+        }
+      let isOver = false;
+      const writing = (async () => {
+        while (!isOver) await bench.store.put(me, { ...at, value: '1' }, {});
+      })();
+      for (const value of ['2', '3', '4']) {
+        const { receipt, writeId } = await put(value, second);
+        expect(receipt.elapsedMs).toBeLessThan(600);
+        await bench.clock.advance(50);
+        expect(await bench.run(second.store.resolveWrite(me, { ...at, writeId }, {}))).toBe(
+          'SUPERSEDED',
+        );
+      }
+      isOver = true;
+      await bench.run(writing);
+    },
+  );
+});
+
 describe('an election', () => {
   test.each(['down', 'frozen'])(
     'replaces a leader that is %s within a second, and brings it home',
@@ -252,6 +281,41 @@ describe('a keyspace', () => {
     expect(valueOf(await put('4'))).toBe('4');
     expect(calls()).not.toContain('prepare');
   });
+
+  test('that took ordinary writes between two times with leaders is judged by those', async () => {
+    const { bench, put, get, leader } = await written();
+    const change = (settings) => bench.run(bench.store.updateKeyspace(me, at.keyspace, settings));
+    await put('100');
+    await change({ replication: 'LEADERLESS', minimumWriteLevel: 'ONE' });
+    const context = bench.store.contextOf((await get()).entry);
+    leader.fate = onSwaps('refuse');
+    await bench.run(bench.store.put(me, { ...at, value: '5', context }, { level: 'QUORUM' }));
+    leader.fate = () => undefined;
+    await change({ replication: 'LEADER', minimumWriteLevel: 'LINEARIZABLE' });
+    const answer = await bench.run(
+      bench.store.compareAndSet(me, { ...at, expect: { value: '100' }, value: '70' }, {}),
+    );
+    expect([answer.applied, valueOf(answer)]).toEqual([false, '5']);
+  });
+
+  test.each([0, 1, 2])(
+    'keeps the bound on staleness for what replica %i missed before it had leaders',
+    async (nth) => {
+      const { bench, put, get } = await written({});
+      const behind = bench.replicas[nth];
+      behind.fate = onSwaps('refuse');
+      await put('1', undefined, { context: bench.store.contextOf((await get()).entry) });
+      await bench.run(
+        bench.store.updateKeyspace(me, at.keyspace, {
+          replication: 'LEADER',
+          minimumWriteLevel: 'LINEARIZABLE',
+        }),
+      );
+      await get({ maxStalenessMs: 2_000 });
+      for (const one of bench.replicas) if (one !== behind) one.fate = () => ({ afterMs: 300 });
+      expect(valueOf(await get({ maxStalenessMs: 2_000 }))).toBe('1');
+    },
+  );
 
   test('with leaders takes no write that could conflict', async () => {
     const { bench } = await written();

@@ -36,6 +36,14 @@ describe('a range over retired keys', () => {
     },
   );
 
+  test('asks for as much for the largest page as for one entry less', async () => {
+    const world = await RangeWorld.of(3);
+    await world.seed(names(1_100).map((key) => ({ key, fate: 'live', held: everywhere })));
+    const scans = async (first: number) =>
+      (await asked(world, { first })).calls.filter((call) => call === 'scan');
+    expect(await scans(1_000)).toEqual(await scans(999));
+  });
+
   test('shows what it shows without retirement, whatever each replica holds', async () => {
     const walks = fc.record({ size: fc.integer({ min: 1, max: 12 }), reverse: fc.boolean() });
     for (const [newestAt, level] of [

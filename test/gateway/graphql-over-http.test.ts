@@ -9,6 +9,7 @@ import {
   type MemoryEdge,
 } from '../support/edge.ts';
 import { until } from '../support/socket.ts';
+import { StoreError } from '../../src/errors.ts';
 
 let edge: MemoryEdge;
 beforeAll(async () => void (edge = await startMemoryEdge()));
@@ -174,7 +175,13 @@ describe('pages of other origins', () => {
       await send(open, `{ ${'a '.repeat(1_000)} }`, { headers: from }),
       await send(open, '{ __typename }', { headers: { ...from, accept: 'image/png' } }),
     ];
-    expect(answers.map(({ status }) => status)).toEqual([401, 413, 406]);
+    for (const code of ['LIMIT_EXCEEDED', 'OVERLOADED'] as const) {
+      open.memory.failWith(new StoreError(code, 'not now'));
+      answers.push(
+        await send(open, '{ get(keyspace: "demo", key: "k") { session } }', { headers: from }),
+      );
+    }
+    expect(answers.map(({ status }) => status)).toEqual([401, 413, 406, 429, 503]);
     for (const { headers } of answers) {
       expect(headers.get('access-control-allow-origin')).toBe(from.origin);
       expect(headers.get('access-control-expose-headers')).toContain('retry-after');

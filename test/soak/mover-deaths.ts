@@ -77,7 +77,10 @@ export class MoverDeaths {
       ({ marks }) => hasNewcomers || marks.every(({ at }) => at === 'any'),
     );
     const hitsOf = ({ step }: MoverDeath): number => this.hits.get(step)!;
-    return possible.reduce((least, one) => (hitsOf(one) < hitsOf(least) ? one : least));
+    // Of equals, one that only a change with newcomers has.
+    const rarity = ({ marks }: MoverDeath): number =>
+      marks.includes(comparing) ? marks.length : 0;
+    return possible.toSorted((a, b) => hitsOf(a) - hitsOf(b) || rarity(b) - rarity(a))[0]!;
   }
 }
 

@@ -30,6 +30,7 @@ interface Change {
 
 /** Every fault that comes meanwhile holds it up, and after a disk was replaced that is for a minute. */
 const endsWithinMs = 480_000;
+const copiedEachRound = 3;
 const lookEveryMs = 250;
 
 /**
@@ -39,6 +40,8 @@ const lookEveryMs = 250;
 export class Moves {
   readonly #parts: MovesParts;
   #members: readonly string[];
+  /** How many keyspaces have had their copies changed. */
+  #copied = 0;
   readonly #deaths = new MoverDeaths();
 
   constructor(parts: MovesParts) {
@@ -56,7 +59,7 @@ export class Moves {
     return this.#deaths.hits;
   }
 
-  /** All replicas join, keys get a copy on each and lose it again, and then any change, for as long as clients work. */
+  /** All replicas join, some keyspaces get a copy on each and lose it again, and then any change, for as long as clients work. */
   async run(
     faults: Fault[],
     { tick, isOver }: { tick: () => number; isOver: () => boolean },
@@ -65,9 +68,11 @@ export class Moves {
       .map(({ id }) => id)
       .filter((id) => !this.#members.includes(id));
     await this.#make({ add: free }, { faults, tick });
-    if (!isOver() && this.#parts.kills)
+    for (let nth = 0; nth < copiedEachRound && this.#parts.kills && !isOver(); nth += 1) {
+      const name = groupNames[this.#copied++ % groupNames.length]!;
       for (const copies of [this.#members.length, membersUsual])
-        await this.#copy(copies, { faults, tick });
+        await this.#copy({ name, copies }, { faults, tick });
+    }
     while (!isOver()) await this.#make(this.#something(), { faults, tick });
   }
 
@@ -129,27 +134,19 @@ export class Moves {
     say(`the data has moved: ${target}`);
   }
 
-  /** Gives every keyspace so many copies, one after the other. */
   async #copy(
-    copies: number,
+    what: { name: string; copies: number },
     { faults, tick }: { faults: Fault[]; tick: () => number },
   ): Promise<void> {
-    const { gateways, turn, say } = this.#parts;
-    const target = `${copies} copies`;
+    const target = `${what.copies} copies of ${what.name}`;
     const fault: Fault = { kind: 'topology', target, startNs: tick(), endNs: undefined };
     faults.push(fault);
-    say(`the data moves: ${target}`);
-    const isOver = (): boolean => fault.endNs !== undefined;
-    const killing = this.#deaths.killOnce({ gateways, coming: [], turn, say, isOver });
     const query =
       'mutation ($name: String!, $copies: Int) { updateKeyspace(name: $name, input: { replicationFactor: $copies }) { name } }';
-    for (const name of groupNames) {
-      await this.#ask(query, { name, copies }, { isOperator: false });
-      await this.#ended(target);
-    }
+    await this.#ask(query, what, { isOperator: false });
+    await this.#ended(target);
     fault.endNs = tick();
-    await killing;
-    say(`the data has moved: ${target}`);
+    this.#parts.say(`the data has moved: ${target}`);
   }
 
   async #ended(target: string): Promise<void> {

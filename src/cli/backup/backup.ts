@@ -150,6 +150,7 @@ function withoutPlace({
   name: __,
   storageName: ___,
   isBeingRestored: ____,
+  version: _____,
   ...settings
 }: Keyspace): KeyspaceSettings {
   return settings;

@@ -86,13 +86,14 @@ export function currentRecord(cell: Cell): KeyspaceRecord | undefined {
 export function keyspaceOf(
   tenant: string,
   name: string,
-  { generation, settings, restoring }: KeyspaceRecord,
+  { generation, version, settings, restoring }: KeyspaceRecord,
 ): Keyspace {
   return {
     tenant,
     name,
     storageName: generation === 1 ? name : `${name}@${generation}`,
     ...settings,
+    version,
     ...(restoring && { isBeingRestored: true }),
   };
 }

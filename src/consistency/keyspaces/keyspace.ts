@@ -12,6 +12,8 @@ export interface Keyspace {
    * that nothing old comes back.
    */
   readonly storageName: string;
+  /** Counts the changes of its settings; those of the system have none. */
+  readonly version?: number;
   readonly partitioner: PartitionerName;
   /** Sorted by bytes; only for RANGE. */
   readonly splitKeys: readonly string[];
@@ -38,7 +40,7 @@ export interface Keyspace {
 
 export type KeyspaceSettings = Omit<
   Keyspace,
-  'tenant' | 'name' | 'storageName' | 'isBeingRestored'
+  'tenant' | 'name' | 'storageName' | 'version' | 'isBeingRestored'
 >;
 export type KeyspaceChanges = Partial<
   Omit<KeyspaceSettings, 'partitioner' | 'splitKeys' | 'replicationFactor' | 'conflicts'>

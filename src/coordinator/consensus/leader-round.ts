@@ -38,9 +38,11 @@ interface Turn {
   readonly leader: Target;
   readonly ballot: number;
   readonly reserves: Reservation;
+  /** `stored` was not read just now: the leader takes the write only if its row is unchanged. */
+  readonly exact?: true;
 }
 
-/** A gateway that is overtaken so often in a row prepares: that gets it a turn, however far away it is. */
+/** A gateway that is overtaken so often prepares from then on: a nearer one would always come first. */
 const turnsMax = 8;
 /** For so long after another gateway has written a key, each write begins with a read, and so lets it in. */
 const sharedForMs = 1_000;
@@ -62,8 +64,11 @@ export async function runAtLeader(deps: RunDeps, run: Run): Promise<boolean> {
   const step =
     turn &&
     proposal.onKept({ ballot: turn.ballot, cell: turn.stored.cell, reserves: turn.reserves });
-  let ended = step?.kind === 'accept' && turn ? await order(deps, run, turn, step) : 'overtaken';
-  for (let turns = 0; ended === 'overtaken' && turns < turnsMax; turns += 1)
+  let ended =
+    step?.kind === 'accept' && turn
+      ? await order(deps, run, { ...turn, exact: true }, step)
+      : 'overtaken';
+  for (; ended === 'overtaken' && run.turns < turnsMax; run.turns += 1)
     ended = await afterReading(deps, run, number);
   return ended === 'settled';
 }
@@ -160,7 +165,7 @@ async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise
 function acceptAtLeader(
   deps: RunDeps,
   run: Run,
-  { leader, ballot, stored, reserves }: Turn,
+  { leader, ballot, stored, reserves, exact }: Turn,
   cell: Cell,
 ): Promise<Round<JoinOutcome>> {
   const { clock } = deps;
@@ -174,7 +179,7 @@ function acceptAtLeader(
     convergence,
     cell,
     guess: stored,
-    accept: { ballot, by: reserves.leader },
+    accept: { ballot, by: reserves.leader, exact },
   };
   return scatter([leader], {
     clock,
@@ -191,7 +196,7 @@ export function rememberReserved(
   { key, proposal }: Run,
   { replies }: Round<JoinOutcome>,
 ): void {
-  const [first] = replies;
+  const first = replies.find(({ target }) => target === key.lead?.leader);
   if (first?.reply?.status !== 'joined' || proposal.metRival) return;
   const { cell } = first.reply;
   const digest = digestOf(cell);
@@ -210,7 +215,7 @@ export function rememberReserved(
   if (isKept && !isShared) reserved.keep(nameOf(key), { cell, digest });
 }
 
-/** With the epoch: promises of two topologies are never added up. */
-function nameOf({ ref, epoch }: PlacedKey): string {
-  return `${refName(ref)}\0${epoch}`;
+/** Promises of two topologies are never added up, and other settings may have let ordinary writes through. */
+function nameOf({ ref, epoch, settingsVersion }: PlacedKey): string {
+  return `${refName(ref)}\0${epoch}/${settingsVersion}`;
 }

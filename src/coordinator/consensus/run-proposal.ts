@@ -36,7 +36,7 @@ export async function runProposal(
   const { clock, random, rules } = deps;
   const above = Math.max(...group.map((waiting) => waiting.above));
   const proposal = new Proposal(group, { rules, isAgreedOnly: key.isAgreedOnly, above });
-  const run: Run = { proposal, key, isOver: false };
+  const run: Run = { proposal, key, isOver: false, turns: 0 };
   for (let round = 1; round <= roundsMax; round += 1) {
     if (!proposal.goOn()) return proposal.metRival;
     for (const waiting of proposal.group) waiting.rounds = round;

@@ -33,6 +33,8 @@ export interface Run {
   key: PlacedKey;
   /** A replica has refused that place as out of date. */
   isOver: boolean;
+  /** How often it has tried for a turn at the key's leader. */
+  turns: number;
 }
 
 export type Accept = Extract<Step<Waiting>, { kind: 'accept' }>;

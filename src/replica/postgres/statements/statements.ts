@@ -210,7 +210,7 @@ export const prepareBallots: Statement = {
         or exists (select from cells e where e.tenant = i.tenant and e.keyspace = i.keyspace and e.key = i.key)) order by i.n
       on conflict (tenant, keyspace, key) do update set promised = excluded.promised
       where greatest(c.promised, (select promise_floor from replica)) < excluded.promised and (c.promised <= c.pi or c.promised = c.pi + 4096 or c.promised % 4096 = excluded.promised % 4096
-        or excluded.promised / 4096 - c.promised / 4096 > ${courtesyMs})
+        or excluded.promised / 4096 - c.promised / 4096 > case when c.promised % 4096 = 0 then 0 else ${courtesyMs} end)
       returning tenant, keyspace, key, siblings, context, digest, promised, outcomes, emptied
     )
     select i.n::int, r.key is not null, i.in_time,
