@@ -23,7 +23,7 @@ interface Line {
   joined: () => void;
   /** What the last round has left. */
   latest: Cell | undefined;
-  /** See `nextTurn`: one while the key changes, and more with each round in which it does not. */
+  /** See `nextTurn`: one in every other round while the key changes, and more with each round in which it does not. */
   told: number;
 }
 
@@ -117,12 +117,8 @@ export class ConsensusLines implements Consensus {
       const startMs = clock.monotonicMs();
       const before = line.latest && ballotOf(line.latest);
       const metRival = await runProposal(this.#deps, line.key, group);
-      const isAtRest = before === (line.latest && ballotOf(line.latest));
-      line.told = isAtRest ? Math.min(groupMax, 4 * line.told) : 1;
-      const wanting = group.length + line.waiting.length;
-      line.crowd = line.key.lead ? wanting : Math.max(wanting, line.crowd - 1);
-      if (line.crowd > 1 && group.some(isTurnedAway))
-        await this.#gather(line, clock.monotonicMs() - startMs);
+      const isContested = line.key.lead ? afterTurn(line, group, before) : afterRound(line, group);
+      if (isContested) await this.#gather(line, clock.monotonicMs() - startMs);
       // Where another gateway proposes too, it gets its turn: without a pause the one that has just
       // won wins again, round after round.
       if (metRival && !line.key.lead) await clock.sleep(random.next() * yieldMs);
@@ -164,6 +160,22 @@ export class ConsensusLines implements Consensus {
     const places = new Map(line.waiting.map((waiting) => [waiting, random.next()]));
     line.waiting.sort((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
   }
+}
+
+/** Whether the next round waits for the clients that this one has answered. */
+function afterRound(line: Line, group: readonly Waiting[]): boolean {
+  line.crowd = Math.max(group.length + line.waiting.length, line.crowd - 1);
+  return line.crowd > 1 && group.some(isTurnedAway);
+}
+
+/** The same where they take turns. `before`: the ballot that the key had before the round. */
+function afterTurn(line: Line, group: readonly Waiting[], before: number | undefined): boolean {
+  const isAtRest = before === (line.latest && ballotOf(line.latest));
+  if (isAtRest) line.told = Math.min(groupMax, 4 * Math.max(1, line.told));
+  else line.told = line.told === 0 ? 1 : 0;
+  const conditional = group.filter(({ operation }) => operation.expects).length;
+  line.crowd = conditional + line.waiting.length;
+  return conditional > 0 && line.waiting.some(({ operation }) => operation.expects);
 }
 
 function isTurnedAway({ writeId, wrote }: Waiting): boolean {

@@ -23,7 +23,7 @@ export function nextTurn<Item extends Pick<Waiting, 'operation' | 'plan'>>(
     at.nowMs - startMs >= Math.min(heldMaxMs, (deadlineMs - startMs) / 4);
   const told = conditional
     .filter((item) => item !== writer)
-    .filter((item, place) => place < at.told || isOverdue(item));
+    .filter((item, place) => place < Math.max(at.told, writer ? 0 : 1) || isOverdue(item));
   const others = waiting.filter(({ operation }) => !operation.expects);
   return [...(writer ? [writer] : []), ...others, ...told];
 }
