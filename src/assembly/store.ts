@@ -106,10 +106,10 @@ export function assembleStore(parts: StoreParts): AssembledStore {
   const hintsFor = (replica: string, atMs: number) => hinting.ledger.of(replica, atMs);
   const replicas = parts.replicas.map(guard);
   const cluster = new Cluster(topologyAsConfigured(parts), replicas, hintsFor, parts.zone);
-  const gatewayId = random.hex(8);
+  const owner = random.hex(8);
   const deps = coordinatorOf(parts, {
     members: () => cluster.recorders,
-    gatewayId,
+    gatewayId: owner,
     hints: hinting.keeper,
   });
   const factor = parts.replicationFactor ?? Math.min(3, cluster.topology.members.length);
@@ -118,7 +118,6 @@ export function assembleStore(parts: StoreParts): AssembledStore {
   const timeouts = { requestMs: parts.timeouts.requestMs, requestMaxMs };
   const store = new DataStore({ coordinator: deps, cluster, directory, sealer, timeouts });
   const repairing = { ...repairSettings, ...parts.repair };
-  const owner = gatewayId;
   const ways = { settings: repairing, hintSettings: hinting.settings, owner };
   const repair = assembleRepair({ ...deps, cluster, directory, ...ways });
   if (repairing.antiEntropyEveryMs > 0) repair.loop.start();

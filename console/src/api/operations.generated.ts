@@ -181,7 +181,7 @@ export type CancelMoveMutation = { readonly move: { readonly epoch: number, read
 export type LeadersQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type LeadersQuery = { readonly cluster: { readonly leaders: { readonly replicas: ReadonlyArray<{ readonly id: string, readonly partitions: number }> } } };
+export type LeadersQuery = { readonly cluster: { readonly leaders: { readonly replicas: ReadonlyArray<{ readonly id: string, readonly partitions: number, readonly moved: boolean }> } } };
 
 export type LiveConflictsSubscriptionVariables = Exact<{
   keyspace: string;
@@ -627,6 +627,7 @@ export const LeadersDocument = new TypedDocumentString(`
       replicas {
         id
         partitions
+        moved
       }
     }
   }

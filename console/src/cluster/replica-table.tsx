@@ -81,8 +81,12 @@ const leadersEveryMs = 2_000;
 function useLeadsColumn(): readonly Column<Replica>[] {
   const leaders =
     useAnswer(LeadersDocument, nothing, leadersEveryMs).data?.cluster.leaders.replicas ?? [];
-  if (leaders.every(({ partitions }) => partitions === 0)) return [];
-  const cell = ({ id }: Replica) => count(leaders.find((one) => one.id === id)?.partitions ?? 0);
+  const all = leaders.reduce((sum, { partitions }) => sum + partitions, 0);
+  if (all === 0) return [];
+  const cell = ({ id }: Replica) => {
+    const { partitions = 0, moved = false } = leaders.find((one) => one.id === id) ?? {};
+    return moved && partitions === 0 ? 'moved off' : `${Math.round((100 * partitions) / all)} %`;
+  };
   return [{ title: 'Leads', isNumber: true, cell }];
 }
 

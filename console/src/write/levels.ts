@@ -13,7 +13,7 @@ const levels: readonly {
   { name: 'CAUSAL', write: 'one replica', read: 'what its writers had seen' },
   { name: 'QUORUM', write: 'a majority', read: 'a majority' },
   { name: 'ALL', write: 'every replica', read: 'every replica' },
-  { name: 'LINEARIZABLE', write: 'one write after another', read: 'as if there were one copy' },
+  { name: 'LINEARIZABLE', write: 'one at a time', read: 'as if there were one copy' },
 ];
 
 export const levelNames = levels.map(({ name }) => name);

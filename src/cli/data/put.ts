@@ -20,6 +20,7 @@ import {
 import { exitCodes } from './exit-codes.ts';
 import { getQuery } from './get.ts';
 import { givenValue } from './given-value.ts';
+import { keyspaceRules } from './keyspace-rules.ts';
 
 const putQuery = `mutation ($keyspace: String!, $key: String!, $value: JSON!, $context: CausalContext, $ttlSeconds: Int, $consistency: ConsistencyLevel, $session: SessionToken) {
   put(keyspace: $keyspace, key: $key, value: $value, context: $context, ttlSeconds: $ttlSeconds, consistency: $consistency, session: $session) { writeId ${keyAnswerFields} } }`;
@@ -46,6 +47,13 @@ export async function putCommand(
   const gateway = dataGatewayOf(given, around);
   const value = await givenValue(word, given, around);
   const at = { keyspace, key };
+  if (given['beside'] === true) {
+    const { whyOneVersion } = await keyspaceRules(gateway, keyspace);
+    if (whyOneVersion !== undefined)
+      throw new Error(
+        `Nothing was written: --beside cannot keep what is there, because ${whyOneVersion}.`,
+      );
+  }
   let context = textOf(given, 'context');
   if (choices.length === 0 || given['resolve'] === true) {
     const present = await entryAt(gateway, at);

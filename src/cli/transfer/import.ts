@@ -2,6 +2,7 @@ import { createReadStream, statSync } from 'node:fs';
 import { UsageError, numberOf, textOf, type GivenOptions } from '../command-line.ts';
 import { dataGatewayOf, type DataGateway } from '../data/data-gateway.ts';
 import { isForPerson } from '../data/entry-text.ts';
+import { keyspaceRules } from '../data/keyspace-rules.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { Spelling } from './cells.ts';
 import { csvRows } from './csv-rows.ts';
@@ -12,9 +13,6 @@ import type { Row } from './row.ts';
 import type { Destination } from './store-batch.ts';
 import { storeRows, type Progress } from './store-rows.ts';
 
-const keyspaceQuery = `query ($name: String!) {
-  keyspace(name: $name) { defaultTtlSeconds conflicts }
-}`;
 const firstQuery = `query ($name: String!) {
   range(keyspace: $name, first: 1) { nodes { key } pageInfo { hasNextPage } }
 }`;
@@ -143,19 +141,14 @@ export function oneOf<T extends string>(
 async function lookAt(
   gateway: DataGateway,
   name: string,
-): Promise<Pick<Destination, 'hasExpiry' | 'isNew'>> {
-  const { keyspace } = await gateway.ask<{
-    keyspace: { defaultTtlSeconds: number | null; conflicts: string } | null;
-  }>(keyspaceQuery, { name });
-  if (!keyspace)
-    throw new Error(`There is no keyspace "${name}": "quorate keyspace create ${name}" makes it`);
+): Promise<Pick<Destination, 'hasExpiry' | 'whyOneVersion' | 'isNew'>> {
+  const { merges, ...rules } = await keyspaceRules(gateway, name);
   const { range } = await gateway.ask<{
     range: { nodes: readonly unknown[]; pageInfo: { hasNextPage: boolean } };
   }>(firstQuery, { name });
   const wasEmpty = range.nodes.length === 0 && !range.pageInfo.hasNextPage;
   // Documents that merge tell no conflict: two rows of one key would be mixed unseen.
-  const isNew = wasEmpty && keyspace.conflicts !== 'MERGE';
-  return { hasExpiry: keyspace.defaultTtlSeconds !== null, isNew };
+  return { ...rules, isNew: wasEmpty && !merges };
 }
 
 async function* without(count: number, rows: AsyncIterable<Row>): AsyncGenerator<Row, void, void> {

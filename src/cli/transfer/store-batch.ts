@@ -47,6 +47,8 @@ export interface Destination {
   readonly keyspace: string;
   /** Whether the keyspace gives values an end that say nothing of one. */
   readonly hasExpiry: boolean;
+  /** Set where a key cannot be brought to several versions. */
+  readonly whyOneVersion?: string | undefined;
   /** Whether a key need not be read before it is written: there was none, and a write tells if it finds one. */
   readonly isNew: boolean;
   readonly clock: Clock;
@@ -100,6 +102,7 @@ export async function storeBatch(batch: Batch, destination: Destination): Promis
   const to = { ...destination, batch, sent: new Set<string>() };
   const rows = [...batch.rows.values()];
   const live = rows.filter((row) => secondsLeft(row, clock) !== 0);
+  refuseConflicts(live, to);
   let work: Work = { left: live, uncertain: [], isCareful: !to.isNew };
   let [untilMs, tries] = [clock.monotonicMs() + patienceMs, 0];
   while (work.left.length > 0) {
@@ -115,6 +118,17 @@ export async function storeBatch(batch: Batch, destination: Destination): Promis
   }
   const written = to.sent.size;
   return { written, kept: live.length - written, expired: rows.length - live.length };
+}
+
+/** Written one after the other, all versions but one would be lost unseen. */
+function refuseConflicts(rows: readonly Row[], { whyOneVersion }: Destination): void {
+  const row = rows.find(({ versions }) => versions.length > 1);
+  if (!row || whyOneVersion === undefined) return;
+  const advice = 'resolve the conflict and export again, or give the line one "value"';
+  throw new FileFault(
+    row.line,
+    `the key has ${row.versions.length} siblings, and ${whyOneVersion}: ${advice}`,
+  );
 }
 
 function isFurther(next: Work, before: Work): boolean {

@@ -70,10 +70,8 @@ export async function accept(
       const sent = taken ? Promise.resolve(taken) : acceptAt(replica, request, plan);
       const outcome = await hinting.watch(sent, ({ status }) => status === 'joined');
       deletion?.joined(replica, outcome);
-      // Only a swap takes the promise along, and only of what it has stored.
-      if (promises !== undefined && by !== undefined && outcome.status === 'joined')
-        if (outcome.wrote && digestOf(outcome.cell) === digestOf(cell))
-          promised.set(replica.id, by);
+      if (promises !== undefined && by !== undefined && hasSwapped(outcome, cell))
+        promised.set(replica.id, by);
       return outcome;
     },
     accepts: ({ status }) => status === 'joined',
@@ -83,6 +81,11 @@ export async function accept(
   for (const attempt of round.attempts)
     if (attempt.target === first?.target) attempt.elapsedMs = first.elapsedMs;
   return { round, promised };
+}
+
+/** Only a swap takes a promise along, and only of what it has stored. */
+function hasSwapped(outcome: JoinOutcome, cell: Cell): boolean {
+  return outcome.status === 'joined' && outcome.wrote && digestOf(outcome.cell) === digestOf(cell);
 }
 
 /** A replica without a vote gets the version like any other one; that is no accept. */

@@ -183,3 +183,20 @@ test('a session goes on from command to command in its file', async () => {
   writeFileSync(session, `${written.trim()}x\n`);
   await expect(run(['get', 'demo', 's'], asked)).rejects.toThrow('"session"');
 });
+
+test.each([
+  ['led', 'replication: LEADER', [], /LINEARIZABLE write replaces/],
+  ['newest', 'conflicts: LAST_WRITE_WINS', [], /keeps only the last write/],
+  ['asked', '', ['--level', 'linearizable'], /LINEARIZABLE write replaces/],
+])(
+  'a second version is refused where it would replace the first: %s',
+  async (name, settings, level, reason) => {
+    await send(edge, `mutation { createKeyspace(input: { name: "${name}" ${settings} }) { id } }`);
+    await run(['put', name, 'k', '5']);
+    await expect(run(['put', name, 'k', '7', '--beside', ...level])).rejects.toThrow(reason);
+    const file = join(folder, `${name}.jsonl`);
+    writeFileSync(file, '{"key":"k","siblings":[{"value":2},{"value":1}]}');
+    await expect(run(['import', name, file, ...level])).rejects.toThrow(reason);
+    expect((await run(['get', name, 'k', '--value'])).out).toBe('5\n');
+  },
+);
