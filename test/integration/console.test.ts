@@ -86,6 +86,19 @@ test('a key is written at a level, and its receipt shows every replica', async (
   await close();
 });
 
+test('the cluster shows how leaders are shared, and a replica that they were moved off', async () => {
+  if (!browser) return;
+  await send(
+    edge,
+    'mutation { createKeyspace(input: { name: "led", replication: LEADER }) { id } }',
+  );
+  await send(edge, 'mutation { moveLeaders(from: "replica-2") { term } }');
+  const { page, close } = await open('cluster');
+  await page.getByRole('row', { name: /replica-2.*moved off/ }).waitFor();
+  expect(await page.getByRole('cell', { name: '50 %' }).count()).toBe(2);
+  await close();
+});
+
 test('what became of a write is asked of the key that was sent, whatever is typed meanwhile', async () => {
   if (!browser) return;
   const { page, close } = await open('write/demo');

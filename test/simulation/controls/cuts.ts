@@ -12,14 +12,13 @@ export const cuttingControls: readonly Control[] = [
     name: 'requests go to the new place of a range before its data',
     scenario: 'quorum-cutting',
     within: 100,
-    caughtBy: 1,
     defects: () => ({ operator: atOnce }),
   },
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'linearizable-cutting',
     within: 60,
-    caughtBy: 41,
+    caughtBy: 9,
     defects: () => ({ operator: atOnce }),
   },
 ];
