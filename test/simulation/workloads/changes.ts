@@ -23,6 +23,10 @@ const listenMs = 2_500;
 interface Audience {
   readonly subscribers: Subscriber[];
   over: boolean;
+  /** When the last subscriber that has left for long is back. */
+  backAtMs: number;
+  /** None leaves for long any more. */
+  isEnding: boolean;
 }
 const audiences = new WeakMap<World, Audience>();
 
@@ -66,14 +70,16 @@ export const changes: Scenario = {
   },
   repairEveryMs: 60,
   async setup(world) {
-    audiences.set(world, { subscribers: [], over: false });
+    audiences.set(world, { subscribers: [], over: false, backAtMs: 0, isEnding: false });
     await world.createKeyspace('t', keyspace, {});
     await world.createKeyspace('u', keyspace, {});
   },
   clients: (world) => clients(world, () => undefined),
   async afterwards(world) {
-    await world.sleep(listenMs);
-    audiences.get(world)!.over = true;
+    const audience = audiences.get(world)!;
+    audience.isEnding = true;
+    await world.sleep(Math.max(0, audience.backAtMs - world.schedule.nowMs) + listenMs);
+    audience.over = true;
   },
   check: (world) => check(world, () => undefined),
 };
@@ -182,8 +188,10 @@ async function listen(world: World, number: number, key: string | undefined): Pr
       world.note(`subscriber ${number} at ${gateway.name}: ${String(error)}`);
     }
     // Sometimes for longer than the logs reach back.
-    const isLong = random.next() < 0.1 && !audience.over;
-    await world.sleep(isLong ? random.next() * 2 * trimAfterMs : 20 + random.next() * 60);
+    const isLong = random.next() < 0.1 && !audience.isEnding;
+    const awayMs = isLong ? random.next() * 2 * trimAfterMs : 20 + random.next() * 60;
+    if (isLong) audience.backAtMs = Math.max(audience.backAtMs, world.schedule.nowMs + awayMs);
+    await world.sleep(awayMs);
   }
 }
 
