@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { visible, type Cell } from '../causality/cell.ts';
-import type { Cluster } from '../consistency/cluster.ts';
+import { Cluster } from '../consistency/cluster.ts';
 import { keyspaceDefaults, type Keyspace } from '../consistency/keyspaces/keyspace.ts';
 import { planOfSystem } from '../consistency/keyspaces/system-keyspace.ts';
 import type { Deps } from '../coordinator/deps.ts';
@@ -195,12 +196,30 @@ export class TopologyKeeper {
             silent: () => silentOf(placed),
           })
         : read(this.#deps, placed, plan));
-      const record = decode(cell);
+      const found = decode(cell);
+      // The members of an epoch choose the next record, and no later one.
+      const isChosen = !found || (epoch > 0 && found.epoch <= epoch + 1);
+      const record = isChosen ? found : await this.#confirmed(found);
       if (record) this.#adopt(record);
       // A record of a later epoch is read again, from a majority of the members that it names: these may hold a
       // still later one.
       if (!record || record.epoch <= epoch) return record;
     }
+  }
+
+  /**
+   * The record that a majority of its own members holds, looked for among those that `found` names. A single replica
+   * may show a change that is never chosen, and a gateway cannot go back from an epoch that it has adopted.
+   */
+  async #confirmed(found: TopologyRecord): Promise<TopologyRecord> {
+    const named = new Cluster(topologyOf(found), this.#cluster.replicas);
+    // These cannot be asked. With the record the gateway can at least say which databases its configuration lacks.
+    if (named.unnamed.length > 0) return found;
+    const placed = named.placeKey(this.#keyspace, recordKey);
+    const { cell } = await read(this.#deps, placed, planOfSystem(this.#deps.clock, placed));
+    // Only the first record can be missing there, and no gateway has to go back from that one.
+    const held = decode(cell) ?? found;
+    return isDeepStrictEqual(topologyOf(held), named.topology) ? held : this.#confirmed(held);
   }
 
   /** For a command, which must work where no majority answers: takes the newest that any replica knows. */

@@ -1,4 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
+import { laterBy } from '../../src/causality/ballot.ts';
+import { ballotOf } from '../../src/causality/cell.ts';
+import { policies } from '../../src/consistency/policies.ts';
+import { planRound } from '../../src/paxos/proposer.ts';
+import { joinInto } from '../../src/repair/join-into.ts';
 import { begun } from '../../src/topology/record.ts';
 import { Bench, me, refusal } from '../support/bench.ts';
 
@@ -32,6 +37,30 @@ describe('a gateway that has just started', () => {
       [...inner.snapshot().keys()].some((name) => name.startsWith('acme\0')),
     );
     expect(holders.map(({ id }) => id)).toEqual(idsOf(1, 2, 3));
+  });
+
+  test('does not go by a change that one replica has accepted, and the others have passed over', async () => {
+    const bench = await world();
+    const ref = { tenant: '$system', storageName: 'topology', key: 'current' };
+    const options = { deadlineMs: Infinity };
+    const { cell } = await bench.run(bench.replica('replica-1').inner.read(ref, options));
+    const accept = (id, ms, record) => {
+      const version = { writeId: `write ${ms}`, writtenAtUs: ms, value: JSON.stringify(record) };
+      const decide = () => ({ kind: 'write', answer: true, draft: { version } });
+      const ballot = laterBy(ballotOf(cell), ms);
+      const { next } = planRound([{ decide }], { cells: [cell], ballot, mustAccept: true });
+      const request = { ref, cell: next, convergence: policies.SIBLINGS };
+      return bench.run(joinInto(bench.replica(id).inner, request, options));
+    };
+    const { known } = bench.gateway.topology.keeper;
+    const gateway = bench.addGateway();
+    const [keyspace] = gateway.cluster.systemKeyspaces.filter(({ name }) => name === 'topology');
+    const [first, ...others] = gateway.cluster.placeKey(keyspace, ref.key).targets;
+    const to = idsOf(1, 2, 3, 4).map((id) => ({ id }));
+    await accept(first.replica.id, 10, begun(known, { plan: 'p', to, lost: [] }));
+    for (const { replica } of others) await accept(replica.id, 20, known);
+    await bench.run(gateway.topology.keeper.begin());
+    expect(gateway.cluster.topology.epoch).toBe(1);
   });
 
   test('is led on from replicas that have left, where its configuration is old', async () => {
