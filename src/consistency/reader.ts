@@ -138,6 +138,7 @@ export class Reader {
     const planned = new Map<number, { plan: Plan; ats: Located[] }>();
     for (const at of all) {
       const plan = isAgreed ? terms.plan : this.#planFor(at, terms);
+      // Plans differ in these two only; a number spares building a text for each key.
       const name = plan.writeBack ? plan.need : -plan.need;
       const same = planned.get(name);
       if (same) same.ats.push(at);

@@ -49,7 +49,6 @@ export class SlotMap<T extends object> {
     return place === undefined ? undefined : this.#slots.at(place);
   }
 
-  /** It comes last, also where the name stood for something else before. */
   set(name: string, value: T): void {
     this.delete(name);
     this.#places.set(name, this.#slots.add(value));
@@ -60,10 +59,5 @@ export class SlotMap<T extends object> {
     if (place === undefined) return;
     this.#places.delete(name);
     this.#slots.remove(place);
-  }
-
-  /** The names, as they came. */
-  names(): IterableIterator<string> {
-    return this.#places.keys();
   }
 }

@@ -53,6 +53,7 @@ test('PGSSLMODE and PGOPTIONS of the environment do not reach local databases', 
 });
 
 const table = '/proc/self/net/tcp';
+// Only Linux shows the timers of its sockets in a file.
 const onLinux = existsSync(table) ? test : test.skip;
 onLinux(
   'a quiet connection is probed before balancers cut it, which they do after 350 s',

@@ -37,7 +37,9 @@ export function* selectedFields(
 
 /** Whether a field of entries is answered with values, and not only with keys and what is known of them. */
 export function showsValues(info: GraphQLResolveInfo): boolean {
-  const shows = showing.get(info.fieldNodes) ?? selectsValue(info);
+  const known = showing.get(info.fieldNodes);
+  if (known !== undefined) return known;
+  const shows = selectsValue(info);
   // Only a compiled document asks with the same list again, and no variable decides what that one selects.
   showing.set(info.fieldNodes, shows);
   return shows;

@@ -137,7 +137,7 @@ export const controls: readonly Control[] = [
     defects: () => ({ keepsIncarnation: true, unnoticed: true, wipes: true }),
   },
   {
-    name: 'nobody looks in whose name a dot is minted',
+    name: 'a replica does not check in whose name a dot is minted',
     scenario: 'one-siblings',
     within: 600,
     caughtBy: 15,

@@ -32,7 +32,7 @@ const faults: Faults = {
 export const handoff: Scenario = {
   name: 'handoff',
   promise: 'QUORUM with hints',
-  checker: 'as QUORUM; afterwards no hint is left, and nobody differs',
+  checker: 'as QUORUM; afterwards no hint is left, and all replicas are equal',
   setting,
   faults,
   withoutAntiEntropy: true,

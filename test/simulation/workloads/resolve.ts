@@ -79,7 +79,7 @@ export const resolveLinearizable: Scenario = {
 export const resolveNewest: Scenario = {
   name: 'resolve-newest',
   promise: 'outcomes where the last write wins, settled',
-  checker: 'NEVER is shown to nobody from then on; answers agree; all replicas equal in the end',
+  checker: 'no read shows a write after its NEVER; answers agree; all replicas equal in the end',
   setting: { weather: { ...usual.weather, loss: 0.01, nearMs: 8, farMs: 60 } },
   faults,
   repairEveryMs: 40,
