@@ -8,6 +8,7 @@ import type { Deps } from '../coordinator/deps.ts';
 import type { PlacedKey } from '../coordinator/plan.ts';
 import { readCovering } from '../coordinator/read/read-covering.ts';
 import { read } from '../coordinator/read/read.ts';
+import { StoreError } from '../errors.ts';
 import { majority } from '../placement/quorum.ts';
 import type { Decision } from '../paxos/proposer.ts';
 import type { CellRef } from '../replica/replica.ts';
@@ -179,6 +180,12 @@ export class TopologyKeeper {
     const own = planOfSystem(clock, placed);
     const plan = epoch === 0 ? { ...own, need: silentOf(placed) } : own;
     const { answer } = await consensus.run(placed, { plan, operation: { decide }, writeId });
+    // To try again at once would keep every other gateway from ending the change.
+    if (answer.record.epoch < epoch)
+      throw new StoreError(
+        'CONTENDED',
+        'The end of the last change of the topology is not agreed yet: try again, and restart this gateway if it stays so',
+      );
     this.#adopt(answer.record);
     return answer.isHere ? answer.record : undefined;
   }
@@ -199,12 +206,24 @@ export class TopologyKeeper {
       const found = decode(cell);
       // The members of an epoch choose the next record, and no later one.
       const isChosen = !found || (epoch > 0 && found.epoch <= epoch + 1);
-      const record = isChosen ? found : await this.#confirmed(found);
+      const record = isChosen ? found : await this.#usable(found);
       if (record) this.#adopt(record);
       // A record of a later epoch is read again, from a majority of the members that it names: these may hold a
       // still later one.
       if (!record || record.epoch <= epoch) return record;
     }
+  }
+
+  /**
+   * Without a majority a gateway must still serve ONE. It can go by the end of a change, which places keys as the
+   * step before does, and by a step that a replica has been closed to.
+   */
+  #usable(found: TopologyRecord): Promise<TopologyRecord> {
+    return this.#confirmed(found).catch((error: unknown) => {
+      const closedTo = this.#cluster.replicas.map(({ register }) => register.latest?.epoch ?? 0);
+      if (found.change && Math.max(...closedTo) < found.epoch) throw error;
+      return found;
+    });
   }
 
   /**

@@ -63,6 +63,15 @@ describe('a gateway that has just started', () => {
     expect(gateway.cluster.topology.epoch).toBe(1);
   });
 
+  test('serves ONE although no majority can confirm the topology', async () => {
+    const bench = await world();
+    for (const id of idsOf(2, 3)) bench.replica(id).all('down');
+    const gateway = bench.addGateway();
+    await refusal(bench.run(gateway.topology.keeper.begin()));
+    const reading = gateway.store.get(me, { keyspace: 'cells', key: keys[0] }, { level: 'ONE' });
+    expect((await bench.run(reading)).entry.live).toHaveLength(1);
+  });
+
   test('is led on from replicas that have left, where its configuration is old', async () => {
     const bench = await world();
     const to = idsOf(4, 5, 6).map((id) => ({ id }));
