@@ -7,7 +7,7 @@ import {
   swapCells,
 } from '../../src/replica/postgres/statements/statements.ts';
 import {
-  pageMarks,
+  rowMark,
   scanCells,
   sumCells,
 } from '../../src/replica/postgres/statements/scan-statements.ts';
@@ -130,7 +130,7 @@ test.each(ways)(
     const answer = await scanned<{ page: string }>(scanCells(way).text, { ...way, more });
     expect(answer).toMatchObject({ found: 10 });
     // What is cut off by its bytes is not sent.
-    expect(answer?.page.split(pageMarks.row)).toHaveLength(2);
+    expect(answer?.page.split(rowMark)).toHaveLength(2);
   },
 );
 

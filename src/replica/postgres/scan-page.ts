@@ -1,6 +1,6 @@
 import { SharedPages, type ScanPage } from '../replica.ts';
 import { Fields } from './rows.ts';
-import { pageMarks } from './statements/scan-statements.ts';
+import { rowMark } from './statements/scan-statements.ts';
 
 type Cells = ScanPage['cells'];
 
@@ -12,7 +12,7 @@ type Cells = ScanPage['cells'];
 export function cellsOf(text: string | null, latest: SharedPages = new SharedPages()): Cells {
   if (text === null) return [];
   if (text === latest.text) return latest.cells;
-  const rows = text.split(pageMarks.row);
+  const rows = text.split(rowMark);
   const cells = latest.text === '' ? rows.map(cellOf) : readBeside(latest, rows);
   return Object.assign(latest, { text, rows, cells }).cells;
 }

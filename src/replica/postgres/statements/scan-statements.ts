@@ -1,8 +1,7 @@
-import { fieldMark } from '../rows.ts';
 import { answering, type Statement } from './statements.ts';
 
-/** Between two rows of a page, and between two fields of a row. See `scanCells`. */
-export const pageMarks = { row: '\u001e', field: fieldMark } as const;
+/** Between two rows of a page. See `scanCells`. */
+export const rowMark = '\u001e';
 
 /** Which stretch, of four sorts, so that each one has its index plan. */
 interface Stretch {
