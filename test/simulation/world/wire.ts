@@ -126,7 +126,8 @@ export class Wire {
             done(() => to.reject(error as Error), error instanceof Error ? error.message : ''),
         );
       };
-      if (call.writes) server.transact(call.key, work, () => done(() => undefined, 'aborted'));
+      const lost = (): void => to.reject(new ReplicaError('DOWN', 'connection lost', true));
+      if (call.writes) server.transact(call.key, work, () => done(lost, 'aborted'));
       else work();
     });
   }
