@@ -196,7 +196,7 @@ describe('anti-entropy', () => {
     const what = { keyspace: keyspace.name, key: 'key', value: '1' };
     await eventually(() => gateway.store.put(caller, what, { level: 'LINEARIZABLE' }));
     await eventually(async () => expect((await repair(keyspace)).different).toBe(0));
-    // One replica has lost it, and has promised a ballot that nobody goes on with.
+    // One replica has lost it, and has promised a ballot that no gateway goes on with.
     const [, , third] = gateway.cluster.replicas;
     const ref = { tenant: 't', storageName: keyspace.storageName, key: 'key' };
     const options = () => ({ deadlineMs: systemClock.monotonicMs() + 10_000 });
@@ -205,7 +205,12 @@ describe('anti-entropy', () => {
     const { promised } = await third!.prepare(ref, laterBy(stored.promised, 1_000), options());
     expect(promised).toBe(true);
     // The guard is that what was refused is settled: without, every pass is refused anew.
-    expect(await repair(keyspace)).toMatchObject({ different: 1, refused: 1, failed: 0 });
+    expect(await repair(keyspace)).toMatchObject({
+      different: 1,
+      repaired: 1,
+      refused: 0,
+      failed: 0,
+    });
     await eventually(async () => expect((await repair(keyspace)).different).toBe(0));
     expect(await expectAlike(keyspace)).toHaveLength(1);
   });

@@ -83,8 +83,10 @@ export class MemoryIdentity implements IdentityStore {
 
   /** A transaction has committed something. */
   committed(): void {
-    this.watermark = this.#state.nextXid;
-    this.#state.lastLogged = this.#state.nextXid;
+    const { nextXid, lastLogged } = this.#state;
+    this.watermark = nextXid;
+    // Rows that came with a dump stay the greatest, whatever is written beside them.
+    if (nextXid > lastLogged) this.#state.lastLogged = nextXid;
     this.#state.nextXid += 1n;
   }
 
