@@ -135,8 +135,15 @@ export class Cluster {
   /** `most`: see `countedBy`. */
   placeKey(keyspace: Keyspace, key: string, most = Infinity): PlacedKey {
     const placement = this.#placementOf(keyspace);
+    return this.#placeBy(keyspace, key, { placement, epoch: this.#topology.epoch, most });
+  }
+
+  #placeBy(
+    keyspace: Keyspace,
+    key: string,
+    { placement, epoch, most }: { placement: Placement; epoch: number; most: number },
+  ): PlacedKey {
     const replicationFactor = countedBy(keyspace, placement, most);
-    const { epoch } = this.#topology;
     const { tenant, storageName } = keyspace;
     const partition = placement.partitionOf(key);
     const { targets, fallbacks } = this.#listOf(placement, partition).preferred;
@@ -181,7 +188,8 @@ export class Cluster {
       replicationFactor,
       ...this.#ownersOf(placement, placement.partitionsOfRange(bounds.from, bounds.to)),
       primariesOf: (key) => this.#listOf(placement, placement.partitionOf(key)).primaries,
-      place: (key) => this.placeKey(keyspace, key),
+      // Not by the present topology: under its epoch, a late repair of the range's replicas would pass their fences.
+      place: (key) => this.#placeBy(keyspace, key, { placement, epoch, most }),
       again: async () => {
         if (epoch === this.#topology.epoch) await this.#refresh();
         return this.placeRange(keyspace, bounds, replicationFactor);

@@ -37,10 +37,15 @@ export function untilCurrent<Where extends Placed<Where>, T>(
 ): Promise<T> {
   return work(where).catch(async (error: unknown) => {
     if (!isOutOfDate(error) || clock.monotonicMs() + pauseMs >= plan.deadlineMs) throw error;
-    const now = await inTime(clock, where.again(), plan.deadlineMs);
-    if (!now) throw error;
-    if (now.epoch === where.epoch) await clock.sleep(pauseMs);
-    return untilCurrent(clock, { where: now, plan }, work);
+    try {
+      const now = await inTime(clock, where.again(), plan.deadlineMs);
+      if (!now) throw error;
+      if (now.epoch === where.epoch) await clock.sleep(pauseMs);
+      return await untilCurrent(clock, { where: now, plan }, work);
+    } catch (later) {
+      // That a later attempt has written nothing does not take back what this one may have.
+      throw mayHaveWritten(error) && !mayHaveWritten(later) ? error : later;
+    }
   });
 }
 
@@ -51,6 +56,10 @@ async function inTime<T>(clock: Clock, work: Promise<T>, untilMs: number): Promi
     cancel = clock.after(untilMs - clock.monotonicMs(), () => resolve(undefined));
   });
   return Promise.race([work, late]).finally(cancel);
+}
+
+function mayHaveWritten(error: unknown): boolean {
+  return error instanceof StoreError && error.outcome === 'UNKNOWN';
 }
 
 function isOutOfDate(error: unknown): boolean {

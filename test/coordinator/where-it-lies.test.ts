@@ -15,3 +15,15 @@ test('a request does not wait for a newer topology longer than it may take', asy
   await expect(clock.settled(work)).rejects.toBe(refused);
   expect(clock.monotonicMs()).toBe(plan.deadlineMs);
 });
+
+test('a write that may be at the old place stays uncertain when the new place refuses it', async () => {
+  const clock = new HandClock();
+  const failures = {
+    1: Object.assign(new StoreError('WRITE_UNCERTAIN', 'half'), { cause: new StaleTopology(2) }),
+    2: new StoreError('QUORUM_UNAVAILABLE', 'nothing'),
+  };
+  const where = { epoch: 1, again: async () => ({ epoch: 2 }) };
+  const plan = { deadlineMs: clock.monotonicMs() + 800 };
+  const work = untilCurrent(clock, { where, plan }, ({ epoch }) => Promise.reject(failures[epoch]));
+  await expect(clock.settled(work)).rejects.toBe(failures[1]);
+});

@@ -14,21 +14,38 @@ async function move(bench, ...numbers) {
 }
 
 describe('a gateway that has heard of no change for long', () => {
-  test('brings back no record of the topology that was replaced', async () => {
-    const bench = new Bench(5, undefined, undefined, { share: 1, founders: idsOf(1, 2, 3) });
-    const old = bench.addGateway();
-    for (const { topology } of bench.gateways) await bench.run(topology.keeper.begin());
-    for (const loop of old.topology.loops) loop.stop();
-    await move(bench, 3, 4, 5);
-    const record = await bench.run(bench.gateway.topology.keeper.refresh());
-    const keyspace = old.cluster.systemKeyspaces.find(({ name }) => name === 'topology');
-    const placed = old.cluster.placeKey(keyspace, 'current');
-    // Of those that it knows one holds the record still, and is the last to answer.
-    bench.replica('replica-3').only('prepare', { afterMs: 50 });
-    await bench.clock.advance(100);
-    await bench.run(finishRound(old.deps, placed).catch(() => undefined));
-    const [version] = bench.held(bench.replica('replica-3'), keyspace, 'current').siblings;
-    expect(JSON.parse(version.value)).toEqual(record);
-    expect(old.cluster.topology.epoch).toBe(record.epoch);
-  });
+  test.each([
+    ['can', true],
+    ['cannot', false],
+  ])(
+    'brings back no replaced record of the topology, when it %s read the new one',
+    async (_, hears) => {
+      const bench = new Bench(5, undefined, undefined, { share: 1, founders: idsOf(1, 2, 3) });
+      const old = bench.addGateway();
+      for (const { topology } of bench.gateways) await bench.run(topology.keeper.begin());
+      for (const loop of old.topology.loops) loop.stop();
+      if (!hears) old.cluster.refreshBy(async () => undefined);
+      await move(bench, 3, 4, 5);
+      const record = await bench.run(bench.gateway.topology.keeper.refresh());
+      const keyspace = old.cluster.systemKeyspaces.find(({ name }) => name === 'topology');
+      const placed = old.cluster.placeKey(keyspace, 'current');
+      // Of those that it knows one holds the record still, and is the last to answer.
+      bench.replica('replica-3').only('prepare', { afterMs: 50 });
+      await bench.clock.advance(100);
+      await bench.run(finishRound(old.deps, placed).catch(() => undefined));
+      const [version] = bench.held(bench.replica('replica-3'), keyspace, 'current').siblings;
+      expect(JSON.parse(version.value)).toEqual(record);
+      expect(old.cluster.topology.epoch).toBe(hears ? record.epoch : 1);
+    },
+  );
+});
+
+test('a range that was read before a move repairs by the epoch of then, which fences refuse', async () => {
+  const bench = new Bench(5, undefined, undefined, { share: 1, founders: idsOf(1, 2, 3) });
+  await bench.run(bench.gateway.topology.keeper.begin());
+  const range = bench.gateway.cluster.placeRange(await bench.keyspace('carts'), {});
+  await move(bench, 3, 4, 5);
+  const { ref, targets } = range.place('key');
+  expect(ref.epoch).toBe(1);
+  expect(targets.map(({ replica }) => replica.id).toSorted()).toEqual(idsOf(1, 2, 3));
 });

@@ -188,7 +188,8 @@ function isTurnedAway({ writeId, wrote }: Waiting): boolean {
  */
 function fenced(key: PlacedKey): PlacedKey {
   const { ref, epoch } = key;
-  return ref.epoch === epoch ? key : { ...key, ref: { ...ref, epoch } };
+  if (ref.epoch === epoch) return key;
+  return { ...key, ref: { ...ref, epoch }, again: () => key.again().then(fenced) };
 }
 
 /**

@@ -24,7 +24,7 @@ export interface PlacedRange extends KeyBounds {
   readonly groups: readonly (readonly string[])[];
   /** The primaries (replica ids) of one key. */
   readonly primariesOf: (key: string) => readonly string[];
-  /** One key, to be read by itself. */
+  /** One key, to be read by itself, by the same topology as the stretch. */
   readonly place: (key: string) => PlacedKey;
   /** The same stretch where it lies by now. */
   again(): Promise<PlacedRange>;
