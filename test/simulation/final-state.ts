@@ -36,12 +36,18 @@ function copies(world: World, keyspace: Keyspace): FinalState {
   return new Map(places.map((cells, place) => [`copy ${place + 1}`, cells]));
 }
 
-/** Rows that replicas still hold of keys which are not theirs any more. */
+/**
+ * Rows that replicas still hold of keys which are not theirs any more. No gateway looks after a database that has
+ * left the cluster, so what a restore brings back to it after it was emptied does not count.
+ */
 export function leftovers(world: World, keyspace: Keyspace): readonly string[] {
-  return world.servers.flatMap(({ id }) =>
-    rowsOf(world, keyspace, id).flatMap(({ key, isOwner }) =>
-      isOwner ? [] : [`all is quiet, and ${id} still holds ${key}, which has moved`],
-    ),
+  const members = world.gateways[0]!.assembled.cluster.members.map(({ id }) => id);
+  const nameOf = (key: string): string => [keyspace.tenant, keyspace.storageName, key].join('\0');
+  return world.servers.flatMap(({ id, broughtBack }) =>
+    rowsOf(world, keyspace, id)
+      .filter(({ isOwner }) => !isOwner)
+      .filter(({ key }) => members.includes(id) || !broughtBack.has(nameOf(key)))
+      .map(({ key }) => `all is quiet, and ${id} still holds ${key}, which has moved`),
   );
 }
 

@@ -39,6 +39,8 @@ export class Server {
   /** By key: who holds its lock, and who waits for it. */
   #locks = new Map<string, Transaction[]>();
   #logged = 0;
+  /** Rows that had been emptied, and that an older copy of the disk has put there again. */
+  readonly broughtBack = new Set<string>();
   /** Where this server's name leads to a standby of it, by the process that asks. */
   readonly standbys = new Map<string, Standby>();
   /** Those that wait until transactions are over, by the transaction. */
@@ -150,7 +152,10 @@ export class Server {
   /** An older copy of its disk in the place of the present one; it is down, and comes back later. */
   restore(copy: MemoryCopy): void {
     this.crash();
+    const before = new Map(this.replica.snapshot());
     this.replica.restore(copy);
+    for (const [name, { digest }] of this.replica.snapshot())
+      if (digest !== 0n && !before.get(name)?.digest) this.broughtBack.add(name);
     this.log.wipe();
     this.#logged = this.replica.changes.length;
   }
