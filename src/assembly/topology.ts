@@ -79,8 +79,8 @@ export function assembleTopology(
     pace: options.pace ?? moverPace,
     ...{ clock, log, cluster, keeper, owner },
     copyPace: new MovePace({ clock, share: options.share, members: () => cluster.members }),
-    antiEntropy: operated?.progress ?? antiEntropy,
-    keyspaces: operated?.progress.keyspaces ?? keyspacesOf(repair, keeper),
+    antiEntropy,
+    keyspaces: async () => concerned(await repair.keyspaces(), keeper.known),
     setCopies: (keyspace, copies) => directory.setCopies(keyspace, copies),
   });
   const telling = (): readonly Loop[] =>
@@ -102,11 +102,6 @@ export function assembleTopology(
   return { keeper, mover, administration: operated?.administration, leave, loops };
 }
 
-/** Those that data moves in. */
-function keyspacesOf(repair: AssembledRepair, keeper: TopologyKeeper) {
-  return async () => concerned(await repair.keyspaces(), keeper.known);
-}
-
 /** What operators have of it. */
 function operate(
   deps: Deps,
@@ -124,23 +119,19 @@ function operate(
   roll: GatewayRoll;
   judge: RangeJudge;
 } {
-  const { cluster, directory, repair, keeper, owner, options } = parts;
+  const { cluster, directory, keeper, owner, options } = parts;
   const { clock, log } = deps;
   const { share, gateway = '', boards = () => [] } = options;
   const named = (): readonly string[] => cluster.replicas.map(({ id }) => id);
   const roll = new GatewayRoll({ clock, log, boards, owner, gateway, named });
   const plans = new SystemRecords(deps, cluster, planRecords);
   const records = new SystemRecords(deps, cluster, progressRecords);
-  const { antiEntropy } = repair;
   const { ranges, judge } = cutByLoad(deps, parts);
   const around = { clock, cluster, directory, keeper, share, ranges, roll };
   return {
     ...{ roll, judge },
     administration: new TopologyAdministration({ ...around, plans, progress: records }),
-    progress: new MoveProgress({
-      ...{ clock, log, gateway, records, antiEntropy },
-      keyspaces: keyspacesOf(repair, keeper),
-    }),
+    progress: new MoveProgress({ clock, log, gateway, records }),
   };
 }
 

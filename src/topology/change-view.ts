@@ -54,7 +54,7 @@ export function changeView(
     joining: without(change.members, members),
     leaving: without(members, change.members),
     partitionsMoving: movingOf(record, change.members, factor),
-    done: told && (stage === 'JOINT' ? partDone(told, expectedKeys) : undefined),
+    done: told && (stage === 'JOINT' ? partDone(told, expectedKeys) : partDone(told)),
     progress: told,
     minutesLeft: told && stage === 'JOINT' ? minutesLeft(told, expectedKeys) : undefined,
     notes: unreachedBy(gateways, needed),
@@ -64,11 +64,8 @@ export function changeView(
 /** A new estimate of what moves would cost more than it tells: at the end there is always a little left. */
 const nearlyAll = 0.99;
 
-/** First keys are copied, then they are compared; a keyspace counts for as much as another one only in the second. */
-function partDone(
-  { done, of, copiedKeys }: ProgressRecord,
-  expectedKeys: number | undefined,
-): number {
+/** Half by the keys that are copied, where any are, and half by the steps that are compared or cleared. */
+function partDone({ done, of, copiedKeys }: ProgressRecord, expectedKeys?: number): number {
   const compared = of === 0 ? 0 : done / of;
   const copied = expectedKeys ? Math.min(1, copiedKeys / expectedKeys) : compared;
   return Math.min(nearlyAll, (copied + compared) / 2);

@@ -14,7 +14,7 @@ const wellTimes = 1.25;
 /** It need not be the move that slows them down, and then there is nothing to be gained by making it last. */
 const leastPart = 1 / 4;
 /** What is quicker than this is no hardship, however much quicker it was. */
-const noticedMs = 1;
+const noticedMs = 2;
 const judgeEveryMs = 250;
 /** The time of a step with a few rows is spent waiting behind requests, and takes nothing from them. */
 const rowsMin = 50;

@@ -1,9 +1,10 @@
 import type { Cluster } from '../consistency/cluster.ts';
 import type { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
-import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
+import { stepsOf, type RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { RepairSummary } from '../repair/anti-entropy/repair-summary.ts';
 import { copyRows } from '../repair/hand-over/copy-rows.ts';
 import { handOver } from '../repair/hand-over/hand-over.ts';
+import type { WalkOptions } from '../repair/hand-over/walk.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
@@ -42,6 +43,11 @@ export const moverPace: MoverPace = { everyMs: 1_000, adoptMs: adoptedWithinMs, 
 const closeMs = 35_000;
 const callMs = 5_000;
 const releaseMs = 500;
+/** Rows of a replica that are compared at a time: all replicas are asked at once. */
+const comparedRows = 2_000;
+
+/** Ends the work on a stage that was paused, cancelled or finished elsewhere, or that another gateway has taken over. */
+class Superseded extends Error {}
 
 /**
  * Carries out a change of the topology, step by step. Every gateway is one; a lease keeps them from doing the same
@@ -59,6 +65,8 @@ export class Mover {
   waitsFor = '';
   /** What it has brought to its new place since it has heard of the present change, and when that was. */
   readonly copied = { keys: 0, bytes: 0, sinceMs: 0 };
+  /** How many steps of the ring it has compared or cleared in the stage of that epoch, over all keyspaces. */
+  readonly steps = { epoch: 0, done: 0, of: 0 };
   #plan = '';
   readonly #copied = (keys: number, bytes: number): void => {
     this.copied.keys += keys;
@@ -88,12 +96,15 @@ export class Mover {
       record?.change?.isPaused === false && this.#reachesAll(record) && (await this.#leads());
     if (!record?.change || !this.leads) return;
     if (cluster.topology.epoch !== record.epoch) return;
-    this.#wait(await this.#whatIsMissing(record, record.change.stage));
+    try {
+      this.#wait(await this.#whatIsMissing(record, record.change.stage));
+    } catch (error) {
+      this.#wait(error instanceof Superseded ? '' : reasonOf(error));
+      return;
+    }
     if (this.waitsFor !== '') return;
     if (record.change.stage === 'NEW') await this.#tellCopies(record);
-    const isSame = ({ epoch, change }: TopologyRecord): boolean =>
-      epoch === record.epoch && change?.isPaused === false;
-    await keeper.change((found) => (isSame(found) ? advanced(found) : undefined));
+    await keeper.change((found) => (runsIn(record.epoch, found) ? advanced(found) : undefined));
   }
 
   #begin(plan: string): void {
@@ -119,7 +130,7 @@ export class Mover {
     const members = this.#deps.cluster.members.filter(({ id }) => !lost.includes(id));
     return (
       (await this.#close(record.epoch, members)) ||
-      (stage === 'JOINT' ? this.#copy(lost) : this.#clear(members))
+      (stage === 'JOINT' ? this.#copy(record.epoch, lost) : this.#clear(record.epoch, members))
     );
   }
 
@@ -142,30 +153,48 @@ export class Mover {
     const open = members.flatMap(({ id }, at) => {
       const outcome = closed[at];
       if (outcome?.status !== 'rejected') return [];
-      const { reason } = outcome as { reason: unknown };
-      const why = reason instanceof Error ? reason.message : String(reason);
-      return [`${id} cannot be closed to the topology before: ${why}`];
+      return [`${id} cannot be closed to the topology before: ${reasonOf(outcome.reason)}`];
     });
     return open.join('; ');
   }
 
+  /** The keyspaces that a stage works through, each with how it is paced and how its progress is counted. */
+  async *#keyspaces(epoch: number): AsyncGenerator<[RepairKeyspace, Required<WalkOptions>]> {
+    const { clock, keyspaces, keeper, copyPace } = this.#deps;
+    const rest = async (workedMs: number, rows: number): Promise<void> => {
+      await copyPace.rest(workedMs, rows);
+      if (!this.leads || !runsIn(epoch, keeper.known)) throw new Superseded();
+    };
+    const all = await keyspaces();
+    const of = all.reduce((sum, keyspace) => sum + stepsOf(keyspace), 0);
+    Object.assign(this.steps, { epoch, done: 0, of });
+    for (const keyspace of all) {
+      const before = this.steps.done;
+      const onReached = (step: number): void => {
+        this.steps.done = before + step;
+      };
+      yield [keyspace, { clock, rest, onReached }];
+      onReached(stepsOf(keyspace));
+    }
+  }
+
   /** Brings to the new place what any member of the old one holds. */
-  async #copy(lost: readonly string[]): Promise<string> {
-    const { clock, antiEntropy, keyspaces, copyPace } = this.#deps;
-    const rest = (workedMs: number, rows: number) => copyPace.rest(workedMs, rows);
+  async #copy(epoch: number, lost: readonly string[]): Promise<string> {
     const missing = new Set<string>();
-    for (const keyspace of await keyspaces()) {
+    for await (const [keyspace, { clock, rest, onReached }] of this.#keyspaces(epoch)) {
       const primariesOf = (partition: number) =>
         keyspace.primariesOf(partition).filter(({ id }) => !lost.includes(id));
       const view = { ...keyspace, primariesOf };
       await copyRows(view, { clock, rest, onCopied: this.#copied });
       let startMs = clock.monotonicMs();
-      const onStretch = async (_: number, { compared }: RepairSummary): Promise<boolean> => {
+      const onStretch = async (step: number, { compared }: RepairSummary): Promise<boolean> => {
+        onReached(step);
         await rest(clock.monotonicMs() - startMs, compared);
         startMs = clock.monotonicMs();
         return true;
       };
-      const found = await antiEntropy.pass(view, { onlyMoving: true, onStretch });
+      const how = { onlyMoving: true, stretchRows: comparedRows, onStretch } as const;
+      const found = await this.#deps.antiEntropy.pass(view, how);
       for (const [replica, reason] of found.faults) missing.add(`${replica}: ${reason}`);
       if (found.failed + found.refused > 0) missing.add(`keys of "${keyspace.name}" are busy`);
     }
@@ -173,18 +202,15 @@ export class Mover {
   }
 
   /** Empties what members hold that is not theirs any more. */
-  async #clear(members: readonly GuardedReplica[]): Promise<string> {
-    const { clock, keyspaces, cluster, copyPace } = this.#deps;
-    const rest = (workedMs: number, rows: number) => copyPace.rest(workedMs, rows);
+  async #clear(epoch: number, members: readonly GuardedReplica[]): Promise<string> {
+    const { clock, cluster } = this.#deps;
     const missing = new Set<string>();
-    for (const keyspace of await keyspaces()) {
+    for await (const [keyspace, options] of this.#keyspaces(epoch)) {
       // Members that leave keep the record of the topology: a gateway that was cut off still reads it there, and
       // learns from it which members there are now.
       if (keyspace.leaversKeepIt) continue;
-      for (const holder of members) {
-        const { left } = await handOver(clock, keyspace, holder, rest);
-        if (left > 0) missing.add(`${holder.id} still holds keys that have moved`);
-      }
+      for (const id of await handOver(keyspace, members, options))
+        missing.add(`${id} still holds keys that have moved`);
     }
     const { move } = cluster.topology;
     const leaving = members.filter(({ id }) => move?.members.every((member) => member.id !== id));
@@ -232,4 +258,13 @@ export class Mover {
       this.#deps.log.warn({ reason }, 'the change of the topology waits; requests go on');
     this.waitsFor = reason;
   }
+}
+
+/** Whether a change is in the stage of this epoch, and not paused. */
+function runsIn(epoch: number, record: TopologyRecord | undefined): boolean {
+  return record?.epoch === epoch && record.change?.isPaused === false;
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { copyRows } from '../../src/repair/hand-over/copy-rows.ts';
 import { HandClock } from '../support/hand-clock.ts';
 
-test('a replica that fails before its turn has come ends no process', async () => {
+test('of two replicas that fail, the first ends the copy, and the second no process', async () => {
   const clock = new HandClock();
   const failing = (id, afterMs) => ({
     id,
@@ -20,5 +20,6 @@ test('a replica that fails before its turn has come ends no process', async () =
     rest: async () => undefined,
     onCopied: () => undefined,
   });
-  await expect(clock.settled(copying)).rejects.toThrow('slow');
+  await expect(clock.settled(copying)).rejects.toThrow('quick');
+  await clock.advance(2_000);
 });

@@ -5,6 +5,9 @@ import { finishRound } from '../../src/coordinator/finish-round.ts';
 import { handOver } from '../../src/repair/hand-over/hand-over.ts';
 import { Bench, me } from '../support/bench.ts';
 
+const clear = (bench, view) =>
+  bench.run(handOver(view, bench.replicas, { clock: bench.clock, rest: async () => undefined }));
+
 test('a row is handed over although the proposer that was promised more has died', async () => {
   const bench = new Bench(4);
   const keyspace = await bench.keyspace('locks', { replicationFactor: 3 });
@@ -28,8 +31,8 @@ test('a row is handed over although the proposer that was promised more has died
   const { deps, cluster } = bench.gateway;
   const settle = (key, above) => finishRound(deps, bench.place(keyspace, key), { above });
   const view = { ...cluster.repairView(keyspace), settle };
-  expect(await bench.run(handOver(bench.clock, view, holder))).toEqual({ gone: 0, left: 1 });
-  expect(await bench.run(handOver(bench.clock, view, holder))).toEqual({ gone: 1, left: 0 });
+  expect(await clear(bench, view)).toEqual([holder.id]);
+  expect(await clear(bench, view)).toEqual([]);
   expect(bench.held(holder, keyspace, 'k').siblings).toEqual([]);
 });
 
@@ -50,7 +53,7 @@ test('what only an old replica holds is at all new ones before it is emptied', a
     { deadlineMs: Infinity },
   );
   const view = bench.gateway.cluster.repairView(keyspace);
-  expect(await bench.run(handOver(bench.clock, view, holder))).toEqual({ gone: 1, left: 0 });
+  expect(await clear(bench, view)).toEqual([]);
   expect(bench.held(holder, keyspace, 'k').siblings).toEqual([]);
   for (const primary of primaries) expect(bench.values(primary, keyspace, 'k')).toEqual(['1']);
 });

@@ -58,6 +58,8 @@ export interface RepairProgress {
 
 export interface PassOptions extends RepairOptions {
   readonly replica?: string | undefined;
+  /** Rows of one replica that one statement looks at, about. */
+  readonly stretchRows?: number;
   /** The step to begin with. */
   readonly from?: number;
   /** After each stretch: the next step, and what this stretch has found. False ends the pass. */
@@ -67,8 +69,7 @@ export interface PassOptions extends RepairOptions {
 const callMaxMs = 20_000;
 /** A pass can be stopped only between two pauses. */
 const pauseMaxMs = 2_000;
-/** Rows of one replica that one statement looks at, about. */
-const stretchRows = 20_000;
+const usualStretchRows = 20_000;
 const fillRows = 500;
 /** Keys that are healed at a time. */
 const healKeys = 128;
@@ -129,7 +130,7 @@ export class AntiEntropy {
     const total = new RepairTally();
     for (let step = options.from ?? 0; step < steps;) {
       const stretchMs = clock.monotonicMs();
-      const next = Math.min(steps, step + this.#stepsAtOnce(name, steps));
+      const next = Math.min(steps, step + this.#stepsAtOnce(name, steps, options.stretchRows));
       const found = new RepairTally();
       const rows = await this.#stretch(keyspace, tokensOfArcs(steps, step, next - 1), {
         ...options,
@@ -149,7 +150,7 @@ export class AntiEntropy {
     return total;
   }
 
-  #stepsAtOnce(name: string, steps: number): number {
+  #stepsAtOnce(name: string, steps: number, stretchRows = usualStretchRows): number {
     const density = this.#density.get(name);
     if (density === undefined) return Math.ceil(steps / 16);
     return Math.max(1, Math.floor(stretchRows / Math.max(density, stretchRows / steps)));

@@ -1,0 +1,90 @@
+import { tokensOfArcs, type TokenRange } from '../../replica/buckets.ts';
+import type { CallOptions, Replica } from '../../replica/replica.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import {
+  bucketsOf,
+  stepsOf,
+  territoryOf,
+  type RepairKeyspace,
+  type Territory,
+} from '../anti-entropy/repair-keyspace.ts';
+
+export interface WalkOptions {
+  readonly clock: Clock;
+  /** Waited for after each page, with how long that has taken: the time is left to requests. Rejects to end the walk. */
+  readonly rest: (workedMs: number, rows: number) => Promise<void>;
+  /** After each stretch: how many of the keyspace's steps are done. */
+  readonly onReached?: (step: number) => void;
+}
+
+/** The rows of one partition within one stretch of the ring. */
+export interface Part {
+  readonly partition: number;
+  readonly territory: Territory;
+  /** How many each replica holds; those that hold none are left out. */
+  readonly rows: ReadonlyMap<Replica, number>;
+}
+
+/** Rows of a page. Requests wait while the gateway is at one, so it takes about as long as a request. */
+export const pageRows = 200;
+/** Rows of a stretch, about, of all replicas together. */
+const stretchRows = 10_000;
+/** Parts of fewer rows take their time in round trips, so several are visited at once. */
+const smallRows = 50;
+const smallAtOnce = 4;
+const callMs = 20_000;
+
+export function inTime(clock: Clock): CallOptions {
+  return { deadlineMs: clock.monotonicMs() + callMs };
+}
+
+/**
+ * Goes round the ring of a keyspace, and visits each part of which one of the replicas holds rows. Tokens are spread
+ * evenly, so each stretch tells how long the next may be: a small keyspace takes two, and no statement reads the
+ * whole of a large one.
+ */
+export async function walk(
+  keyspace: RepairKeyspace,
+  replicas: readonly Replica[],
+  visit: (part: Part) => Promise<void>,
+  { clock, rest, onReached }: WalkOptions,
+): Promise<void> {
+  const steps = stepsOf(keyspace);
+  for (let step = 0, length = 1; step < steps;) {
+    const startMs = clock.monotonicMs();
+    const end = Math.min(steps, step + length);
+    const parts = await partsOf(keyspace, replicas, tokensOfArcs(steps, step, end - 1), clock);
+    const counts = parts.flatMap(({ rows }) => [...rows.values()]);
+    const rows = counts.reduce((sum, count) => sum + count, 0);
+    await rest(clock.monotonicMs() - startMs, rows);
+    const work = async (): Promise<void> => {
+      for (let part = parts.shift(); part; part = parts.shift()) await visit(part);
+    };
+    const atOnce = counts.every((count) => count < smallRows) ? smallAtOnce : 1;
+    await Promise.all(Array.from({ length: atOnce }, work));
+    length = Math.ceil((length * stretchRows) / Math.max(1, rows));
+    step = end;
+    onReached?.(step);
+  }
+}
+
+async function partsOf(
+  keyspace: RepairKeyspace,
+  replicas: readonly Replica[],
+  tokens: TokenRange,
+  clock: Clock,
+): Promise<Part[]> {
+  const request = bucketsOf(keyspace, tokens);
+  const held = await Promise.all(
+    replicas.map(async (replica) => {
+      const buckets = await replica.bucketDigests(request, inTime(clock));
+      return [...buckets].map(([partition, { count }]) => ({ partition, replica, count }));
+    }),
+  );
+  const byPartition = Map.groupBy(held.flat(), ({ partition }) => partition);
+  return [...byPartition].map(([partition, holders]) => ({
+    partition,
+    territory: territoryOf(keyspace, partition, tokens),
+    rows: new Map(holders.map(({ replica, count }) => [replica, count])),
+  }));
+}

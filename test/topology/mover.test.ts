@@ -1,0 +1,56 @@
+import { expect, jest, test } from '@jest/globals';
+import { begun, paused } from '../../src/topology/record.ts';
+import { Bench, me } from '../support/bench.ts';
+
+const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);
+const keys = 300;
+
+/** Two of three replicas are being replaced; each page takes the new ones 100 ms. */
+async function moving() {
+  const bench = new Bench(5, undefined, undefined, { share: 1, founders: idsOf(1, 2, 3) });
+  const { keeper, mover } = bench.gateway.topology;
+  await bench.run(keeper.begin());
+  await bench.keyspace('carts');
+  for (let nth = 0; nth < keys; nth += 1)
+    await bench.run(bench.store.put(me, { keyspace: 'carts', key: `k${nth}`, value: '1' }, {}));
+  const newcomer = bench.replica('replica-4');
+  const copyIn = newcomer.copyIn.bind(newcomer);
+  const pages = jest
+    .spyOn(newcomer, 'copyIn')
+    .mockImplementation((...call) => bench.clock.sleep(100).then(() => copyIn(...call)));
+  const to = idsOf(3, 4, 5).map((id) => ({ id }));
+  await bench.run(keeper.change((found) => begun(found, { plan: 'p', to, lost: [] })));
+  const sent = () =>
+    pages.mock.calls
+      .filter(([{ storageName }]) => storageName === 'carts')
+      .reduce((sum, [{ count }]) => sum + count, 0);
+  const until = async (holds) => {
+    for (let step = 0; step < 1_000 && !holds(); step += 1) await bench.clock.advance(100);
+    expect(holds()).toBe(true);
+  };
+  return { bench, keeper, mover, pages, sent, until };
+}
+
+test('a pause stops the copying at once, and no row is sent twice when it goes on', async () => {
+  const { bench, keeper, sent, until } = await moving();
+  await until(() => sent() > keys / 4);
+  await bench.run(keeper.change((found) => paused(found, true)));
+  await bench.clock.advance(20_000);
+  expect(sent()).toBeLessThan(keys / 2);
+  await bench.run(keeper.change((found) => paused(found, false)));
+  await until(() => !keeper.known.change);
+  expect(sent()).toBe(keys);
+});
+
+test('copies are counted as the plan counts them: one for each new replica of a key', async () => {
+  const { keeper, mover, until } = await moving();
+  await until(() => !keeper.known.change);
+  expect(Math.round(mover.copied.keys / keys)).toBe(2);
+});
+
+test('the operator is told why the copying fails', async () => {
+  const { mover, pages, until } = await moving();
+  pages.mockRejectedValue(new Error('No space left on device'));
+  await until(() => mover.waitsFor !== '');
+  expect(mover.waitsFor).toContain('No space left on device');
+});
