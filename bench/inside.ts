@@ -12,7 +12,7 @@ import { median } from './harness/table.ts';
 /**
  * What the gateway itself takes for a get, a put, a getMany of 20 and 20 gets in one query, without Postgres: the whole of
  * it over three replicas in memory, asked by 64 plain sockets of the same process. `bare` is what these
- * sockets and `node:http` alone take for an answer as long as a get's: that much of a get is nobody's
+ * sockets and `node:http` alone take for an answer as long as a get's: that much of a get is no contender's
  * to save. Processor time and not time: neighbours on the machine disturb little, and the least of
  * several rounds is disturbed least.
  *

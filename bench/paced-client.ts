@@ -55,7 +55,7 @@ process.on('message', (job: PacedJob) => {
 });
 process.on('disconnect', () => process.exit(0));
 
-/** From when it was sent: nobody waits before sending, so nothing is left out by that. */
+/** From when it was sent: no client waits before sending, so nothing is left out by that. */
 async function run({ perSecond, forMs, skipMs, seed }: PacedJob): Promise<Figures> {
   const random = seededRandom(seed);
   const figures = { times: [] as number[], served: 0, refused: 0, servedBefore: 0 };

@@ -9,7 +9,7 @@ const perSocket = 100;
 const atOnce = 10;
 
 /**
- * Subscriptions to keys that nobody writes, from `first` to `first + count`, a hundred a socket; resolves
+ * Subscriptions to keys that no client writes, from `first` to `first + count`, a hundred a socket; resolves
  * when each has said that it is live.
  */
 export async function subscribe(

@@ -17,7 +17,7 @@ interface LoadOptions {
   readonly seconds: number;
   readonly seed: number;
   readonly keys: number;
-  /** Where the stretch of keys begins that nobody has written yet. */
+  /** Where the stretch of keys begins that no client has written yet. */
   readonly firstFresh: number;
   readonly directory: string;
 }

@@ -29,7 +29,7 @@ export interface MeasureOptions {
 }
 
 let stretches = 0;
-/** Keys of one round that nobody has written yet: more than it can write. */
+/** Keys of one round that no client has written yet: more than it can write. */
 const stretch = 1_000_000;
 
 /** Loads a contender for a while and says what that took. */

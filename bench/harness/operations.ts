@@ -7,7 +7,7 @@ export const operations = [
 
 export type Operation = (typeof operations)[number];
 
-/** `putNew`: a put of a key that nobody has, whatever the draw of the workload is. */
+/** `putNew`: a put of a key that no replica has, whatever the draw of the workload is. */
 export type Part = Operation | 'putNew';
 
 /** The operation by which a part of a workload is asked for. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { NotHere } from '../harness/contender.ts';
 
 /**
- * Installs the peers' packages beside this file, pinned by their own lock file: whoever installs the
+ * Installs the peers' packages beside this file, pinned by their own lock file: a user who installs the
  * product does not get them.
  */
 export function installPeers(): void {

@@ -37,7 +37,7 @@ export function banner(options: BannerOptions): string {
     readBack,
     '',
     paint.dim(
-      '# 3. Write again without the context of a read: nobody is overwritten, both are kept',
+      '# 3. Write again without the context of a read: nothing is overwritten, both are kept',
     ),
     conflict,
     '',

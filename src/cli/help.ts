@@ -106,7 +106,8 @@ export const commands = {
     },
   },
   admit: {
-    summary: 'give a replica its vote back although nobody can vouch for what it has lost',
+    summary:
+      'give a replica its vote back although no other replica can vouch for what it has lost',
     options: {
       config: { ...configFile, help: `${configFile.help}; without it, the local cluster` },
       'data-dir': dataDir,

@@ -202,7 +202,7 @@ export interface Store {
     asked: ConsistencyOptions,
   ): Promise<ManyAnswer>;
   range(caller: Caller, what: RangeArguments, asked: ConsistencyOptions): Promise<RangeAnswer>;
-  /** The keys whose concurrent versions nobody has made one yet. */
+  /** The keys whose concurrent versions no client has made one yet. */
   conflicts(
     caller: Caller,
     what: ConflictsArguments,

@@ -96,7 +96,7 @@ function allow(
   const { principal } = where.context;
   const { fieldName: field } = where.info;
   if (rule === undefined || !mayActAs(principal.role, rule.role)) {
-    const needs = rule === undefined ? 'nobody may use it' : `it needs the role ${rule.role}`;
+    const needs = rule === undefined ? 'no role may use it' : `it needs the role ${rule.role}`;
     throw new StoreError('FORBIDDEN', `Field "${field}" is refused: ${needs}`, {
       field,
       ...(rule && { role: rule.role }),

@@ -304,7 +304,7 @@ export type DocumentChange =
  */
 export type Entry = Node & {
   readonly __typename?: 'Entry';
-  /** The entry as this request saw it. A key that nobody has written is an answer like any other: `exists` is false. */
+  /** The entry as this request saw it. A key that no client has written is an answer like any other: `exists` is false. */
   readonly current: Revision;
   /** Names the keyspace and the key; the same whichever field returned the entry. */
   readonly id: Scalars['ID']['output'];

@@ -64,7 +64,7 @@ export class GatewayBudget {
   #bytes = 0;
   /** How many requests were refused for the lack of it. */
   readonly shed = { operations: 0, bytes: 0 };
-  readonly #nobody: Holder = { heldBytes: 0 };
+  readonly #anonymous: Holder = { heldBytes: 0 };
 
   constructor(limits: BudgetLimits = budgetLimits) {
     this.#limits = limits;
@@ -106,7 +106,7 @@ export class GatewayBudget {
    * Keeps bytes for one tenant, or for all callers that are not known yet. `isOperator`: for a caller
    * that could make room.
    */
-  reserve(holder: Holder = this.#nobody, isOperator = false): Reservation {
+  reserve(holder: Holder = this.#anonymous, isOperator = false): Reservation {
     return new Reservation(this, holder, isOperator);
   }
 

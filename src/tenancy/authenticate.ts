@@ -49,7 +49,7 @@ interface Settings {
  */
 export function createAuthenticator(settings: Settings): Authenticator {
   const { clock, apiKeys, anonymousTenant, anonymousRole = 'OPERATOR', tokens } = settings;
-  const nobody = { role: anonymousRole, credential: 'anonymous' } as const;
+  const withoutCredential = { role: anonymousRole, credential: 'anonymous' } as const;
   const listed = settings.directory?.apiKeys;
   const standing = createStanding({ clock, tenants: settings.directory?.tenants });
   const configured = configuredKeys(apiKeys, standing);
@@ -60,7 +60,7 @@ export function createAuthenticator(settings: Settings): Authenticator {
       if (authorization === undefined || authorization === '') {
         if (anonymousTenant !== undefined) {
           const tenant = await standing.filed(anonymousTenant, true);
-          return { ...nobody, tenant };
+          return { ...withoutCredential, tenant };
         }
         throw unauthenticated('A credential is needed: send "Authorization: Bearer <credential>"');
       }
@@ -82,7 +82,7 @@ export function createAuthenticator(settings: Settings): Authenticator {
       if (authorization === undefined || authorization === '') {
         if (anonymousTenant === undefined) return undefined;
         const tenant = standing.filedNow(anonymousTenant, true);
-        return tenant === undefined ? undefined : { ...nobody, tenant };
+        return tenant === undefined ? undefined : { ...withoutCredential, tenant };
       }
       const secret = secretIn(authorization);
       if (secret === undefined) return undefined;

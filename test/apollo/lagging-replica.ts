@@ -46,7 +46,7 @@ export async function seesLag(look: () => Promise<readonly unknown[]>): Promise<
     const found = await look();
     if (found.includes('old')) return;
     if (systemClock.monotonicMs() > untilMs)
-      throw new Error(`nobody saw that the replica lags, but ${JSON.stringify(found)}`);
+      throw new Error(`no read saw that the replica lags, but ${JSON.stringify(found)}`);
   }
 }
 
@@ -121,7 +121,7 @@ function* keysOf({ replicas: [lagging, ...others] }: TestCluster): Generator<str
 
 /**
  * A replica whose answers were late a moment ago is asked after the others, as it should be; on a
- * busy machine that may be the lagging one, and then nobody would see that it lags.
+ * busy machine that may be the lagging one, and then no read would see that it lags.
  */
 async function seeAskedFirst(
   reader: Edge,

@@ -48,7 +48,7 @@ describe('a stale read that comes last', () => {
     expect(quorumThenStale(new InMemoryCache({ typePolicies: byType }))).toEqual(stale);
   });
 
-  test('reaches nobody who watches the entry', async () => {
+  test('reaches no query that watches the entry', async () => {
     const answers = [
       { data: data({ revision: newer, value: 'new' }) },
       { data: data({ revision: older, value: 'old' }) },

@@ -41,7 +41,7 @@ test('a write stands for what it replaced, whatever dot that has now', () => {
   expect(shownOf(met('stands'))).toEqual(['w']);
 });
 
-// Guard: `isUnsettled` in causality/cell. Without it, whoever is shown `w` alone replaces `v` unseen, and `w` may be fenced then.
+// Guard: `isUnsettled` in causality/cell. Without it, a caller that is shown `w` alone replaces `v` unseen, and `w` may be fenced then.
 test.each(['doubted', 'condemned'] as const)(
   'a write that is %s hides nothing: who is shown it is shown what it replaced, too',
   (stage) => {

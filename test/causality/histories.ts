@@ -57,7 +57,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 /**
  * Histories of writes at three replicas that sometimes exchange their states. Only what can really be reached: dots are minted
- * by their replica on its own latest state, and contexts are those of states that somebody was shown.
+ * by their replica on its own latest state, and contexts are those of states that a client was shown.
  */
 export const histories: fc.Arbitrary<History> = fc
   .array(step, { minLength: 1, maxLength: 24 })

@@ -170,7 +170,7 @@ class Play implements MixedHistory {
   }
 
   /**
-   * What somebody has seen who was shown this state, and what that had seen. A consensus version that
+   * What a client has seen who was shown this state, and what that had seen. A consensus version that
    * gave way to one of a greater ballot, which knew nothing of it, is not among it.
    */
   #causes({ cell, known }: Reached): ReadonlySet<string> {

@@ -102,7 +102,7 @@ describe('a gateway that does not know a keyspace yet, while two of three replic
     expect(tookMs).toBeLessThanOrEqual(300);
   });
 
-  test('refuses a write in time, and nothing comes of it, when nobody can say what the keyspace is', async () => {
+  test('refuses a write in time, and nothing comes of it, when no replica can say what the keyspace is', async () => {
     const how = { level: 'ONE', timeoutMs: 300 } as const;
     const put = (store: Bench['store']) => store.put(me, { ...args, value: '2' }, how);
     const { answer, tookMs } = await asked(put, 3);

@@ -8,7 +8,7 @@ const lost = (history: readonly Acknowledged[], final: readonly string[]): strin
   lostWrites(history, new Map([['k', final]])).map(({ value }) => value);
 
 describe('the checker of lost writes', () => {
-  test('finds an acknowledged value that is gone and that nobody replaced', () => {
+  test('finds an acknowledged value that is gone and that no client replaced', () => {
     expect(lost([write('a'), write('b')], ['b'])).toEqual(['a']);
     expect(lost([write('a')], [])).toEqual(['a']);
   });

@@ -13,7 +13,7 @@ export interface Acknowledged {
 export type History = Acknowledged[];
 
 /**
- * Acknowledged writes that are gone though nobody who may have happened had seen them, nor anyone who had seen their successors.
+ * Acknowledged writes that are gone though no write that may have happened had seen them, nor one that had seen their successors.
  *
  * A value is accounted for when it is in the final state, or when a write whose context covered it was (or may have been)
  * carried out. `fail` certainly was not; were it to replace something all the same, that would show here as a loss.

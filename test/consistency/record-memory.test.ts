@@ -41,7 +41,7 @@ describe('what a gateway remembers', () => {
     expect(await find()).toBe(3); // too old to be used: waited for
   });
 
-  test('is at hand without a promise for as long as nobody is asked, and not a moment longer', async () => {
+  test('is at hand without a promise for as long as no replica is asked, and not a moment longer', async () => {
     const { clock, memory, source, find } = bench();
     expect(memory.fresh('k')).toBeUndefined();
     await find();

@@ -84,7 +84,7 @@ describe.each([
   });
 });
 
-test('Postgres counts a tenant page by page: live keys only, and nobody else’s', async () => {
+test('Postgres counts a tenant page by page: live keys only, and no other tenant’s', async () => {
   cluster = await startTestCluster({ replicas: 1 });
   const [{ id, url } = { id: '', url: '' }] = cluster.replicas;
   await migrate(url, { replica: id, log: silentLog, timeoutMs: 20_000 });

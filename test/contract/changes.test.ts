@@ -211,7 +211,7 @@ describe.each([
     expect(of(read, new Set([lost]))).toEqual([]);
   });
 
-  test('what was logged without a token comes, whoever follows it', async () => {
+  test('what was logged without a token comes, whichever keys are followed', async () => {
     if (!(await subject.forgetTokens('x'))) return;
     const read = await readAll({ ranges: [], singles: { keyspaces, sieve: new Uint8Array(64) } });
     expect(read).toEqual(all.filter((line) => line.split('\0')[1] === 'x'));

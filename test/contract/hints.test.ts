@@ -151,7 +151,7 @@ describe.each([
     expect((await claim()).map((one) => one.ref.key)).toEqual(['c']);
   });
 
-  test('one that is kept again while somebody delivers it stays', async () => {
+  test('one that is kept again while a gateway delivers it stays', async () => {
     const one = hint('key');
     await keep(one);
     const claimed = await claim();
@@ -186,7 +186,7 @@ describe.each([
     expect(dropped).toBe(2);
   });
 
-  test('one that expires while somebody delivers it is open until he is done', async () => {
+  test('one that expires while a gateway delivers it is open until that is done', async () => {
     await keep(hint('key', { lifeMs: 1_000 }));
     expect(await claim()).toHaveLength(1);
     await keep(hint('left alone', { lifeMs: 1_000 }));

@@ -505,7 +505,7 @@ describe.each([
           promised: promises,
         });
       }
-      // Guard: with the courtesy of a promise (`mayPromise`), whoever writes often would keep others out.
+      // Guard: with the courtesy of a promise (`mayPromise`), a gateway that writes often would keep others out.
       const rival = following(second) + 1;
       expect(await replica.prepare(ref(), rival, inTime())).toMatchObject({ promised: true });
     });
@@ -694,7 +694,7 @@ describe.each([
       });
     });
 
-    test('shows deleted keys too: whoever merges must know of them', async () => {
+    test('shows deleted keys too: a gateway that merges must know of them', async () => {
       const { cell, digest } = await read('aa');
       await swap(next(cell, null), digest, 'aa');
       expect((await scan({ from: 'aa', limit: 1 })).keys).toEqual(['aa']);

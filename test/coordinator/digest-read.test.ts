@@ -74,7 +74,7 @@ describe('a large cell', () => {
     expect(answer.receipt).toMatchObject({ answered, stale: 0, repaired: 0 });
   });
 
-  // Guard: digests are compared. Without it, all are taken to hold what the first does, and nobody is repaired.
+  // Guard: digests are compared. Without it, all are taken to hold what the first does, and no replica is repaired.
   test('that differs is asked for, and brought to a quorum before the answer', async () => {
     await put(large('a'));
     await leaveOnFirstOnly(large('b'));
@@ -133,7 +133,7 @@ describe('a large cell', () => {
     expect(clock.monotonicMs() - startMs).toBeLessThan(200);
   });
 
-  test('is no answer while nobody has sent it', async () => {
+  test('is no answer while no replica has sent it', async () => {
     await put(large('a'));
     for (const replica of [first, second, third]) {
       const readMany = replica.readMany.bind(replica);

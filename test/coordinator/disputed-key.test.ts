@@ -55,7 +55,7 @@ const runs = async (need: number, conflicts: KeyspaceSettings['conflicts'] = 'SI
   Promise.all(Array.from({ length: 40 }, (_, seed) => bothAtOnce(seed + 1, need, conflicts)));
 
 describe('one idempotency key with different arguments, at two gateways at once', () => {
-  test('is never acknowledged to both, and nothing is hidden that somebody was told may be there', async () => {
+  test('is never acknowledged to both, and nothing is hidden that a client was told may be there', async () => {
     const found = await runs(2);
     for (const { fates, shown } of found) {
       expect(fates.filter((fate) => fate === 'applied').length).toBeLessThanOrEqual(1);

@@ -32,7 +32,7 @@ test.each([1, 2])(
       replica.fate = (call) => (['swap', 'prepare'].includes(call) ? { afterMs: 2 } : undefined);
     const untilMs = bench.clock.monotonicMs() + 1_500;
     const loops = Array.from({ length: 20 }, (_, nth) =>
-      // Nobody is exactly as far away as another one.
+      // No replica is exactly as far away as another one.
       countUp(bench.gateways[nth % gateways]!, { bench, untilMs, awayMs: 1 + nth / 10 }),
     );
     const times = await bench.run(Promise.all(loops));

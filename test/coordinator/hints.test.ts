@@ -39,7 +39,7 @@ async function kept(bench: Bench): Promise<string[]> {
   return lines.flat().sort();
 }
 
-/** Nobody asks for it any more: whatever is healed now, hints have healed. */
+/** No client asks for it any more: whatever is healed now, hints have healed. */
 const quietMs = 20_000;
 
 describe('a write that a primary did not take', () => {
@@ -80,7 +80,7 @@ describe('a write that a primary did not take', () => {
     await put(bench, '2', asked);
     await bench.quiet();
     expect(await kept(bench)).toHaveLength(1);
-    // Nobody follows this promise with an accept.
+    // No gateway follows this promise with an accept.
     const { ref } = bench.place(keyspace, key);
     const { promised } = await away.inner.read(ref);
     const ballot = promised + 4_096 * 40_000;
@@ -102,7 +102,7 @@ describe('a write that a primary did not take', () => {
     expect(statuses(receipt.replicas)[holders[2]!.id]).toBe('HINTED');
   });
 
-  test('is hinted outside the N where there is somebody, for another copy of it', async () => {
+  test('is hinted outside the N where there is a fallback, for another copy of it', async () => {
     const { bench, holders, others } = await withHints(5);
     holders[0]!.all('down');
     await put(bench, '1');
@@ -117,7 +117,7 @@ describe('a write that a primary did not take', () => {
     await put(bench, '0', { level: 'LINEARIZABLE' });
     const ref = bench.place(keyspace, key).ref;
     const options = { deadlineMs: Infinity };
-    // It has missed a round, and promised a later one that nobody finishes.
+    // It has missed a round, and promised a later one that no gateway finishes.
     holders[2]!.all('down');
     await put(bench, '1', { level: 'LINEARIZABLE' });
     holders[2]!.all(undefined);
@@ -167,8 +167,8 @@ describe('a write that a primary did not take', () => {
 });
 
 describe('trap 10: hints counted as acknowledgements', () => {
-  test('QUORUM is refused with two of three primaries away, whoever could keep hints for them', async () => {
-    // Guard: `missed` of an ordinary write stands in for nobody (coordinator/hinting).
+  test('QUORUM is refused with two of three primaries away, whichever replicas could keep hints for them', async () => {
+    // Guard: `missed` of an ordinary write stands in for no replica (coordinator/hinting).
     const { bench, holders } = await withHints(5);
     await put(bench, '0');
     for (const holder of holders.slice(1)) holder.all('down');

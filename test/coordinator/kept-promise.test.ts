@@ -57,7 +57,7 @@ describe('a promise that comes with an accept', () => {
     expect(asked(bench, keyspace, 'prepare')).toEqual([1, 1, 1]);
   });
 
-  test('is worth nothing once another gateway has written, and holds nobody up', async () => {
+  test('is worth nothing once another gateway has written, and holds no other gateway up', async () => {
     const { bench, keyspace, other } = await writtenThrice();
     forget(bench);
     await put(bench, '4', other);
@@ -111,7 +111,7 @@ describe('a promise that comes with an accept', () => {
     forget(bench);
     await put(bench, '4');
     expect(asked(bench, keyspace, 'prepare')).toEqual([1, 1, 1]);
-    // Guard: `counted` in KeptPromises; the third replica alone would take what nobody has promised to.
+    // Guard: `counted` in KeptPromises; the third replica alone would take what no replica has promised to.
     expect(asked(bench, keyspace, 'swap')).toEqual([1, 1, 1]);
   });
 

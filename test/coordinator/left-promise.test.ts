@@ -6,7 +6,7 @@ const at = { keyspace: 'locks', key: 'k' };
 
 /**
  * Three holders of a key: the first two hold "2", the third one "1", and all three have promised a
- * ballot that nobody will ever accept: its proposer is gone.
+ * ballot that no gateway will ever accept: its proposer is gone.
  */
 async function afterADeadProposer() {
   const bench = new Bench();
@@ -42,7 +42,7 @@ describe('a promise that its proposer left behind, at a replica that is behind',
     expect(bench.values(holders[2]!, keyspace, 'k')).toEqual(['2']);
   });
 
-  test('keeps no read at ALL from leaving nobody behind', async () => {
+  test('keeps no read at ALL from leaving no replica behind', async () => {
     const { bench, keyspace, holders } = await afterADeadProposer();
     const { entry } = await bench.run(bench.store.get(me, at, { level: 'ALL' }));
     expect(entry.live.map(({ value }) => value)).toEqual(['2']);
@@ -65,7 +65,7 @@ describe('a promise that its proposer left behind, at a replica that is behind',
     const [first, , third] = holders;
     const { ref } = bench.place(keyspace, 'k');
     await bench.run(bench.store.get(me, at, { level: 'ONE' }));
-    // Without the round (LeftPromises, src/repair), the third one would keep "1" for as long as nobody writes.
+    // Without the round (LeftPromises, src/repair), the third one would keep "1" for as long as no client writes.
     await bench.quiet();
     expect(bench.values(third!, keyspace, 'k')).toEqual(['2']);
     const { promised, cell } = await first!.inner.read(ref);

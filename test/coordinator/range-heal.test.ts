@@ -28,8 +28,8 @@ const page = async () =>
   (await bench.run(bench.store.range(me, { keyspace: 'carts', first: 10 }, { level: 'QUORUM' })))
     .edges;
 
-test('is answered although the replica that is behind has promised a newer ballot, and nobody ends that round', async () => {
-  // Guard: `healKey` reads such a key by itself. Without it, the page fails for as long as nobody
+test('is answered although the replica that is behind has promised a newer ballot, and no gateway ends that round', async () => {
+  // Guard: `healKey` reads such a key by itself. Without it, the page fails for as long as no client
   // happens to write the key.
   for (const key of ['a', 'z'])
     await bench.run(bench.store.put(me, { keyspace: 'carts', key, value: '0' }, { level: 'ALL' }));
@@ -53,7 +53,7 @@ test('is answered although the replica that is behind has promised a newer ballo
 });
 
 test('reaches a replica that has told another sum and has promised a newer ballot, in the background', async () => {
-  // Guard: `settle` in `differingKeys`. Without it, the replica stays behind for as long as nobody
+  // Guard: `settle` in `differingKeys`. Without it, the replica stays behind for as long as no client
   // happens to write the key.
   third.all('down');
   await bench.run(bench.store.put(me, { ...at, value: '1' }, { level: 'LINEARIZABLE' }));
@@ -110,7 +110,7 @@ test('goes on when a key that seemed to fill it was deleted before it was healed
   for (const [nth, copy] of before.entries()) all[nth]!.inner.restore(copy);
   const left = laterBy(ballotOf(bench.held(second, keyspace, at.key)!), 1_000);
   await third.inner.prepare(ref, left, { deadlineMs: Infinity });
-  // The page has seen k alive; whoever reads it by itself, to heal it, finds it deleted.
+  // The page has seen k alive; a caller that reads it by itself, to heal it, finds it deleted.
   for (const replica of all)
     replica.fate = (call, key) => {
       if (call === 'read' && key === at.key)
@@ -123,7 +123,7 @@ test('goes on when a key that seemed to fill it was deleted before it was healed
   expect(answer.hasNextPage).toBe(true);
 });
 
-test('does not show a write that somebody is settling before it is settled, though all replicas hold the same', async () => {
+test('does not show a write that a gateway is settling before it is settled, though all replicas hold the same', async () => {
   // Guard: `agreedPage` leaves cells with outcomes to be decided one by one. Without it, the page shows
   // what may yet be fenced.
   const { last } = statesOf('live');

@@ -72,7 +72,7 @@ describe('a first page', () => {
   });
 
   // Guard: a sum counts with the page that has it. Without it, a page at ALL rests on one replica.
-  test('at ALL asks for the page of whoever sums up to another one, and heals it before the answer', async () => {
+  test('at ALL asks for the page of a replica that sums up to another one, and heals it before the answer', async () => {
     const world = await worldOf([['last', 'first', 'nothing']]);
     await turnOf(world, 1);
     const page = await world.page({ first: 20 }, 'ALL');
@@ -83,7 +83,7 @@ describe('a first page', () => {
       expect(world.bench.values(replica, world.keyspace, 'k10')).toEqual(['"2"']);
   });
 
-  // Guard: the exhaustion is compared with the sum. Without it, whoever holds more is taken to hold no more.
+  // Guard: the exhaustion is compared with the sum. Without it, a replica that holds more is taken to hold no more.
   test('is not the same where one replica has nothing beyond it and others have', async () => {
     const [nothing, last] = ['nothing', 'last'] as const;
     const own = storedBytes(states.last);
@@ -192,7 +192,7 @@ describe('a first page that deletions do not let fill the whole', () => {
     expect(await healedAfter(world)).toEqual(['k03']);
   });
 
-  // Guard: `hasOnlyTold`. Without it, whoever sends a later page is OK, and its first one is forgotten.
+  // Guard: `hasOnlyTold`. Without it, a replica that sends a later page is OK, and its first one is forgotten.
   test('does not forget that the one differed which sends its next page in time', async () => {
     const world = await worldBehind();
     world.bench.replicas[1]!.only('scan', { afterMs: 30 });
@@ -230,7 +230,7 @@ describe('the one that is asked for the whole page', () => {
   });
 
   // Guard: the budget is not asked. Without it, ranges wait for a slow sender when other hedges used it up.
-  test('is backed up by whoever has told a sum, however little of the budget is left', async () => {
+  test('is backed up by a replica that has told a sum, however little of the budget is left', async () => {
     const world = await worldOf();
     const { bench } = world;
     const sender = await turnOf(world, 1);
@@ -285,7 +285,7 @@ describe('the one that is asked for the whole page', () => {
     }
   });
 
-  test('counts when its page comes late, and so does whoever has summed up to it', async () => {
+  test('counts when its page comes late, and so does a replica that has summed up to it', async () => {
     const world = await worldOf();
     const [a, b, c] = world.bench.replicas;
     await turnOf(world, 0);

@@ -68,7 +68,7 @@ describe('a read of a quorum that finds its replicas apart', () => {
     { writeBack: true, laterReaderSees: ['"new"'] },
     { writeBack: false, laterReaderSees: [] }, // the control: without it a later reader goes back in time
   ])(
-    'lets nobody go back behind it: with write-back $writeBack a later reader sees $laterReaderSees',
+    'lets no client go back behind it: with write-back $writeBack a later reader sees $laterReaderSees',
     async ({ writeBack, laterReaderSees }) => {
       await leaveOnFirstOnly('"new"');
       const place = bench.place(keyspace, key);

@@ -35,7 +35,7 @@ const resolve = (writeId: string, gateway = bench.gateway, at = key) =>
   bench.run(gateway.store.resolveWrite(me, { keyspace: 'carts', key: at, writeId }, {}));
 const writeIdOf = (error: StoreError) => String(error.details['writeId']);
 
-/** A write that only the first replica has taken, and that nobody was told of. */
+/** A write that only the first replica has taken, and that no client was told of. */
 async function onlyAtFirst(value = '"lost"', more: object = {}, guesses = 0): Promise<string> {
   let swaps = 0;
   // A wrong guess of what the replica holds costs one swap more.
@@ -55,7 +55,7 @@ async function back(replica: FaultyReplica): Promise<void> {
   await bench.clock.advance(3_000);
 }
 
-describe('a write that nobody who can be reached holds', () => {
+describe('a write that no replica that can be reached holds', () => {
   test('is NEVER, and does not surface when its only holder is back', async () => {
     await put('"before"', 'ALL');
     const writeId = await onlyAtFirst();
@@ -111,7 +111,7 @@ describe('a write that nobody who can be reached holds', () => {
   });
 });
 
-describe('a write that somebody holds', () => {
+describe('a write that a replica holds', () => {
   test('is APPLIED, and on a majority from then on', async () => {
     const writeId = await onlyAtFirst();
     await back(first);
@@ -202,7 +202,7 @@ describe('a consensus write', () => {
 });
 
 describe('an id', () => {
-  test('of another key is an id that nobody knows: nothing is revealed, and nothing fenced there', async () => {
+  test('of another key is an id that no replica knows: nothing is revealed, and nothing fenced there', async () => {
     const { writeId } = await put('"mine"', 'ALL');
     expect(await resolve(writeId, bench.gateway, 'another')).toBe('NEVER');
     expect(await values('ALL')).toEqual(['"mine"']);
@@ -299,7 +299,7 @@ describe('where the last write wins', () => {
   });
 
   // Guard: that logs are counted. One that took it would say SUPERSEDED, and the two others NEVER.
-  test('is told by nobody while the logs that can be read could be outvoted', async () => {
+  test('is told by no replica while the logs that can be read could be outvoted', async () => {
     const writeId = await stampedAtFirst();
     for (const one of [second, third]) one.only('history', 'refuse');
     expect(await refusal(resolve(writeId))).toMatchObject({ outcome: 'UNKNOWN' });
@@ -464,7 +464,7 @@ describe('what a fenced write had replaced', () => {
   });
 });
 
-describe('a reader that meets a write which somebody was settling who died', () => {
+describe('a reader that meets a write whose settling gateway died', () => {
   const begin = async (steps: readonly Operation<unknown>[]) => {
     for (const operation of steps) {
       const what = { plan: bench.plan(), operation, alwaysAccepts: true } as const;

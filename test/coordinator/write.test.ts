@@ -121,7 +121,7 @@ describe('a write whose forwarding fails', () => {
   });
 });
 
-describe('a write with nobody to take it', () => {
+describe('a write with no replica to take it', () => {
   test('is refused at once, and nothing is written', async () => {
     for (const replica of holders) replica.all('down');
     const refused = await refusal(bench.run(put('1', 'ONE')));
@@ -218,12 +218,12 @@ describe('a dot whose minting was not answered', () => {
     const seen = await get('ALL');
     expect(seen.entry.live).toHaveLength(1);
     expect(seen.entry.live[0]!.writeId).toBe(answer.writeId);
-    // Whoever read it has seen both dots, so that the next write with its context leaves one value.
+    // A client that read it has seen both dots, so that the next write with its context leaves one value.
     await bench.run(put('2', 'ALL', bench.store.contextOf(seen.entry)));
     expect(heldEverywhere()).toEqual([['2'], ['2'], ['2']]);
   });
 
-  test('is uncertain when the connection broke and nobody else could take it', async () => {
+  test('is uncertain when the connection broke and no other replica could take it', async () => {
     const cut = { swap: 'cut', read: 'down' } as const;
     second.all('down');
     third.all('down');
@@ -431,7 +431,7 @@ describe('a write where only the newest is kept', () => {
     expect(heldEverywhere()).toEqual([winner, winner, winner]);
   });
 
-  test('is uncertain when some took it and too few said so, and certain when nobody could', async () => {
+  test('is uncertain when some took it and too few said so, and certain when no replica could', async () => {
     second.all('frozen');
     third.all('frozen');
     const uncertain = await refusal(bench.run(putNewest('1', 'QUORUM')));

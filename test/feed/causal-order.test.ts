@@ -42,7 +42,7 @@ describe('merging the logs of several replicas', () => {
     expect(drained(order)).toEqual(['A:x=v1!', 'C:x=v2']);
   });
 
-  test('nobody waits for a replica that is lost', () => {
+  test('no subscription waits for a replica that is lost', () => {
     const order = new CausalOrder();
     order.offer('B', { items: [item('x', v2)], needs: new Map([['A', 7]]) });
     expect([...order.awaited()]).toEqual(['A']);

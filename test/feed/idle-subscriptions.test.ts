@@ -22,7 +22,7 @@ class CountedLog implements ChangeSource {
   reads = 0;
   judged = 0;
   isWoken = true;
-  /** Each time that somebody said whether he is to be woken. */
+  /** Each time that a reader said whether it is to be woken. */
   readonly told: boolean[] = [];
   wake: () => void = () => undefined;
 
@@ -104,9 +104,9 @@ async function costBeside(idle: number): Promise<object> {
 test('what a put costs the feed is the same beside one idle subscription and beside ten thousand', async () => {
   const beside = await costBeside(10_000);
   expect(beside).toEqual(await costBeside(1));
-  // Nobody is asked, and each change is looked up once. Its log is read every 25 ms, not for each put as without
+  // No replica is asked, and each change is looked up once. Its log is read every 25 ms, not for each put as without
   // `barrenGapMs`; the other replica's log is not read: without `wanted` in `Hub` it was, a hundred times, to
-  // put in order what nobody follows.
+  // put in order what no subscription follows.
   expect(beside).toMatchObject({ touched: 0, judged: 100 });
   expect(beside).toMatchObject({ woken: { a: 19, b: 0 } });
 });
@@ -136,7 +136,7 @@ async function following(key: string) {
   return { clock, log, hub, heard, write };
 }
 
-test('amid a flood of what nobody follows a log is not woken for, and what is followed comes 25 ms later at most', async () => {
+test('amid a flood of what no subscription follows a log is not woken for, and what is followed comes 25 ms later at most', async () => {
   const { log, hub, heard, write } = await following('mine');
   await write('others', 200, 4);
   expect(log.told).toEqual([false]); // without `Rest` it is woken for each of them

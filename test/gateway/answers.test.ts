@@ -132,7 +132,7 @@ test('a page of a range that shows no values ends later by their bytes', async (
   await small.close();
 });
 
-test('one entry is answered however large it is, or nobody could ever read it', async () => {
+test('one entry is answered however large it is, or no client could ever read it', async () => {
   await start({ answerBytes: 100_000 });
   const query = '{ get(keyspace: "demo", key: "huge") { entry { current { value } } } }';
   const answer = await send(edge, query, { headers: as('noisy') });
@@ -165,7 +165,7 @@ test('an answer that is not taken fills its tenant’s part of the room, and the
 
 describe('what is read for a request that has been answered, or whose client has gone', () => {
   // Guard: `#isOver` in `Hold`. Without it 900 kB of each are held until the gateway ends.
-  test.each([true, false])('is held by nobody (documents compiled: %s)', async (fastLane) => {
+  test.each([true, false])('is held by no request (documents compiled: %s)', async (fastLane) => {
     const { store } = assembled;
     let letGo = (): void => undefined;
     const gate = new Promise<void>((resolve) => (letGo = resolve));

@@ -167,7 +167,7 @@ describe('a refusal', () => {
 });
 
 describe('who may see it', () => {
-  test('an ADMIN his own tenant’s, nobody below; another’s only an OPERATOR', async () => {
+  test('an ADMIN his own tenant’s, no lower role; another’s only an OPERATOR', async () => {
     await as('admin', 'mutation { createKeyspace(input: { name: "carts" }) { name } }');
     expect((await as('reader', '{ auditLog { nodes { action } } }')).code).toBe('FORBIDDEN');
     expect((await as('admin', '{ auditLog(tenant: "rival") { nodes { action } } }')).code).toBe(

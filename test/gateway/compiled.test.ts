@@ -169,7 +169,7 @@ const corpus: Readonly<Record<string, Sent>> = {
   },
   'a part that is not known': { body: json(getOne, { more: 1 }) },
   'a query in two ways': { body: json(getOne, { documentId: 'x' }) },
-  'a hash nobody knows': {
+  'a hash no gateway knows': {
     body: json('', { extensions: { persistedQuery: { version: 1, sha256Hash: 'a'.repeat(64) } } }),
   },
   'an address with a question': { body: json(getOne), path: '/graphql?x=1' },
@@ -192,7 +192,7 @@ describe('both ways answer alike', () => {
       await alike({ ...sent, headers: { accept, ...sent.headers } });
   });
 
-  test.each(accepted)('whoever accepts %s', async (accept) => {
+  test.each(accepted)('a caller that accepts %s', async (accept) => {
     await alike({ body: json(getOne), headers: accept === undefined ? {} : { accept } });
   });
 });

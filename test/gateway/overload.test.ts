@@ -14,7 +14,7 @@ import { createMemoryStore } from '../support/memory-store.ts';
 import { connectSocket, openSocket, until } from '../support/socket.ts';
 
 /**
- * The gateway's room (`quotas/gateway-budget`), over a store that answers nobody until it is told to. Each
+ * The gateway's room (`quotas/gateway-budget`), over a store that answers no caller until it is told to. Each
  * promise has its control beside it: the same flood in a room without walls fills it.
  */
 const walls: BudgetLimits = { operations: 16, bytes: 400_000, answerBytes: 100_000 };
@@ -122,7 +122,7 @@ describe('operations at once', () => {
     await until(() => room.operations === 1);
     expect((await send(edge, read, as('quiet'))).code).toBe('OVERLOADED');
     expect((await send(edge, '{ tenants { name } }', as('house'))).status).toBe(200);
-    // What an operator asks of data is nobody's act of administration.
+    // What an operator asks of data is no operator's act of administration.
     expect((await send(edge, read, as('house'))).code).toBe('OVERLOADED');
     for (const path of ['/healthz', '/readyz', '/metrics'])
       expect((await fetch(edge.origin + path)).status).toBe(200);
@@ -145,7 +145,7 @@ describe('bytes that are kept', () => {
     expect(other.status).toBe(200);
     for (const { sent } of trickled) sent.destroy();
     await until(() => room.bytes === 0);
-    // Whoever goes away in the middle of a body can fill no log either.
+    // A caller that goes away in the middle of a body can fill no log either.
     expect(lines).toEqual([]);
   });
 

@@ -26,7 +26,7 @@ function refusal({ errors }: Reply): unknown {
   return error.extensions;
 }
 
-// The guard of all of these is `charge` in graphql/engine.ts: without it nobody is refused.
+// The guard of all of these is `charge` in graphql/engine.ts: without it no client is refused.
 describe('requests a second', () => {
   test('over HTTP: what is beyond is refused with how long to wait, and nothing is done for it', async () => {
     await allow('requestsPerSecond: 3');

@@ -30,7 +30,7 @@ describe('what every answer tells a browser', () => {
     ['no such path', () => fetch(`${edge.origin}/nothing`)],
     ['figures', () => fetch(`${edge.origin}/metrics`)],
     ['a redirect', () => fetch(`${edge.origin}/`, { redirect: 'manual' })],
-  ])('%s: its type is its type, nobody frames it, nothing is passed on', async (_, ask) => {
+  ])('%s: its type is its type, no page frames it, nothing is passed on', async (_, ask) => {
     const { headers } = await ask();
     expect(Object.fromEntries(headers)).toMatchObject({
       'x-content-type-options': 'nosniff',
@@ -66,7 +66,7 @@ describe('what every answer tells a browser', () => {
     server.close();
   });
 
-  test('GraphiQL may run its own scripts and nobody else’s, and nobody frames it', async () => {
+  test('GraphiQL may run its own scripts and no others, and no page frames it', async () => {
     const { headers } = await fetch(edge.url, { headers: { accept: 'text/html' } });
     const policy = headers.get('content-security-policy') ?? '';
     expect(policy).toContain("default-src 'none'");

@@ -22,7 +22,7 @@ describe('what leaves with the answer covers what came with the request', () => 
     expect(reply.headers.get('quorate-session')).toBe('session-token');
   });
 
-  test('whoever sent several has one to keep, though no field had to do with it', async () => {
+  test('a caller that sent several has one to keep, though no field had to do with it', async () => {
     const reply = await send(edge, '{ __typename }', header('a,b'));
     expect(reply.headers.get('quorate-session')).toBe('a+b');
     const single = await send(edge, '{ __typename }', header('a'));

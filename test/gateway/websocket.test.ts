@@ -41,7 +41,7 @@ describe('trap 3: one bad operation ends itself, never the socket', () => {
     await socket.close();
   });
 
-  test('a failure nobody foresaw is masked in the result, and the socket goes on', async () => {
+  test('an unforeseen failure is masked in the result, and the socket goes on', async () => {
     const socket = await connectSocket(edge);
     edge.memory.failWith(new Error('secret'));
     subscribe(socket, '1', '{ get(keyspace: "demo", key: "a") { session } }');

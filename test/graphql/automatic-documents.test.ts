@@ -30,7 +30,7 @@ test('a tenant keeps so many bytes; a document that is more than that is not kep
 });
 
 // The guard: the fullest shelf gives way, not the one used longest ago.
-test('a tenant who floods loses his own documents, and nobody else any; nobody sees another’s', () => {
+test('a tenant that floods loses only its own documents; no tenant sees another’s', () => {
   const kept = new AutomaticDocuments({
     ...limits,
     documentsPerTenant: 1_000,

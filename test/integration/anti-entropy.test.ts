@@ -245,7 +245,7 @@ describe('anti-entropy', () => {
     }
   }, 120_000);
 
-  test('leads a row home that a gateway had minted elsewhere before it died, and that nobody looks for', async () => {
+  test('leads a row home that a gateway had minted elsewhere before it died, and that no gateway looks for', async () => {
     // Guard: `Strays`. Nothing else ever asks a replica for a key that it should not hold.
     const keyspace = await make({ replicationFactor: 2 });
     const { targets } = gateway.cluster.placeKey(keyspace, 'stray');

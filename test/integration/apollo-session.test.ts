@@ -258,7 +258,7 @@ describe('an answer that is lost', () => {
     expect(data).toMatchObject({ put: { entry: { current: { siblings: [{ value: 'again' }] } } } });
   });
 
-  test('is an error when it has none: nobody writes twice', async () => {
+  test('is an error when it has none: no client writes twice', async () => {
     const page = openPage(world.balancer.url);
     world.balancer.served.length = 0;
     world.balancer.loseNextAnswer();

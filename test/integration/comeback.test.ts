@@ -102,7 +102,7 @@ async function comeBack(run: Comeback): Promise<void> {
   }
 }
 
-test('by hints alone: they drain to none, nobody reads, and all replicas are alike', async () => {
+test('by hints alone: they drain to none, no client reads, and all replicas are alike', async () => {
   // Guard: `Hinting`. Without it nothing but the writes made after its return would be there.
   const gateway = openStore(cluster.replicas, { repair: never, identity });
   await comeBack({

@@ -50,7 +50,7 @@ describe('trap 1: a failed write that surfaces later', () => {
     expect(refused).toMatchObject({ code: 'WRITE_UNCERTAIN', outcome: 'UNKNOWN' });
     await heal();
     expect(await seen('ALL')).toEqual(['"failed"']);
-    // Whichever replica is away now, nobody goes back behind it.
+    // Whichever replica is away now, no client goes back behind it.
     for (const away of bench.replicas) {
       away.all('down');
       expect(await seen()).toEqual(['"failed"']);
@@ -92,7 +92,7 @@ describe('trap 2: a zombie statement that runs when its server thaws', () => {
 });
 
 describe('trap 3: a wiped replica that goes on counting in its old name', () => {
-  test('cannot mint a dot that somebody has seen already: it has a new name, and dots start at the clock', async () => {
+  test('cannot mint a dot that a client has seen already: it has a new name, and dots start at the clock', async () => {
     await put('"old"', 'ALL');
     const before = (await get()).entry;
     first.inner.wipe('born-again');

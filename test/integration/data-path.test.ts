@@ -459,7 +459,7 @@ describe('many keys in one request', () => {
   });
 });
 
-describe('whoever opens a replica with psql', () => {
+describe('an operator who opens a replica with psql', () => {
   test('reads which tenant, keyspace and key it is, the versions, the context, the digest and when', async () => {
     await put({ key: 'for people', value: '{"milk":2}', ttlSeconds: 600 }, { level: 'ALL' });
     await put({ key: 'for people', value: '["eggs"]' }, { level: 'ALL' });
@@ -512,7 +512,7 @@ test('writers who wait together for one key of a LAST_WRITE_WINS keyspace cost o
   expect(logged?.rows).toBeLessThan(50);
   const stands = await get('hot', { level: 'ALL' }, 'profiles');
   expect(stands.entry.live).toHaveLength(1);
-  // Each answer shows what it wrote, or what has superseded it; nobody is shown what lost.
+  // Each answer shows what it wrote, or what has superseded it; no client is shown what lost.
   const newest = answers
     .map(({ entry }) => revisionOf(entry.cell))
     .sort()

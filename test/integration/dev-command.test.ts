@@ -219,7 +219,7 @@ describe('the command line', () => {
   });
 });
 
-test('quorate migrate, serve and status work on databases that somebody else runs', async () => {
+test('quorate migrate, serve and status work on databases that another program runs', async () => {
   const cluster = await startTestCluster({ migrated: false });
   try {
     const file = join(directory, 'quorate.yaml');

@@ -26,7 +26,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** Holds the row of a key on these replicas, as a slow transaction of somebody else would. */
+/** Holds the row of a key on these replicas, as a slow transaction of another session would. */
 async function hold(ids: readonly string[], key: string): Promise<() => Promise<void>> {
   const clients = await Promise.all(
     ids.map(async (id) => {
@@ -128,7 +128,7 @@ test('a version that is kept if it is the newest is not, when it had to wait for
   await replica.close();
 });
 
-// Mostly because its connection is given up, and Postgres ends what nobody waits for; the test above shows what is left to the statement.
+// Mostly because its connection is given up, and Postgres ends what no caller waits for; the test above shows what is left to the statement.
 test('a write whose row was locked until after its time leaves nothing, whatever its client was told', async () => {
   // The first write to a cluster that has just been founded waits for it.
   await eventually(() => put('warm', '0'));

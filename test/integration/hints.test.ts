@@ -120,7 +120,7 @@ describe('a replica that was killed while everybody wrote', () => {
     expect(siblings).toContain(held!.siblings);
   });
 
-  test('gets them when it is back, without a read, and then nobody differs', async () => {
+  test('gets them when it is back, without a read, and then no replica differs', async () => {
     expect(missed.length).toBeGreaterThan(10);
     await cluster.restart(victim);
     await eventually(async () => expect(await kept()).toEqual({}), longMs);
@@ -222,7 +222,7 @@ describe('with primaries of a key away', () => {
   }, 120_000);
 
   test('trap 10: a hint is no acknowledgement, unless the request says that it may be', async () => {
-    // Guard: `missed` stands in for nobody where `countsUntilMs` is not set (coordinator/hinting).
+    // Guard: `missed` stands in for no replica where `countsUntilMs` is not set (coordinator/hinting).
     const refused = await refusal(put(key, '"refused"', asked));
     expect(refused).toMatchObject({ code: 'QUORUM_UNAVAILABLE', outcome: 'NONE' });
     const { receipt } = await put(key, '"two away"', asked, { sloppy: true });

@@ -315,7 +315,7 @@ describe('with a majority of the replicas gone', () => {
         );
       }
       expect(Date.now() - started).toBeLessThan(10_000);
-      // Only replica-3 has it; with replica-3 away and the others back, nobody can show it.
+      // Only replica-3 has it; with replica-3 away and the others back, no replica can show it.
       await Promise.all(['replica-1', 'replica-2'].map((id) => cluster.restart(id)));
       await cluster.kill('replica-3');
       await eventually(async () =>

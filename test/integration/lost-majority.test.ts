@@ -61,7 +61,7 @@ const voters = () =>
 
 describe('two of three replicas that lose their data at once', () => {
   test('wait for each other: no gateway admits either, and no quorum answers', async () => {
-    // Guard: `votes` of all others in `Admission`. Without it the first would be admitted behind nobody's back.
+    // Guard: `votes` of all others in `Admission`. Without it the first would be admitted unnoticed.
     await gateway.admission.pass();
     expect(await voters()).toEqual(['admitted', 'repairing', 'repairing']);
     const read = gateway.store.get(me, { keyspace, key: keys[0]! }, { timeoutMs: 500 });

@@ -127,7 +127,7 @@ test('a migration that fails leaves nothing of itself, and the ones before it in
   expect(await migrate(url, options())).toEqual(['9001_broken.sql']);
 });
 
-test('whoever cannot get the lock in time says so, and others are not disturbed', async () => {
+test('a gateway that cannot get the lock in time says so, and others are not disturbed', async () => {
   await migrate(url, options());
   const slow = join(directory, '9002_slow.sql');
   writeFileSync(slow, 'select pg_sleep(2);');

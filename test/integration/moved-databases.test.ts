@@ -92,7 +92,7 @@ describe('databases that were paused', () => {
       expect(await after.query(id, sql)).toEqual([{ state: 'admitted', paused: null }]);
   });
 
-  test('tell whoever follows them with a cursor from before of the gap, and of what is written then', async () => {
+  test('tell a subscriber that follows them with a cursor from before of the gap, and of what is written then', async () => {
     await isFollowed('followed after the move');
   });
 

@@ -53,7 +53,7 @@ async function holders(key: string, keyspace = 'carts'): Promise<[string, string
 
 const isSwap = (request: string): boolean => request.includes('quorate_swap');
 
-/** A write that one primary has committed, with nobody left who could say so. */
+/** A write that one primary has committed, with no gateway left who could say so. */
 async function committedAndCut(
   key: string,
   value: string,
@@ -63,7 +63,7 @@ async function committedAndCut(
   const isMeant = (request: string): boolean => isSwap(request) && request.includes(value);
   // A swap that did not take place answers with the cell that is there.
   const isDone = (reply: string): boolean => !reply.includes('"header"');
-  // Whoever mints is the first that is sent the value, and nobody is sent it after that.
+  // The replica that mints is the first that is sent the value, and nothing is sent it after that.
   const minting = Promise.race(
     ids.map(async (id) => {
       await proxyOf(id).cutAfterReply(isMeant, isDone);
@@ -112,7 +112,7 @@ describe('a LINEARIZABLE write', () => {
   const isAccept = (value: string) => (request: string) =>
     isSwap(request) && request.includes(value);
 
-  test('that was accepted, and nobody could say so: UNKNOWN, and then APPLIED, because the next round carries it on', async () => {
+  test('that was accepted, and no gateway could say so: UNKNOWN, and then APPLIED, because the next round carries it on', async () => {
     await allUp();
     await put('agreed', '"before"', 'LINEARIZABLE');
     const ids = await holders('agreed');

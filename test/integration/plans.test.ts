@@ -15,7 +15,7 @@ import { endedCells } from '../../src/replica/postgres/statements/retirement-sta
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 
 /**
- * What the data path does in a database that nobody has analysed yet. With an index on (tenant,
+ * What the data path does in a database that no operator has analysed yet. With an index on (tenant,
  * keyspace, …), as there was until migration 0007, all of these read the whole keyspace for every key:
  * create `cells_by_token` again, and they fail.
  */

@@ -123,7 +123,7 @@ test('rows are locked in one order, whatever the locale of the database is', asy
   );
   const replica = openReplica({ id, zone: undefined, url });
   await replica.ping(soon());
-  // Somebody holds the first row in byte order: who waits for it holds none of the others yet.
+  // A session holds the first row in byte order: a batch that waits for it holds none of the others yet.
   const holding = queryOnce(
     url,
     `begin; select 1 from cells where key = 'B' for update; select pg_sleep(3); commit`,

@@ -214,7 +214,7 @@ test('a level that the tenant may not ask for is refused, whether it is named, a
   socket.send({ id: '1', type: 'subscribe', payload: { query } });
   expect((await socket.next()).text).toContain('LEVEL_NOT_ALLOWED');
   await socket.close();
-  // The weakest level that a feed has would be ONE: where it is not allowed, nobody gets it unnamed.
+  // The weakest level that a feed has would be ONE: where it is not allowed, no client gets it unnamed.
   await told(ask(one, update('levels', 'allowedLevels: [SESSION]'), operator));
   await eventually(async () => {
     const unnamed = await connectSocket(two!, headers);

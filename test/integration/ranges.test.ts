@@ -125,7 +125,7 @@ function startFollower(followed) {
     await socket.close();
   });
 }
-/** Written when all is over: whoever follows may go. */
+/** Written when all is over: a subscriber that follows may go. */
 const lastKey = 'k999';
 
 const fields = 'from replicas movingTo';

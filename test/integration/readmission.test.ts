@@ -27,8 +27,8 @@ const read = ({ store }: AssembledStore) =>
   store.get(me, { keyspace: 'carts', key: 'k' }, { level: 'ALL', timeoutMs: 500 });
 
 test('a replica that one gateway has admitted again has its vote at the other one too', async () => {
-  // Guard: `#lookAgain` goes by what the replica stands as here. A look that somebody else makes at
-  // its register says that it is admitted, and gives it no vote; after that nobody looked any more.
+  // Guard: `#lookAgain` goes by what the replica stands as here. A look that another caller makes at
+  // its register says that it is admitted, and gives it no vote; after that no gateway looked any more.
   const [, second] = gateways;
   await eventually(() => Promise.all(gateways.map(read)), 30_000);
   await cluster.disks.wipe(victim);

@@ -99,7 +99,7 @@ test('a key of which more was logged than one answer holds leaves whole what oth
   ]);
 });
 
-/** As it is done for whoever reads the log: in a database without statistics, and planned once. */
+/** As it is done for a reader of the log: in a database without statistics, and planned once. */
 async function planOf({ text }: Statement, parameters: number): Promise<string> {
   const client = await cluster.pools[A]!.connect();
   await client.query('set enable_seqscan = off; set plan_cache_mode = force_generic_plan');

@@ -180,7 +180,7 @@ describe('SIGTERM', () => {
     await undo.pop()!();
     expect(await ended).toBe(0);
 
-    // Nobody has read it, and no gateway is left: guard: `hints.idle` in assembleStore.
+    // No client has read it, and no gateway is left: guard: `hints.idle` in assembleStore.
     const [minted, forwarded] = await Promise.all(
       ['replica-1', 'replica-3'].map((id) => cluster.query(id, shown, ['late'])),
     );

@@ -21,7 +21,7 @@ async function asked(): Promise<readonly (readonly [state: string, reason: strin
   return report.replicas.map(({ state, reason }) => [state, reason]);
 }
 
-test('a replica that has lost its data is not called UP by whoever asks it directly', async () => {
+test('a replica that has lost its data is not called UP by a client that asks it directly', async () => {
   // Guard: `isFounded`. An empty database answers as fast as any.
   expect(await asked()).toEqual([
     ['UP', null],

@@ -144,7 +144,7 @@ describe(`64 clients at two gateways (seed ${seed}), while a replica is killed a
     ]);
   });
 
-  test('leave no value that nobody wrote', async () => {
+  test('leave no value that no client wrote', async () => {
     const written = new Set(history.map(({ key, value }) => `${key} ${value}`));
     for (const rows of await rowsOf('carts')) {
       for (const [key, row] of rows) {

@@ -130,7 +130,7 @@ function send(
         );
       },
     );
-    // A connection that was dealt to a worker in the moment of its death is answered by nobody.
+    // A connection that was dealt to a worker in the moment of its death is answered by no worker.
     sending.setTimeout(5_000, () => sending.destroy(new Error('no answer')));
     sending.on('error', reject);
     sending.end(body);

@@ -170,7 +170,7 @@ describe('a data directory', () => {
   });
 
   test.each([
-    ['a lock whose pid is somebody else’s by now', { pid: process.pid, startedAt: '1' }],
+    ['a lock whose pid is another process’s by now', { pid: process.pid, startedAt: '1' }],
     ['a lock of a process that is gone', { pid: 4_194_000, startedAt: '1' }],
     ['a lock that is not one', 'nonsense'],
   ])('is not kept by %s', async (_, content) => {
@@ -214,7 +214,7 @@ describe('a data directory', () => {
     );
   });
 
-  test('is not made over somebody’s files', async () => {
+  test('is not made over a user’s files', async () => {
     const directory = temporaryDirectory();
     mkdirSync(join(directory, 'replica-1'));
     writeFileSync(join(directory, 'replica-1', 'thesis.txt'), 'years of work');

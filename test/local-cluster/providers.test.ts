@@ -25,7 +25,7 @@ const providers = [
   { name: 'docker', provider: dockerProvider(), here: await dockerAnswers() },
 ];
 
-// One suite for every provider that runs databases: whoever uses one may rely on all of it.
+// One suite for every provider that runs databases: a test that uses one may rely on all of it.
 for (const { name, provider, here } of providers) {
   (here ? describe : describe.skip)(`the provider "${name}"`, () => {
     let cluster: LocalCluster;

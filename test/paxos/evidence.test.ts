@@ -7,7 +7,7 @@ import { verdictOf } from '../../src/paxos/evidence.ts';
 test('a write that went out on a ballot from before it began is found to have been replaced', () => {
   const [base, mine] = [laterBy(7, 1_000), laterBy(7, 2_000)];
   const after = laterBy(7, 40_000);
-  // Guard: with ballots since the write began alone (`isBefore`), nobody would look for this one: NEVER.
+  // Guard: with ballots since the write began alone (`isBefore`), no gateway would look for this one: NEVER.
   const sinceUs = ballotTimeUs(mine) + keptForMs * 1_000;
   const trace = { seen: {}, line: [after, mine, base, 0] };
   const write = { writeId: 'w', sinceUs };

@@ -63,7 +63,7 @@ describe('a replica is called slow', () => {
   test('beside faster ones, and never where nothing is known or all are alike', () => {
     expect(isSlow(false, 500, 2)).toBe(true);
     expect(isSlow(false, 500, 400)).toBe(false);
-    expect(isSlow(false, 9, 1)).toBe(false); // nine times as long, and nobody feels it
+    expect(isSlow(false, 9, 1)).toBe(false); // nine times as long, and no caller feels it
     expect(isSlow(false, 500, undefined)).toBe(false);
     expect(isSlow(true, undefined, 2)).toBe(false);
   });

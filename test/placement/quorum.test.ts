@@ -41,7 +41,7 @@ describe('a verdict', () => {
     );
   });
 
-  test('needs nobody when nobody is needed', () => {
+  test('needs no replica when no replica is needed', () => {
     expect(verdict({ sent: 0, need: 0, acks: 0, faults: 0 })).toBe('met');
     expect(verdict({ sent: 0, need: 1, acks: 0, faults: 0 })).toBe('unreachable');
   });

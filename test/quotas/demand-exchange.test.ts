@@ -82,7 +82,7 @@ describe('a limit that several gateways keep together', () => {
     expect([first, second >= 450 && second <= 550]).toEqual([0, true]);
   });
 
-  test('is no limit to whoever asks for less, at whichever gateway', async () => {
+  test('is no limit to a caller that asks for less, at whichever gateway', async () => {
     const world = new World(3, { requestsPerSecond: 300 });
     await world.run(3, [100, 80, 20]);
     expect(await world.run(5, [100, 80, 20])).toEqual([500, 400, 100]);
@@ -159,7 +159,7 @@ describe('what is open at several gateways', () => {
   });
 });
 
-test('a board on which somebody wrote nonsense lifts no limit', async () => {
+test('a board on which an operator wrote nonsense lifts no limit', async () => {
   await fc.assert(
     fc.asyncProperty(fc.string(), async (told) => {
       const world = new World(1, { requestsPerSecond: 100 });

@@ -51,7 +51,7 @@ describe('a token bucket', () => {
     );
   });
 
-  test('lets in whoever has waited for as long as he was told', () => {
+  test('lets in a caller that has waited for as long as it was told', () => {
     fc.assert(
       fc.property(shape, asks, ({ perSecond, burst }, list) => {
         const bucket = new TokenBucket({ perSecond, burst }, 0);

@@ -30,7 +30,7 @@ const judge = (old: Cell, other: Cell, convergence = keepSiblings) =>
   );
 
 describe('what a restored copy holds (trap 8: a restored replica)', () => {
-  test('is forgotten where nobody else knows of it, and it is older than the grace', () => {
+  test('is forgotten where no other replica knows of it, and it is older than the grace', () => {
     expect(judge(written(emptyCell, 500), emptyCell)).toEqual({ kind: 'forget' });
   });
 

@@ -134,7 +134,7 @@ describe('the founding of a cluster', () => {
     expect(agreed.filter((count) => count === 1).length).toBeGreaterThan(100);
   });
 
-  test('by several gateways at once leaves nobody out who is there: each is a member, and none is taken for a wiped one', async () => {
+  test('by several gateways at once leaves no replica out that is there: each is a member, and none is taken for a wiped one', async () => {
     // Guards: `isWhole` in `foundCluster`, and `admitFounder` in `Incarnations`.
     for (let seed = 1; seed <= 200; seed += 1) {
       const chance = seededRandom(seed);

@@ -62,7 +62,7 @@ describe('bringing a replica up to a state', () => {
     expect(replica.inner.changes).toHaveLength(length);
   });
 
-  test('has nothing to do for a key that nobody has written', async () => {
+  test('has nothing to do for a key that no client has written', async () => {
     expect(await join(emptyCell)).toMatchObject({ status: 'joined', wrote: false });
     expect(replica.seen).toEqual([]);
   });

@@ -60,7 +60,7 @@ describe('a repair in the background', () => {
     expect(stored[0]!.digest).toBe(digestOf(stored[0]!.cell));
   });
 
-  test('that fails at one replica heals the others, and harms nobody', async () => {
+  test('that fails at one replica heals the others, and harms no other', async () => {
     const { replicas, holdings, repair } = await world(cellOf('a'), emptyCell, emptyCell);
     replicas[1]!.all('down');
     repair.later(request, Promise.resolve(holdings));

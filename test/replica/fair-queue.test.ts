@@ -123,7 +123,7 @@ describe('a fair queue', () => {
     expect(queue.isFull('c')).toBe(false);
   });
 
-  test('forgets those for whom nobody waits any more', () => {
+  test('forgets those for whom no caller waits any more', () => {
     const calls = many('a', 10);
     const queue = queueOf(calls);
     for (const one of calls.slice(0, 9)) one.settled = true;

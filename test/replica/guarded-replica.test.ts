@@ -122,7 +122,7 @@ describe('a call that was never sent', () => {
     expect(replica.state).toBe('UP');
   });
 
-  test('is held against one that answers nobody', async () => {
+  test('is held against one that answers no caller', async () => {
     const { inner, replica } = guarded();
     inner.scan = never;
     for (let nth = 0; nth < 6; nth += 1)
@@ -148,7 +148,7 @@ describe('a connection that is not open in time', () => {
     expect(replica.state).toBe('SUSPECT');
   });
 
-  test('makes one that answers nobody DOWN at once', async () => {
+  test('makes one that answers no caller DOWN at once', async () => {
     const { inner, replica } = guarded();
     inner.scan = never;
     await replica.scan(page, { deadlineMs: 1_000 }).catch(() => undefined);
@@ -194,7 +194,7 @@ describe('calls that are not answered in time', () => {
   }
 
   // Guard: `LATE` in `#observed`. Without it a burst that takes too long makes the replica DOWN.
-  test('leave a replica that answers others SUSPECT, and one that answers nobody DOWN', async () => {
+  test('leave a replica that answers others SUSPECT, and one that answers no caller DOWN', async () => {
     expect(await sixUnanswered({ answersOthers: true })).toBe('SUSPECT');
     expect(await sixUnanswered({ answersOthers: false })).toBe('DOWN');
   });

@@ -46,7 +46,7 @@ test('a read that is under way keeps what it lets through when the sieve is made
 });
 
 test.each([1, 100, 10_000])(
-  'of what nobody follows beside %d keys, an eighth at most is let through',
+  'of what no subscription follows beside %d keys, an eighth at most is let through',
   (followed) => {
     const { sieve, add } = sieveOf(new Set());
     for (let nth = 0; nth < followed; nth += 1) add(`quiet${nth}`);

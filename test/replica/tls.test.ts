@@ -24,7 +24,7 @@ test.each([
   [`sslmode=require&${ca}`, ['signer']],
   [`sslmode=verify-ca&${ca}`, ['signer']],
   [`sslmode=verify-full&${ca}`, ['name']],
-  // Whoever may sign for the whole world says nothing without the name.
+  // An authority that may sign for the whole world says nothing without the name.
   ['sslmode=verify-ca', ['name']],
   ['sslrootcert=system', ['name']],
   ['sslmode=require&sslrootcert=system', ['name']],

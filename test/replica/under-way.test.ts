@@ -13,7 +13,7 @@ test('a batch leaves when it is as large as all that is under way', () => {
   expect(mayLeave(underWay, waiting(3), 100)).toBe(true);
 });
 
-test('nobody waits for a batch that is late, or for one more call when there are enough for a batch', () => {
+test('no call waits for a batch that is late, or for one more call when there are enough for a batch', () => {
   const underWay = [{ calls: 200, sentMs: 90 }];
   expect(mayLeave(underWay, waiting(1), 100)).toBe(false);
   expect(mayLeave(underWay, waiting(1), 110)).toBe(true);
@@ -25,7 +25,7 @@ test('what has a statement to itself never waits for others', () => {
   expect(mayLeave([{ calls: 5, sentMs: 99 }], alone, 100)).toBe(true);
 });
 
-test('a batch keeps its keys to itself, but not for as long as somebody else may hold it up', () => {
+test('a batch keeps its keys to itself, but not for as long as another transaction may hold it up', () => {
   expect(holdsKeys({ sentMs: 0 }, 499)).toBe(true);
   expect(holdsKeys({ sentMs: 0 }, 500)).toBe(false);
 });

@@ -32,7 +32,7 @@ async function sentWhile(isHeard: (atMs: number) => boolean, seconds: number) {
   return counts;
 }
 
-test('while nobody reads the log, it is told four times a second that something was written', async () => {
+test('while no gateway reads the log, it is told four times a second that something was written', async () => {
   const [first, second] = await sentWhile(() => false, 2);
   expect(first!.sent).toBeLessThanOrEqual(6); // a hundred, without `#notBeforeMs`
   expect(second!.sent).toBeLessThanOrEqual(5);

@@ -25,7 +25,7 @@ export interface RunResult {
   readonly trace: readonly string[];
 }
 
-/** The longest run, in virtual ms: whoever is not done by then hangs. */
+/** The longest run, in virtual ms: a client that is not done by then hangs. */
 const limitMs = 300_000;
 /** The longest background work of the product: repairs and forwards that are under way when clients stop. */
 const quietMs = 6_000;

@@ -8,7 +8,7 @@ import { everStored, type Logged } from './final-state.ts';
 export class Archive {
   readonly #logged = new Map<string, Logged[]>();
 
-  /** Reads the logs of a replica whose disk is about to be lost, and which nobody writes to. */
+  /** Reads the logs of a replica whose disk is about to be lost, and which no client writes to. */
   async keep(cluster: TestCluster, replica: string, keyspaces: readonly string[]): Promise<void> {
     const replicas = cluster.replicas.filter(({ id }) => id === replica);
     for (const keyspace of keyspaces) {

@@ -37,7 +37,7 @@ const expected: readonly string[] = [
   'OVERLOADED',
 ];
 
-/** Refusals can come at once: whoever asked again at once would do nothing else. */
+/** Refusals can come at once: a caller that asked again at once would do nothing else. */
 const afterFailureMs = 50;
 const beforeRetryMs = 20;
 

@@ -74,7 +74,7 @@ export const faultSorts: Readonly<Record<SortedKind, FaultSort>> = {
       };
     },
   },
-  // Each time, a write has been carried out and nobody is told.
+  // Each time, a write has been carried out and no client is told.
   'cuts after COMMIT': {
     aim(victims) {
       const { target, proxy } = pickPath(victims);
@@ -138,7 +138,7 @@ export const faultSorts: Readonly<Record<SortedKind, FaultSort>> = {
       };
     },
   },
-  // An acknowledgement at ONE is one copy until it has been forwarded: nobody writes to a disk that is
+  // An acknowledgement at ONE is one copy until it has been forwarded: no client writes to a disk that is
   // about to be lost, and no gateway is killed meanwhile.
   'wiped disk': {
     alone: true,

@@ -13,7 +13,7 @@ export class Refused extends Error {
   }
 }
 
-/** Nobody listens there: certainly nothing was sent. */
+/** No server listens there: certainly nothing was sent. */
 export class GatewayDown extends Error {}
 
 /** The connection ended before the answer came: a gateway that was killed, most likely. */
@@ -81,7 +81,7 @@ interface GraphQLResult {
   }[];
 }
 
-/** Longer than any request may take: whoever waits for so long waits for nothing. */
+/** Longer than any request may take: a caller that waits for so long waits for nothing. */
 const patienceMs = 12_000;
 
 /** GraphQL over HTTP with connections that are kept open, to gateways that may be gone. */

@@ -29,7 +29,9 @@ function show(result: SoakResult, options: SoakOptions): void {
       )}`,
     );
   for (const kind of leftOut)
-    print(`  ${kind}: left out, because nobody may mount a small disk here (root on Linux may)\n`);
+    print(
+      `  ${kind}: left out, because this user may not mount a small disk here (root on Linux may)\n`,
+    );
   print(
     `\nRepairs\n${table(
       ['by', 'cells'],

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 /**
  * Loaded into a gateway before its program: its wall clock is as far off as a file says, in ms, and
- * steps when the file changes, as a clock does that somebody sets. Timers and durations stay right.
+ * steps when the file changes, as a clock does that an operator sets. Timers and durations stay right.
  */
 const file = process.env['QUORATE_SOAK_CLOCK'];
 const right = Date.now.bind(Date);

@@ -17,7 +17,7 @@ export class SmallDisk {
     this.#directory = directory;
   }
 
-  /** Moves the data of a replica to a disk of its own; undefined where nobody may mount one. */
+  /** Moves the data of a replica to a disk of its own; undefined where this user may not mount one. */
   static async under(cluster: TestCluster, replica: string): Promise<SmallDisk | undefined> {
     const directory = cluster.directoryOf(replica);
     if (process.platform !== 'linux' || process.getuid?.() !== 0) return undefined;

@@ -79,7 +79,7 @@ async function readOrWrite(
   if (client.random.next() < shares.forget) seat.known.delete(key);
   const dice = client.random.next();
   const isDelete = dice >= shares.read + shares.write;
-  // Nothing can be deleted that nobody was shown.
+  // Nothing can be deleted that no client was shown.
   const isRead = dice < shares.read || (isDelete && !seat.group.blind && !seat.known.has(key));
   if (isRead) await client.read(seat, key);
   else if (isDelete) await client.write(seat, key, { op: 'delete' });

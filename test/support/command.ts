@@ -13,7 +13,7 @@ export interface Ran {
 
 /** How a command finds its surroundings. */
 export interface At {
-  /** What stands on standard input; undefined for a keyboard at which nobody types. */
+  /** What stands on standard input; undefined for a keyboard at which no person types. */
   readonly input?: string | Uint8Array;
   /** The width of the terminal that reads; undefined for a pipe. */
   readonly columns?: number;

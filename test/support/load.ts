@@ -10,7 +10,7 @@ export type Acknowledged = ReadonlyMap<string, string | null>;
 export interface Load {
   /** Acknowledged writes and deletions so far. */
   readonly done: () => number;
-  /** What was acknowledged last, by key; without keys of which nobody can tell. */
+  /** What was acknowledged last, by key; without keys of which no client can tell. */
   stop(): Promise<Acknowledged>;
 }
 

@@ -13,7 +13,7 @@ import { TenantAdministration } from '../../src/tenancy/administration.ts';
 /** Records of one process: what stands on them is tested without replicas. */
 export class MemoryRecords<R extends object> implements Records<R> {
   readonly held = new Map<string, R>();
-  /** Reads of a record that nobody had asked for before. */
+  /** Reads of a record that no client had asked for before. */
   strangers = 0;
   /** While set, everything rejects with it. */
   failure: Error | undefined;

@@ -82,7 +82,7 @@ async function settle(url: string): Promise<void> {
 
 /** A gateway over databases that were restored, for the client that held something of them. */
 export interface HeldGateway {
-  /** Answers with the text, whose digits nobody has read; rejects where there are errors. */
+  /** Answers with the text, whose digits no parser has read; rejects where there are errors. */
   ask(query: string, secret?: string): Promise<string>;
   /** What a subscription to all carts that goes on behind a cursor is told, up to an event that holds `last`. */
   told(after: string, last: string): Promise<string>;

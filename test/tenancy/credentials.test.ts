@@ -10,7 +10,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../src/tenancy/tenant-record
 import { HandClock } from '../support/hand-clock.ts';
 import { MemoryRecords } from '../support/memory-records.ts';
 
-/** Tenants, keys and whoever asks, over records in memory and a clock that the test moves. */
+/** Tenants, keys and callers, over records in memory and a clock that the test moves. */
 function house() {
   const clock = new HandClock();
   const tenantRecords = new MemoryRecords<TenantRecord>();
@@ -43,8 +43,8 @@ function house() {
 }
 
 /**
- * Fails when what is told from memory is not what is told by asking: whoever is `known` is let in as
- * the same, and whoever `stands` is not refused. Guards: the conditions of `filedNow` and `holderNow`.
+ * Fails when what is told from memory is not what is told by asking: a caller that is `known` is let in as
+ * the same, and one that `stands` is not refused. Guards: the conditions of `filedNow` and `holderNow`.
  */
 function agreeing(inner: Authenticator): Authenticator {
   return {
@@ -89,7 +89,7 @@ describe('an API key', () => {
     await tenants.create('acme', {});
     const { secret, apiKey } = await tenants.createKey({ tenant: 'acme', role: 'READER' });
     const known = () => authenticator.known(`Bearer ${secret}`);
-    expect(known()).toBeUndefined(); // nobody has asked, so nothing is remembered
+    expect(known()).toBeUndefined(); // no client has asked, so nothing is remembered
     const principal = await asks(authenticator, secret);
     expect(known()).toEqual(principal);
     expect(authenticator.known(`Bearer ${secret.slice(0, -1)}`)).toBeUndefined();
@@ -175,7 +175,7 @@ describe('an API key', () => {
   });
 
   // Without the line that gives a look-up back, the 401st is refused.
-  test('that is there is looked up however many there are: a gateway that starts knows nobody', async () => {
+  test('that is there is looked up however many there are: a gateway that starts knows no key', async () => {
     const { tenants, authenticator, apiKeyRecords } = house();
     await tenants.create('acme', {});
     const { secret } = await tenants.createKey({ tenant: 'acme', role: 'READER' });
@@ -184,7 +184,7 @@ describe('an API key', () => {
       expect(await refusal(asks(authenticator, secret))).toBe('none');
   });
 
-  test('that nobody can look up now is not called wrong', async () => {
+  test('that no gateway can look up now is not called wrong', async () => {
     const { tenants, authenticator, apiKeyRecords } = house();
     await tenants.create('acme', {});
     const { secret } = await tenants.createKey({ tenant: 'acme', role: 'READER' });
@@ -247,7 +247,7 @@ describe('a tenant', () => {
     expect(await refusal(authenticator.authenticate(undefined))).toBe('UNAUTHENTICATED');
     await tenants.create('acme', {});
     expect((await authenticator.authenticate(undefined)).tenant).toBe('acme@2');
-    // Whoever came before is not of the new one.
+    // A caller that came before is not of the new one.
     expect(await refusal(authenticator.recheck(before))).toBe('UNAUTHENTICATED');
   });
 

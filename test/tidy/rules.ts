@@ -198,7 +198,7 @@ function isClockUse(node: ts.Node): boolean {
 }
 
 /**
- * Whether an identifier stands for the global of that name, and not for somebody's property or
+ * Whether an identifier stands for the global of that name, and not for an object's property or
  * parameter.
  */
 function isReference(node: ts.Identifier): boolean {

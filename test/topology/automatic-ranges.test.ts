@@ -6,7 +6,7 @@ import { Bench, me } from '../support/bench.ts';
 
 const letters = [...'abcdefghijklmnopqrstuvwxyzABCDEF'];
 
-/** Two gateways over six replicas, and a keyspace that nobody has cut. */
+/** Two gateways over six replicas, and a keyspace that no operator has cut. */
 async function world(ranges) {
   const settings = { automatic: true, splitMegabytes: 1, splitRequestsPerSecond: 20, ...ranges };
   const bench = new Bench(6, undefined, undefined, { share: 1, gateway: 'b', ranges: settings });

@@ -61,7 +61,7 @@ test('a part that rejects is marked with its code, and says nothing of its messa
   expect(JSON.stringify([read?.attributes, read?.events])).not.toContain('a message');
 });
 
-test('outside of any request there are no spans: what runs in the background is nobody’s', async () => {
+test('outside of any request there are no spans: what runs in the background belongs to no trace', async () => {
   await tracing.within('probe', {}, () => Promise.resolve());
   expect(spans()).toEqual([]);
 });

@@ -31,7 +31,7 @@ export function App() {
 function Connection({ error }: { error: Error | undefined }) {
   const { isOffline, waiting } = useOutbox();
   const kept = ['What you change is', 'One change is'][waiting] ?? `${waiting} changes are`;
-  // What browsers say when nothing answers helps nobody.
+  // What browsers say when nothing answers helps no user.
   const isSilent = error?.name === 'TypeError';
   return (
     <p role="status" className="connection">

@@ -11,7 +11,7 @@ const names =
     ' ',
   );
 
-/** Who has this window open; every tab is somebody. */
+/** Who has this window open; every tab is a visitor. */
 export function useMe(): [Person, (name: string) => void] {
   const [me, setMe] = useState<Person>(() => {
     const known = sessionStorage.getItem('me');

@@ -27,7 +27,7 @@ export interface Selection {
 
 /**
  * `quorate backup`: reads the databases themselves, while gateways serve, as `quorate repair` does: through a gateway
- * nobody sees deletions, nor what each version has replaced.
+ * no caller sees deletions, nor what each version has replaced.
  */
 export async function backupCommand(
   given: GivenOptions,

@@ -114,7 +114,7 @@ function isDivided(samples: readonly LoadSample[], at: string): boolean {
   return total > 0 && Math.min(before, total - before) >= leastPart * total;
 }
 
-/** The two neighbours that have been idle for an hour, and are small together; only where nobody has cut. */
+/** The two neighbours that have been idle for an hour, and are small together; only where no operator has cut. */
 function mergeOf(ranges: readonly JudgedRange[], limits: RangeLimits): RangeAct | undefined {
   const found = ranges.find((range, at) => {
     const before = ranges[at - 1];

@@ -3,7 +3,7 @@ import { byKey, falseConflicts, fromNowhere, nameOf, reflects, type Versions } f
 
 /** Which steps carry knowledge from one operation to a later one. */
 export interface Knowledge {
-  /** Whether what a session has seen is known to whoever reads what it wrote: false for READ_YOUR_WRITES, which stores nothing. */
+  /** Whether what a session has seen is known to a client that reads what it wrote: false for READ_YOUR_WRITES, which stores nothing. */
   readonly travels: boolean;
   /** Whether a session must see again what it has read, and not only what it wrote. */
   readonly ofReads: boolean;

@@ -32,7 +32,7 @@ export interface Subscriber {
 }
 
 /**
- * The change feed: no event that nobody wrote, none of another tenant, no key that goes back, also not after a reconnect, no acknowledged
+ * The change feed: no event that no client wrote, none of another tenant, no key that goes back, also not after a reconnect, no acknowledged
  * write that is never told without a gap, and in the end each key's last event is what it is.
  *
  * A subscriber that is told of a gap reads again: nothing is owed to it for what came before. From then on, all is.
@@ -64,7 +64,7 @@ function fromNowhere(
     const written = keys.get(event.key)?.writeOf;
     return event.values
       .filter((value) => (written?.get(value)?.status ?? 'fail') === 'fail')
-      .map((value) => `${name} is told of ${value} in ${event.key}, which nobody wrote to it`);
+      .map((value) => `${name} is told of ${value} in ${event.key}, which no client wrote to it`);
   });
 }
 

@@ -38,7 +38,7 @@ describe('siblings', () => {
   });
   test('finds what came back, what came twice, and what came from nowhere', () => {
     expect(checkSiblings(two, held([1, 2, 2, 9], [1, 2, 2, 9])).join()).toMatch(
-      /holds 2 twice.*holds 1, which was replaced.*holds 9, which nobody wrote/,
+      /holds 2 twice.*holds 1, which was replaced.*holds 9, which no client wrote/,
     );
   });
   test('finds replicas that differ', () => {

@@ -10,7 +10,7 @@ function history(...lines: readonly Line[]): Operation[] {
 
 const legal: Record<string, Operation[]> = {
   'an empty history': [],
-  'a read of a key that nobody wrote': history({ op: 'read', value: null, start: 1, end: 2 }),
+  'a read of a key that no client wrote': history({ op: 'read', value: null, start: 1, end: 2 }),
   'a write, and a read of it': history(
     { op: 'write', value: 1, start: 1, end: 2 },
     { op: 'read', value: 1, start: 3, end: 4 },
@@ -49,7 +49,7 @@ const legal: Record<string, Operation[]> = {
     { op: 'cas', expected: null, value: 2, applied: true, start: 7, end: 8 },
     { op: 'read', value: 2, start: 9, end: 10 },
   ),
-  'a write that failed, which nobody sees': history(
+  'a write that failed, which no client sees': history(
     { op: 'write', value: 1, start: 1, end: 2, status: 'fail' },
     { op: 'read', value: null, start: 3, end: 4 },
   ),
@@ -87,7 +87,7 @@ const illegal: Record<string, Operation[]> = {
     { op: 'write', value: 2, start: 4, end: 5 },
     { op: 'read', value: 1, start: 10, end: 11 },
   ),
-  'a value that nobody wrote': history({ op: 'read', value: 7, start: 1, end: 2 }),
+  'a value that no client wrote': history({ op: 'read', value: 7, start: 1, end: 2 }),
   'two values at once': history(
     { op: 'write', value: 1, start: 1, end: 9 },
     { op: 'write', value: 2, start: 2, end: 8 },
@@ -98,7 +98,7 @@ const illegal: Record<string, Operation[]> = {
     { op: 'delete', start: 3, end: 4 },
     { op: 'read', value: 1, start: 5, end: 6 },
   ),
-  'a write that failed, which somebody sees': history(
+  'a write that failed, which a client sees': history(
     { op: 'write', value: 1, start: 1, end: 2, status: 'fail' },
     { op: 'read', value: 1, start: 3, end: 4 },
   ),

@@ -51,7 +51,7 @@ export function checkLinearizable(operations: readonly Operation[]): readonly st
 
 function candidateOf(operation: Operation): Candidate[] {
   const { op, status, value, expected, applied } = operation;
-  // What certainly did nothing, and what nobody saw, constrains nothing.
+  // What certainly did nothing, and what no client saw, constrains nothing.
   if (status === 'fail' || (op === 'read' && status === 'unknown')) return [];
   switch (op) {
     case 'read':

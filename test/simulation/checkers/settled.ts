@@ -14,7 +14,7 @@ export function settledHistory(operations: readonly Operation[]): readonly Opera
   });
 }
 
-/** Answers about one write that cannot both be true, and SUPERSEDED where nobody had seen the write. */
+/** Answers about one write that cannot both be true, and SUPERSEDED where no writer had seen the write. */
 export function checkResolutions(operations: readonly Operation[]): readonly string[] {
   const contradictions = operations.flatMap((operation) => {
     const answers = operation.resolutions ?? [];
@@ -55,7 +55,7 @@ export function checkSuperseded(operations: readonly Operation[]): readonly stri
       const isSuperseded = write.resolutions?.some(({ answer }) => answer === 'SUPERSEDED');
       const replacers = (replacersOf.get(value) ?? []).filter(({ status }) => status !== 'fail');
       return isSuperseded && replacers.length === 0
-        ? [`${nameOf(write)} was said to be SUPERSEDED, and nobody had seen it`]
+        ? [`${nameOf(write)} was said to be SUPERSEDED, and no writer had seen it`]
         : [];
     }),
   );

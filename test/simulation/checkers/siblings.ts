@@ -60,7 +60,7 @@ function lostWrites(
       return [];
     const replacers = versions.replacersOf.get(value) ?? [];
     if (replacers.some(({ status }) => status !== 'fail')) return [];
-    return [`${nameOf(write)} was acknowledged, nobody replaced it, and it is lost`];
+    return [`${nameOf(write)} was acknowledged, no client replaced it, and it is lost`];
   });
 }
 
@@ -72,7 +72,7 @@ function unexpectedValues(
   const found = doubled.map((value) => `at the end ${key} holds ${value} twice`);
   for (const value of values) {
     const write = versions.writeOf.get(value);
-    if (!write) found.push(`at the end ${key} holds ${value}, which nobody wrote to it`);
+    if (!write) found.push(`at the end ${key} holds ${value}, which no client wrote to it`);
     else if (write.status === 'fail' || write.applied === false)
       found.push(`at the end ${key} holds ${value}, whose write was refused as certainly not done`);
     const by = (versions.replacersOf.get(value) ?? []).find(

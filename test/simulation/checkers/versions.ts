@@ -53,12 +53,12 @@ export function reflects(
   return look(value);
 }
 
-/** Values that nobody had begun to write when they were shown, or whose write certainly never happened. */
+/** Values that no client had begun to write when they were shown, or whose write certainly never happened. */
 export function fromNowhere({ writeOf, reads }: Versions): readonly string[] {
   return reads.flatMap((read) =>
     valuesOf(read.value).flatMap((value) => {
       const write = writeOf.get(value);
-      if (!write) return [`${nameOf(read)} shows ${value}, which nobody wrote to it`];
+      if (!write) return [`${nameOf(read)} shows ${value}, which no client wrote to it`];
       if (write.start > (read.end ?? Infinity))
         return [`${nameOf(read)} shows ${value} before it was written`];
       if (write.status === 'fail' || write.applied === false) {

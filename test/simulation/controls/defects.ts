@@ -36,7 +36,7 @@ export interface Defects {
   readonly noAntiEntropy?: boolean;
   /** A wiped replica comes back under its old name. */
   readonly keepsIncarnation?: boolean;
-  /** Nobody notices that a replica was wiped or restored. */
+  /** No gateway notices that a replica was wiped or restored. */
   readonly unnoticed?: boolean;
   /** The change log of a database that was restored from a dump is read as if its server had written it. */
   readonly trustsDumps?: boolean;

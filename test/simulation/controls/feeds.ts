@@ -27,7 +27,7 @@ export function forgetfulFeed(feed: Feed): Feed {
   };
 }
 
-/** Whoever resumes misses the first change: as if the cursor had said one event too much. */
+/** A subscriber that resumes misses the first change: as if the cursor had said one event too much. */
 export function unsteadyFeed(feed: Feed): Feed {
   return {
     close: () => feed.close(),

@@ -38,7 +38,7 @@ export function withoutRecall(source: ChangeSource): ChangeSource {
   }));
 }
 
-/** Goes by what was followed when the session was opened: whoever comes later is not heard of. */
+/** Goes by what was followed when the session was opened: a subscriber that comes later is not heard of. */
 export function withTheFirstSieve(source: ChangeSource): ChangeSource {
   return broken(source, (session) => {
     let first: Singles | undefined;

@@ -56,7 +56,7 @@ export class SilentLogs extends PassingLink {
   }
 }
 
-/** Logs that name somebody else wherever they are asked who took a round. */
+/** Logs that name another write wherever they are asked which took a round. */
 export class LyingLogs extends PassingLink {
   override async history(
     ref: CellRef,

@@ -35,7 +35,7 @@ export function withoutWriteBack({ store, cluster, deps }: AssembledStore, world
   });
 }
 
-/** Hints count as acknowledgements although nobody has asked for it. */
+/** Hints count as acknowledgements although no client has asked for it. */
 export function withHintsCounted({ store }: AssembledStore): Store {
   return altered(store, {
     put: (caller, what, asked) => store.put(caller, { ...what, sloppy: true }, asked),

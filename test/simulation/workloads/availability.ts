@@ -28,7 +28,7 @@ const owed: Readonly<
   LINEARIZABLE: { majority: both('answers'), minority: both('refuses') },
 };
 
-/** Every level on both sides of a split: whoever should answer does, whoever must refuse does, and nobody hangs. */
+/** Every level on both sides of a split: a gateway answers where it should, refuses where it must, and none hangs. */
 export const availability: Scenario = {
   name: 'availability',
   promise: 'availability',

@@ -148,7 +148,7 @@ function checkDelivered(world: World): Violations {
 
 /**
  * A fallback that minted a version has a row of the key until it is delivered. One may stay behind whose hint was lost on the way to
- * it: then the primaries know all that is in it, by another hint, or nobody was told that the write had succeeded.
+ * it: then the primaries know all that is in it, by another hint, or no client was told that the write had succeeded.
  */
 function rowsElsewhere(world: World, space: Keyspace, key: string): Violations {
   const owners = world.owners(space, key);
@@ -167,7 +167,9 @@ function rowsElsewhere(world: World, space: Keyspace, key: string): Violations {
     );
   return [...cells].flatMap(([id, cell]) => {
     if (!cell || owners.includes(id) || includes(known, cell.context)) return [];
-    return cell.siblings.some(isUnknown) ? [] : [`${id} has a row of ${key} that nobody delivered`];
+    return cell.siblings.some(isUnknown)
+      ? []
+      : [`${id} has a row of ${key} that no gateway delivered`];
   });
 }
 

@@ -37,7 +37,7 @@ export const mixed: Scenario = {
   async afterwards(world) {
     const client = new Client(world, { keyspace, read: 'LINEARIZABLE', write: 'LINEARIZABLE' });
     for (const key of [...keys, ...keys]) {
-      // Later than every ballot of the storm, whoever's clock it came from.
+      // Later than every ballot of the storm, whichever clock it came from.
       await world.sleep(1_000);
       await client.insist(() => client.write(key, world.newValue()));
     }

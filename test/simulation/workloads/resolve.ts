@@ -75,7 +75,7 @@ export const resolveLinearizable: Scenario = {
   },
 };
 
-/** Where the last write wins: what is fenced by a stamp stays out, whoever had taken it. */
+/** Where the last write wins: what is fenced by a stamp stays out, whichever replica had taken it. */
 export const resolveNewest: Scenario = {
   name: 'resolve-newest',
   promise: 'outcomes where the last write wins, settled',

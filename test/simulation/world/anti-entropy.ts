@@ -40,7 +40,7 @@ export class AntiEntropy {
     this.#stopped = true;
   }
 
-  /** Joins everything everywhere, on a calm network: nobody is behind afterwards. */
+  /** Joins everything everywhere, on a calm network: no replica is behind afterwards. */
   async settle(): Promise<void> {
     if (this.#world.options.defects.noAntiEntropy) return;
     for (let round = 0; round < 2; round += 1) {

@@ -311,7 +311,7 @@ export class Link implements Replica {
     if (this.register.examine && this.#examinedBoot !== this.#wire.boot) await this.#connect(call);
     const { incarnation } = this;
     const answer = await this.#wire.send(call);
-    // Not what is written, unless it is a vote: that may be taken by whoever is there.
+    // Not what is written, unless it is a vote: that may be taken by whichever database is there.
     const isVote = !call.writes || call.name.startsWith('prepare');
     if (!this.register.examine || !isVote || this.#answering === incarnation) return answer;
     throw new ReplicaError(

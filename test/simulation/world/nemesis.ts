@@ -17,7 +17,7 @@ export interface Faults {
   readonly oneWay?: number;
   readonly gatewayCrash?: number;
   readonly wipe?: number;
-  /** An empty disk, or an older copy, in the place of one; nobody is told. */
+  /** An empty disk, or an older copy, in the place of one; no gateway is told. */
   readonly newDisk?: number;
   readonly oldDisk?: number;
   /** The names of two replicas lead one gateway to standbys, which fall behind. */

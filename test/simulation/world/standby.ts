@@ -4,7 +4,7 @@ import type { Server } from './server.ts';
 
 /**
  * A read-only standby of one server, on a machine of its own. It follows its primary, and then falls behind:
- * whoever has looked at it in time has found nothing amiss.
+ * a gateway that has looked at it in time has found nothing amiss.
  */
 export class Standby {
   /** No start of a server has such a number: a connection to a standby is none to its primary. */

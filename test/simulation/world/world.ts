@@ -131,7 +131,7 @@ export class World {
     return ++this.#processes;
   }
 
-  /** A value that nobody has written yet. */
+  /** A value that no client has written yet. */
   newValue(): number {
     return ++this.#values;
   }

@@ -7,12 +7,12 @@ import { useRange } from './use-range.ts';
 import { EntryWriter, newName } from './writer.ts';
 
 export interface PresenceOptions {
-  /** How long somebody is shown whose page has gone without a word, in seconds. Default: 30; of a hidden page at least 150. */
+  /** How long a visitor is shown whose page has gone without a word, in seconds. Default: 30; of a hidden page at least 150. */
   readonly ttlSeconds?: number;
 }
 
 export interface Present<Who> {
-  /** Of one page: whoever has two open is there twice. */
+  /** Of one page: a user who has two open is there twice. */
   readonly id: string;
   readonly who: Who;
   readonly isMe: boolean;
@@ -35,7 +35,7 @@ export function usePresence<Who = unknown>(
   const prefix = `${room}/`;
   const own = prefix + id;
   const writer = useMemo(
-    // A word that nobody has heard is not worth repeating: the next one follows.
+    // A word that no page has heard is not worth repeating: the next one follows.
     () => new EntryWriter<Who>(client, { keyspace, key: own }, { isKept: false }),
     [client, keyspace, own],
   );
