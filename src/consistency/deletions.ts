@@ -81,14 +81,15 @@ export async function deleteRange(
     const found = await store
       .range(caller, page, { ...options(), ...level, session })
       .catch(unlessSome(deleted));
-    if (!found)
+    const gone =
+      found &&
+      (await deleteFound(store, caller, {
+        keyspace: what.keyspace,
+        entries: found.edges.map(({ entry }) => entry),
+        asked: { ...options(), session: found.session },
+      }).catch(unlessSome(deleted)));
+    if (!gone)
       return { deleted, failed: [], session: session ?? '', hasNextPage: true, endCursor: after };
-    const entries = found.edges.map(({ entry }) => entry);
-    const gone = await deleteFound(store, caller, {
-      keyspace: what.keyspace,
-      entries,
-      asked: { ...options(), session: found.session },
-    });
     deleted += gone.deleted;
     session = gone.session;
     const reason = deleted === 0 ? failureOf(gone.failed) : undefined;

@@ -8,12 +8,13 @@ import {
 } from '../causality/cell.ts';
 import { merge } from '../causality/version-vector.ts';
 import type { Deps } from '../coordinator/deps.ts';
-import { joinedOn, majorityOf, type PlacedKey, type Plan } from '../coordinator/plan.ts';
+import { joinedOn, type PlacedKey, type Plan } from '../coordinator/plan.ts';
 import { read } from '../coordinator/read/read.ts';
 import type { Change, MergingChange } from '../coordinator/write/change.ts';
 import { documentVersion, KnowsTooLittle } from '../coordinator/write/compose-document.ts';
 import { write, type WriteResult } from '../coordinator/write/write.ts';
 import type { Draft } from '../paxos/proposer.ts';
+import { majority } from '../placement/quorum.ts';
 import { documentOf, versionsOf } from '../merging/merged-cell.ts';
 import { shownIn, type Shown } from '../merging/prints.ts';
 import { ROUND } from '../merging/stored-document.ts';
@@ -47,7 +48,7 @@ export async function writeDocument(
       return await write(deps, key, { plan, change: next });
     } catch (error) {
       if (!(error instanceof KnowsTooLittle)) throw error;
-      const { cell } = await read(deps, key, joinedOn(plan, majorityOf(key)));
+      const { cell } = await read(deps, key, joinedOn(plan, majority(key.replicationFactor)));
       const found = key.convergence.join(cell, next.merging?.found ?? emptyCell);
       // What no majority knows of, the writer was shown by a replica that may be gone for good.
       next = {

@@ -1,6 +1,6 @@
 import type { Cell } from '../causality/cell.ts';
 import type { HintKeeper, Missed } from '../repair/hints/hint-keeper.ts';
-import { ReplicaError } from '../replica/replica.ts';
+import { ReplicaError, StaleTopology } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { inOrderOfHealth } from './faults.ts';
 import type { PlacedKey, Target } from './plan.ts';
@@ -53,7 +53,9 @@ export class Hinting {
   /** For `scatter`: what is done about a target that did not take it. */
   readonly missed = (attempt: Attempt<unknown>): Promise<boolean> | undefined => {
     if (!this.#deps.hints.isEnabled) return undefined;
-    if (this.#request.countsUntilMs !== undefined) return this.#standIn(attempt);
+    // A primary that refuses the epoch is not away, and the fallbacks of that epoch may have left the cluster.
+    const isAway = !(attempt.fault instanceof StaleTopology);
+    if (isAway && this.#request.countsUntilMs !== undefined) return this.#standIn(attempt);
     this.#leave(attempt);
     return undefined;
   };

@@ -45,6 +45,12 @@ test('a tenant is created, listed, limited and dropped', async () => {
   expect(await run('key list shop')).toEqual([1, 'There is no tenant shop.\n']);
 });
 
+test('the command that `create` suggests works as it stands', async () => {
+  const [, said] = await run('create advised');
+  const [, suggested = ''] = /^ +quorate tenant (.*)$/m.exec(said) ?? [];
+  expect(await run(suggested)).toEqual([0, expect.stringMatching(/^qk_/m)]);
+});
+
 test('a key is made, shown once, works, is listed without its secret, and is revoked', async () => {
   await run('create keys');
   const [, made] = await run('key create keys --role operator --expires 2100-01-01');

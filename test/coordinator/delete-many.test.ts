@@ -1,4 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import { DataStore } from '../../src/consistency/data-store.ts';
+import { StoreError } from '../../src/errors.ts';
 import { Bench, me, refusal } from '../support/bench.ts';
 
 const names = (count: number): string[] =>
@@ -129,4 +131,18 @@ test('a session that has deleted a stretch does not see it again', async () => {
   expect(page.edges).toEqual([]);
   const got = await bench.run(bench.store.get(me, { keyspace: 'd', key: 'k0001' }, asked));
   expect(got.entry.live).toEqual([]);
+});
+
+test('a later step that is refused does not take back what the first one has deleted', async () => {
+  const bench = await benchWith(names(150));
+  const putMany = Reflect.get(DataStore.prototype, 'putMany');
+  const steps = jest
+    .spyOn(DataStore.prototype, 'putMany')
+    .mockImplementationOnce(putMany)
+    .mockRejectedValue(new StoreError('LEVEL_NOT_ALLOWED', 'raised meanwhile'));
+  const answer = await bench
+    .run(bench.store.deleteRange(me, { keyspace: 'd', prefix: 'k' }, {}))
+    .finally(() => steps.mockRestore());
+  expect(answer).toMatchObject({ deleted: 100, hasNextPage: true });
+  expect(await left(bench)).toHaveLength(50);
 });

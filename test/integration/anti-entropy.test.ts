@@ -283,6 +283,7 @@ describe('anti-entropy', () => {
     };
     try {
       const done = await run('--tenant', 't', '--keyspace', keyspace.name);
+      expect(done.output).toMatch(/^Comparing 3 replicas/m);
       expect(done.output).toMatch(/KEYSPACES +COMPARED +DIFFERENT +REPAIRED/);
       expect(done.output).toMatch(/^ *1 +50 +50 +100 +50 /m);
       expect(done.code).toBe(0);

@@ -57,3 +57,22 @@ test('what only an old replica holds is at all new ones before it is emptied', a
   expect(bench.held(holder, keyspace, 'k').siblings).toEqual([]);
   for (const primary of primaries) expect(bench.values(primary, keyspace, 'k')).toEqual(['1']);
 });
+
+test('rows that are alike are emptied unread, also where the primaries have many more', async () => {
+  const bench = new Bench();
+  const keyspace = await bench.keyspace('log', { partitioner: 'RANGE' });
+  const [holder, ...primaries] = bench.replicas;
+  const fill = async (prefix) => {
+    const items = Array.from({ length: 150 }, (_, nth) => ({ key: prefix + nth, value: '1' }));
+    await bench.run(bench.store.putMany(me, { keyspace: 'log', items }, { level: 'ALL' }));
+  };
+  await fill('a');
+  const before = holder.inner.save();
+  for (const prefix of 'bcd') await fill(prefix);
+  holder.inner.restore(before);
+  const reads = holder.calls('read').length;
+  const view = { ...bench.gateway.cluster.repairView(keyspace), primariesOf: () => primaries };
+  expect(await clear(bench, view)).toEqual([]);
+  expect(bench.held(holder, keyspace, 'a7').siblings).toEqual([]);
+  expect(holder.calls('read')).toHaveLength(reads);
+});

@@ -54,3 +54,17 @@ test('the operator is told why the copying fails', async () => {
   await until(() => mover.waitsFor !== '');
   expect(mover.waitsFor).toContain('No space left on device');
 });
+
+test('a partition that stays does not make the comparison take the rest of the ring at once', async () => {
+  const bench = new Bench();
+  const view = bench.gateway.cluster.repairView(await bench.keyspace('carts'));
+  const bucketDigests = async () => new Map([[0, { count: 1_000_000, digest: 1n }]]);
+  const full = { id: 'full', fillTokens: async () => 0, bucketDigests };
+  const newcomersTo = (partition) => (partition % 2 === 0 ? [full] : []);
+  const onStretch = jest.fn(async () => true);
+  await bench.gateway.repair.antiEntropy.pass(
+    { ...view, primariesOf: () => [full], newcomersTo },
+    { onlyMoving: true, onStretch },
+  );
+  expect(onStretch.mock.calls.length).toBeGreaterThan(view.partitions / 2);
+});

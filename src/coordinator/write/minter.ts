@@ -33,8 +33,7 @@ export interface MintPlace {
 
 interface Line {
   readonly replica: Replica;
-  /** By the latest topology that any of them was placed by. */
-  at: MintPlace;
+  readonly at: MintPlace;
   waiting: Waiting[];
   /** The swap that is in flight has had its effect by then, or never will. */
   busyUntilMs: number;
@@ -47,7 +46,7 @@ const documentChars = 200_000;
 const memoryBytes = 16_000_000;
 
 /**
- * Mints dots at coordinating replicas: one line a key and replica.
+ * Mints dots at coordinating replicas: one line a key, replica and epoch.
  *
  * While one swap of a key is in flight, further changes of that key gather and go together in the
  * next swap, each with a dot of its own; so
@@ -73,14 +72,12 @@ export class Minter {
    * full.
    */
   mint(at: MintPlace, change: Change, times: MintTimes): Promise<Minted> {
-    const name = `${at.replica.id}\0${refName(at.ref)}`;
+    // In the swap of a later epoch a write would pass the fence, and be counted by its own.
+    const name = `${at.replica.id}\0${at.ref.epoch ?? 0}\0${refName(at.ref)}`;
     return new Promise((resolve, reject) => {
       const waiting = { change, ...times, resolve, reject };
       const line = this.#lines.get(name);
-      if (line) {
-        if ((at.ref.epoch ?? 0) > (line.at.ref.epoch ?? 0)) line.at = at;
-        return this.#queue(line, waiting);
-      }
+      if (line) return this.#queue(line, waiting);
       const opened: Line = { replica: at.replica, at, waiting: [waiting], busyUntilMs: 0 };
       this.#lines.set(name, opened);
       void this.#serve(name, opened);

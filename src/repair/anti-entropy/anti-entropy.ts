@@ -136,7 +136,7 @@ export class AntiEntropy {
         ...options,
         tally: found,
       });
-      this.#density.set(name, rows / (next - step));
+      if (rows !== undefined) this.#density.set(name, rows / (next - step));
       for (const kind of ['compared', 'different', 'repaired', 'refused', 'failed'] as const)
         metrics.antiEntropyKeys.inc({ kind }, found[kind]);
       total.add(found);
@@ -156,12 +156,15 @@ export class AntiEntropy {
     return Math.max(1, Math.floor(stretchRows / Math.max(density, stretchRows / steps)));
   }
 
-  /** Compares all partitions within some tokens; answers with the rows that the fullest replica has. */
+  /**
+   * Compares all partitions within some tokens; answers with the rows that the fullest replica has. Undefined where
+   * none has answered: taken for empty, the next stretch would be all the rest of the ring.
+   */
   async #stretch(
     keyspace: RepairKeyspace,
     tokens: TokenRange,
     options: PassOptions & { tally: RepairTally },
-  ): Promise<number> {
+  ): Promise<number | undefined> {
     const { tally, replica } = options;
     const primaries = new Map(
       Array.from({ length: keyspace.partitions }, (_, partition) => partition)
@@ -191,8 +194,8 @@ export class AntiEntropy {
       const territory = territoryOf(keyspace, partition, tokens);
       await this.#repair({ keyspace, territory, holdings }, options);
     }
+    if (told.size === 0) return undefined;
     return Math.max(
-      0,
       ...[...told.values()].map((buckets) =>
         [...buckets.values()].reduce((sum, { count }) => sum + count, 0),
       ),

@@ -1,4 +1,4 @@
-import type { KeyDigestPage } from '../../replica/digest-source.ts';
+import type { KeyDigestPage, KeyRequest } from '../../replica/digest-source.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import { refIn, type RepairKeyspace } from '../anti-entropy/repair-keyspace.ts';
 import { joinInto } from '../join-into.ts';
@@ -49,16 +49,16 @@ async function clear(
   { territory: { tokens, ...scope } }: Part,
   { clock, rest }: WalkOptions,
 ): Promise<boolean> {
-  const { holder, primaries } = parties;
+  const { keyspace, holder, primaries } = parties;
   let isClear = true;
   for (let after: string | undefined; ;) {
     const startMs = clock.monotonicMs();
     const options = inTime(clock);
     const request = { ...scope, tokens: [tokens], after, limit: pageRows };
     const { keys: rows, exhausted } = await holder.keyDigests(request, options);
-    // The same page of each primary: most rows are alike there, and need not be read.
-    const pages = await Promise.all(primaries.map((one) => one.keyDigests(request, options)));
-    const listed = pages.map(({ keys }) => new Map(keys.map(({ key, digest }) => [key, digest])));
+    const listed = await Promise.all(
+      primaries.map((one) => digestsAt(one, { keyspace, request, rows }, options)),
+    );
     const emptied = await Promise.all(
       rows.map((row) => {
         const unlike = primaries.filter((_, nth) => listed[nth]?.get(row.key) !== row.digest);
@@ -70,6 +70,25 @@ async function clear(
     if (exhausted) return isClear;
     after = rows.at(-1)?.key;
   }
+}
+
+/** What a primary holds of these rows. Its own page is cheapest, but ends sooner where it has more keys. */
+async function digestsAt(
+  primary: Replica,
+  {
+    keyspace,
+    request,
+    rows,
+  }: { keyspace: RepairKeyspace; request: KeyRequest; rows: readonly Row[] },
+  options: CallOptions,
+): Promise<ReadonlyMap<string, bigint>> {
+  const { keys, exhausted } = await primary.keyDigests(request, options);
+  const digests = new Map(keys.map(({ key, digest }) => [key, digest]));
+  const beyond = rows.filter(({ key }) => !digests.has(key)).map(({ key }) => refIn(keyspace, key));
+  if (exhausted || beyond.length === 0) return digests;
+  const found = await primary.readDigests(beyond, options);
+  beyond.forEach(({ key }, nth) => digests.set(key, found[nth]?.digest ?? 0n));
+  return digests;
 }
 
 /** Joins the row into these primaries, and empties it; whether both were done. */

@@ -6,7 +6,7 @@ import type { Log } from '../../runtime/log.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
 import type { Metrics } from '../../runtime/metrics.ts';
 import type { Random } from '../../runtime/random.ts';
-import type { RepairKeyspace } from '../anti-entropy/repair-keyspace.ts';
+import { refIn, type RepairKeyspace } from '../anti-entropy/repair-keyspace.ts';
 import type { Differing, ReadRepair } from '../read-repair.ts';
 import { timedMs } from './deletion-marks.ts';
 import {
@@ -117,7 +117,13 @@ export class Retirer {
     const held = due.flatMap((one) => heldBy(keyspace, one, one.endings));
     const isHeld = new Set(held.map(({ ended }) => refName(ended.ref)));
     const others = due.filter(({ ref }) => !isHeld.has(refName(ref)));
-    return [...held, ...(await this.#askByName(keyspace, others, nowMs))];
+    // The majority was counted by this gateway's epoch: a replica that is closed to it refuses.
+    return [...held, ...(await this.#askByName(keyspace, others, nowMs))].map(
+      ({ replica, ended }) => ({
+        replica,
+        ended: { ...ended, ref: refIn(keyspace, ended.ref.key) },
+      }),
+    );
   }
 
   /** One statement after the other at each replica: requests have the other connections, and processors. */
@@ -171,7 +177,7 @@ export class Retirer {
     const asking = this.#deps.replicas.map(async (replica) => {
       const own = found.filter(({ ref }) => primariesOf(keyspace, ref).includes(replica.id));
       if (!replica.votes || own.length === 0) return;
-      const refs = own.map(({ ref }) => ref);
+      const refs = own.map(({ ref }) => refIn(keyspace, ref.key));
       const cells = await read(replica, refs).catch(() => []);
       cells.forEach((stored, nth) => {
         const one = own[nth];
@@ -188,7 +194,7 @@ export class Retirer {
       replica.readMany(refs, this.#inTime()),
     );
     return found.map((one): Differing => {
-      const { ref } = one;
+      const ref = refIn(keyspace, one.ref.key);
       const request = {
         ref,
         convergence: keyspace.convergence,
