@@ -51,12 +51,21 @@ test('a document that must be read first is written with one of its four replica
   expect(written.entry.live).toMatchObject([{ value: '{"a":2}' }]);
 });
 
-test('a gateway of an outdated epoch retires nothing: its majority may be none any more', async () => {
-  const { bench } = await joint('SIBLINGS');
-  const what = { keyspace: 'carts', key: 'k', value: '1', ttlSeconds: 1 };
-  await bench.run(bench.store.put(me, what, { level: 'ALL' }));
-  await bench.clock.advance(10_000);
-  await bench.run(bench.store.keyspace(me, 'carts'));
-  for (const { inner } of bench.replicas) await inner.closeBefore(4);
-  expect(await bench.run(bench.gateway.repair.retirer.look())).toBe(0);
-});
+test.each([
+  [2, 0],
+  [4, 4],
+])(
+  'with fences at epoch %d, a gateway of epoch 2 leaves %d copies unretired',
+  async (fence, left) => {
+    const { bench } = await joint('SIBLINGS');
+    const what = { keyspace: 'carts', key: 'k', value: '1', ttlSeconds: 1 };
+    await bench.run(bench.store.put(me, what, { level: 'ALL' }));
+    for (const { inner } of bench.replicas) await inner.closeBefore(fence);
+    await bench.clock.advance(5_000);
+    const asked = { byMs: Infinity, limit: 10 };
+    const ended = await Promise.all(
+      bench.replicas.map(({ inner }) => inner.endedCells(asked, { deadlineMs: Infinity })),
+    );
+    expect(ended.flat()).toHaveLength(left);
+  },
+);
