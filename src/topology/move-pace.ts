@@ -11,8 +11,8 @@ export interface MovePaceParts {
 /** So many times slower than before the move, and less is copied at a time; below the other mark more again. */
 const slowTimes = 1.5;
 const wellTimes = 1.25;
-/** It need not be the move that slows them down, and then there is nothing to be gained by making it last. */
-const leastPart = 1 / 4;
+/** It need not be the copying that slows them down: joint quorums do, too, for as long as the move lasts. */
+const leastPart = 1 / 2;
 /** What is quicker than this is no hardship, however much quicker it was. */
 const noticedMs = 2;
 const judgeEveryMs = 250;

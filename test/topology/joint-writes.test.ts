@@ -62,7 +62,7 @@ test.each([
     await bench.run(bench.store.put(me, what, { level: 'ALL' }));
     for (const { inner } of bench.replicas) await inner.closeBefore(fence);
     await bench.clock.advance(5_000);
-    const asked = { byMs: Infinity, limit: 10 };
+    const asked = { byMs: bench.clock.nowMs(), limit: 10 };
     const ended = await Promise.all(
       bench.replicas.map(({ inner }) => inner.endedCells(asked, { deadlineMs: Infinity })),
     );

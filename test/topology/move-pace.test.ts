@@ -26,10 +26,10 @@ test('half of the time is left to requests, and more as soon as replicas answer 
   const { answers, rested } = world();
   expect(await rested()).toBe(10);
   answers.nowMs = 9;
-  expect([await rested(), await rested()]).toEqual([30, 70]);
+  expect([await rested(), await rested()]).toEqual([30, 30]);
   answers.nowMs = 4;
   const [first, ...later] = [await rested(), await rested(), await rested()];
-  expect(first).toBeLessThan(70);
+  expect(first).toBeLessThan(30);
   expect(later).toEqual(later.toSorted((a, b) => b - a));
 });
 

@@ -37,6 +37,8 @@ test('a pause stops the copying at once, and no row is sent twice when it goes o
   await bench.run(keeper.change((found) => paused(found, true)));
   await bench.clock.advance(20_000);
   expect(sent()).toBeLessThan(keys / 2);
+  // Nor does anti-entropy do the mover's work meanwhile.
+  await bench.run(bench.gateway.repair.loop.round());
   await bench.run(keeper.change((found) => paused(found, false)));
   await until(() => !keeper.known.change);
   expect(sent()).toBe(keys);

@@ -40,6 +40,8 @@ export interface RepairOptions {
   readonly distrust?: Distrust | undefined;
   /** Only partitions that are being moved. */
   readonly onlyMoving?: true | undefined;
+  /** Leaves the replicas that a partition is being moved to out: the mover fills them, in bulk and at its own pace. */
+  readonly withoutNewcomers?: true | undefined;
   /** Asks replicas that have no vote, too: to bring them up to date. */
   readonly forRepair?: true | undefined;
   /** How long one call to a replica may take. */
@@ -166,9 +168,13 @@ export class AntiEntropy {
     options: PassOptions & { tally: RepairTally },
   ): Promise<number | undefined> {
     const { tally, replica } = options;
+    const comparedOf = (partition: number): readonly Replica[] => {
+      const leftOut = options.withoutNewcomers ? keyspace.newcomersTo(partition) : [];
+      return keyspace.primariesOf(partition).filter((one) => !leftOut.includes(one));
+    };
     const primaries = new Map(
       Array.from({ length: keyspace.partitions }, (_, partition) => partition)
-        .map((partition) => [partition, keyspace.primariesOf(partition)] as const)
+        .map((partition) => [partition, comparedOf(partition)] as const)
         .filter(([, all]) => replica === undefined || all.some(({ id }) => id === replica))
         .filter(([partition]) => !options.onlyMoving || keyspace.newcomersTo(partition).length > 0)
         .filter(([partition]) => {

@@ -91,6 +91,7 @@ export class RepairLoop {
     const found = await antiEntropy.pass(keyspace, {
       from,
       share,
+      withoutNewcomers: true,
       onStretch: async (next, { compared, different, repaired, bytes, failed }) => {
         reached = next;
         const note = { ...row, reached, compared, different, repaired, bytes, failed };

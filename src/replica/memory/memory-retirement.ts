@@ -34,5 +34,12 @@ export function retire(
 
 function endedOf({ ref, cell }: MemoryRow): EndedCell {
   const hasExpired = cell.siblings.some(({ expiresAtMs }) => expiresAtMs !== undefined);
-  return { ref, digest: digestOf(cell), goneAtMs: goneAt(cell) ?? Infinity, hasExpired };
+  // Postgres does not know by which epoch a row was written.
+  const { tenant, storageName, key } = ref;
+  return {
+    ref: { tenant, storageName, key },
+    digest: digestOf(cell),
+    goneAtMs: goneAt(cell) ?? Infinity,
+    hasExpired,
+  };
 }
