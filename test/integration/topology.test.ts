@@ -78,7 +78,8 @@ async function change(at, args) {
     30_000,
   );
   const commit = 'mutation ($plan: ID!) { commitTopology(plan: $plan) { plan stage } }';
-  const { commitTopology } = await ask(1 - at, commit, { plan: plan.id });
+  // The other gateway may not have noticed yet that a replica is back.
+  const { commitTopology } = await eventually(() => ask(1 - at, commit, { plan: plan.id }), 30_000);
   expect(commitTopology).toEqual({ plan: plan.id, stage: 'COPYING' });
   const isOver = async () =>
     expect((await ask(at, '{ topologyChange { waitsFor stage } }')).topologyChange).toBeNull();

@@ -19,12 +19,12 @@ test.each([0, 1])(
     const at = { keyspace: 'carts', key: 'k' };
     const written = store.compareAndSet(me, { ...at, value: '1', expect: { absent: true } }, {});
     await bench.clock.advance(20);
-    for (const holder of bench.replicas) await holder.inner.closeBefore(2);
     for (const holder of holders) holder.all(undefined);
     const change = { plan: 'p', to: members(4), lost: [] };
     const changed = topology.keeper.change((found) => begun(found, change));
     await bench.run(changed);
-    expect(await bench.run(written)).toMatchObject({ applied: true });
+    for (const holder of bench.replicas) await holder.inner.closeBefore(2);
+    expect(await bench.run(written)).toMatchObject({ applied: true, receipt: { epoch: 2 } });
     const { entry, receipt } = await bench.run(store.get(me, at, { level: 'LINEARIZABLE' }));
     expect(entry.live.map(({ value }) => value)).toEqual(['1']);
     expect(receipt.epoch).toBeGreaterThanOrEqual(2);

@@ -85,3 +85,11 @@ describe('a gateway that has just started', () => {
       expect((await bench.run(read(gateway, key))).entry.live).toHaveLength(1);
   });
 });
+
+test('the first record is written where a replica was closed before there was any', async () => {
+  const bench = new Bench(3, undefined, undefined, { share: 1, isOnlyFollowed: true });
+  await bench.replica('replica-2').inner.closeBefore(1);
+  const { keeper } = bench.gateway.topology;
+  await bench.run(keeper.begin());
+  expect(keeper.known.epoch).toBe(1);
+});

@@ -187,8 +187,10 @@ function isTurnedAway({ writeId, wrote }: Waiting): boolean {
  * once may not know what was chosen since, and would have what they hold accepted again, above it.
  */
 function fenced(key: PlacedKey): PlacedKey {
-  const { ref, epoch } = key;
-  if (ref.epoch === epoch) return key;
+  const { ref } = key;
+  if (ref.epoch === key.epoch) return key;
+  // The first record is written in epoch 0, to which a replica that was admitted again is closed already.
+  const epoch = Math.max(1, key.epoch);
   return { ...key, ref: { ...ref, epoch }, again: () => key.again().then(fenced) };
 }
 
