@@ -40,13 +40,17 @@ function copies(world: World, keyspace: Keyspace): FinalState {
  * Rows that replicas still hold of keys which are not theirs any more. No gateway looks after a database that has
  * left the cluster, so what a restore brings back to it after it was emptied does not count.
  */
-export function leftovers(world: World, keyspace: Keyspace): readonly string[] {
+export function leftovers(
+  world: World,
+  keyspace: Keyspace,
+  leavesStrays = false,
+): readonly string[] {
   const members = world.gateways[0]!.assembled.cluster.members.map(({ id }) => id);
   const nameOf = (key: string): string => [keyspace.tenant, keyspace.storageName, key].join('\0');
   return world.servers.flatMap(({ id, broughtBack }) =>
     rowsOf(world, keyspace, id)
       .filter(({ isOwner }) => !isOwner)
-      .filter(({ key }) => members.includes(id) || !broughtBack.has(nameOf(key)))
+      .filter(({ key }) => (members.includes(id) ? !leavesStrays : !broughtBack.has(nameOf(key))))
       .map(({ key }) => `all is quiet, and ${id} still holds ${key}, which has moved`),
   );
 }

@@ -29,6 +29,8 @@ export interface Scenario {
   readonly repairLoops?: number;
   /** Nothing compares replicas, not even when the storm is over. */
   readonly withoutAntiEntropy?: boolean;
+  /** Members may keep rows that they have minted as fallbacks: the scenario's own checker judges those. */
+  readonly leavesStrays?: boolean;
   readonly setup: (world: World) => Promise<void>;
   /** Resolves when every client has done what it wanted. */
   readonly clients: (world: World, thinkMs?: number) => Promise<unknown>;

@@ -50,6 +50,7 @@ export const sloppy: Scenario = {
   checker: 'lost acknowledged write, false conflict, value from nowhere, divergence, a hint left',
   setting,
   faults: { ...faults, crash: 6, everyMs: 40, lastMs: 1_500 },
+  leavesStrays: true,
   withoutAntiEntropy: true,
   setup,
   clients: (world) =>
@@ -72,6 +73,7 @@ export const outages: Scenario = {
   checker: sloppy.checker,
   setting: { replicas: 4 },
   faults: { outage: 8, gatewayCrash: 1, everyMs: 1_000, lastMs: 1_200 },
+  leavesStrays: true,
   withoutAntiEntropy: true,
   setup,
   clients: (world) =>
@@ -96,6 +98,7 @@ export const strays: Scenario = {
   setting: { replicas: 4, antiEntropyEveryMs: 1_000 },
   faults: { outage: 8, gatewayCrash: 12, everyMs: 300, lastMs: 1_200 },
   healsWithinMs: 30_000,
+  leavesStrays: false,
   check: (world) => [...checkDelivered(world), ...anyRowElsewhere(world)],
 };
 

@@ -39,7 +39,11 @@ export function moving(
     check(world) {
       const { operator } = world.options.defects;
       // A replica that was given up is not emptied either.
-      const left = operator ? [] : world.keyspaces.flatMap((one) => leftovers(world, one));
+      const left = operator
+        ? []
+        : world.keyspaces.flatMap((one) =>
+            leftovers(world, one, one.tenant === 't' && scenario.leavesStrays),
+          );
       return [...scenario.check(world), ...left];
     },
   };
