@@ -166,12 +166,14 @@ export class Mover {
       if (!this.leads || !runsIn(epoch, keeper.known)) throw new Superseded();
     };
     const all = await keyspaces();
-    const of = all.reduce((sum, keyspace) => sum + stepsOf(keyspace), 0);
+    // Those of the system are many and tiny: counted, they would be most of the progress.
+    const counted = new Set(all.filter(({ tenant }) => tenant !== '$system'));
+    const of = [...counted].reduce((sum, keyspace) => sum + stepsOf(keyspace), 0);
     Object.assign(this.steps, { epoch, done: 0, of });
     for (const keyspace of all) {
       const before = this.steps.done;
       const onReached = (step: number): void => {
-        this.steps.done = before + step;
+        if (counted.has(keyspace)) this.steps.done = before + step;
       };
       yield [keyspace, { clock, rest, onReached }];
       onReached(stepsOf(keyspace));

@@ -44,10 +44,12 @@ test('a pause stops the copying at once, and no row is sent twice when it goes o
   expect(sent()).toBe(keys);
 });
 
-test('copies are counted as the plan counts them: one for each new replica of a key', async () => {
+test('progress counts a copy for each new replica of a key, and the steps of users’ keyspaces', async () => {
   const { keeper, mover, until } = await moving();
   await until(() => !keeper.known.change);
   expect(Math.round(mover.copied.keys / keys)).toBe(2);
+  const { partitions } = keeper.known;
+  expect(mover.steps).toEqual({ epoch: 3, done: partitions, of: partitions });
 });
 
 test('the operator is told why the copying fails', async () => {

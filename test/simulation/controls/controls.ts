@@ -503,7 +503,7 @@ export const controls: readonly Control[] = [
     name: 'the log is read past the oldest running transaction',
     scenario: 'changes',
     within: 200,
-    caughtBy: 62,
+    caughtBy: 139,
     defects: () => ({ log: readingPastTheOldestRunning }),
   },
   {

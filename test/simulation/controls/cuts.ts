@@ -12,13 +12,14 @@ export const cuttingControls: readonly Control[] = [
     name: 'requests go to the new place of a range before its data',
     scenario: 'quorum-cutting',
     within: 100,
+    caughtBy: 2,
     defects: () => ({ operator: atOnce }),
   },
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'linearizable-cutting',
     within: 60,
-    caughtBy: 9,
+    caughtBy: 39,
     defects: () => ({ operator: atOnce }),
   },
 ];

@@ -43,35 +43,35 @@ const atOnceIn = (scenario: string, caughtBy: number): Control => ({
 
 /** Controls of changes of the topology; the storms themselves have theirs without them. */
 export const movingControls: readonly Control[] = [
-  atOnceIn('quorum-moving', 4),
+  atOnceIn('quorum-moving', 10),
   {
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 4,
+    caughtBy: 14,
     defects: () => ({ link: (link) => new OpenLink(link) }),
   },
   {
     name: 'a key in two places is read and written as if it were in one',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 3,
+    caughtBy: 8,
     defects: () => ({ store: countingAsEver }),
   },
   {
     name: 'a row that was emptied goes on under its old name',
     scenario: 'single-moving',
     within: 100,
-    caughtBy: 16,
+    caughtBy: 2,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'an old member that is there is left out of the copy',
     scenario: 'single-moving',
     within: 40,
-    caughtBy: 6,
+    caughtBy: 4,
     defects: () => ({ operator: leavingOneOut }),
   },
-  atOnceIn('linearizable-moving', 8),
-  atOnceIn('range-moving', 4),
+  atOnceIn('linearizable-moving', 15),
+  atOnceIn('range-moving', 5),
 ];
