@@ -95,15 +95,20 @@ export class Mover {
     this.leads =
       record?.change?.isPaused === false && this.#reachesAll(record) && (await this.#leads());
     if (!record?.change || !this.leads) return;
-    if (cluster.topology.epoch !== record.epoch) return;
+    if (cluster.topology.epoch === record.epoch) await this.#finish(record, record.change.stage);
+  }
+
+  /** Does the work of a stage, and goes on to the next where none is left. */
+  async #finish(record: TopologyRecord, stage: 'JOINT' | 'NEW'): Promise<void> {
+    const { keeper } = this.#deps;
     try {
-      this.#wait(await this.#whatIsMissing(record, record.change.stage));
+      this.#wait(await this.#whatIsMissing(record, stage));
     } catch (error) {
       this.#wait(error instanceof Superseded ? '' : reasonOf(error));
       return;
     }
     if (this.waitsFor !== '') return;
-    if (record.change.stage === 'NEW') await this.#tellCopies(record);
+    if (stage === 'NEW') await this.#tellCopies(record);
     await keeper.change((found) => (runsIn(record.epoch, found) ? advanced(found) : undefined));
   }
 
