@@ -1,5 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { seenNothing } from '../../src/causality/cell.ts';
+import { settleNewest } from '../../src/coordinator/in-doubt/settle-newest.ts';
 import { write, writeNewest } from '../../src/coordinator/write/write.ts';
 import { begun } from '../../src/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
@@ -69,3 +70,18 @@ test.each([
     expect(ended.flat()).toHaveLength(left);
   },
 );
+
+test('a write that was settled as NEVER stays so when new replicas log it afterwards', async () => {
+  const { bench, present } = await joint('LAST_WRITE_WINS');
+  const sinceUs = bench.clock.nowMs() * 1_000;
+  const stamp = { actor: 'gateway', counter: sinceUs };
+  const name = { writeId: 'w', stamp, sinceUs, witnesses: present.targets };
+  const settle = () => settleNewest(bench.gateway.deps, present, { plan: bench.plan({}), name });
+  // The first gateway reads the logs late, when the second has answered and hints have been delivered.
+  const logged = { complete: true, versions: [{ writeId: 'w' }] };
+  for (const { replica } of present.targets)
+    jest
+      .spyOn(replica, 'history')
+      .mockImplementationOnce(() => bench.clock.sleep(100).then(() => logged));
+  expect(await bench.run(Promise.all([settle(), settle()]))).toEqual(['NEVER', 'NEVER']);
+});

@@ -65,11 +65,7 @@ async function lookAndSettle(
   { plan, name }: Uncertain,
 ): Promise<Resolution | undefined> {
   const { writeId } = name;
-  const found = await behindLocks(deps, key, plan);
-  const cells = found.replies.flatMap(({ reply }) => (reply ? [reply.cell] : []));
-  if (cells.length < plan.need)
-    throw readFailure(found, plan, { verb: 'read', keyspace: key.keyspace });
-  const cell = cells.reduce(key.convergence.join);
+  const cell = await presentCell(deps, key, plan);
   const { settlement } = settlementOf(cell, writeId) ?? {};
   if (settlement?.verdict) return settlement.verdict;
   const [standing] = cell.siblings;
@@ -77,8 +73,22 @@ async function lookAndSettle(
     return (await holdsAfterwards(deps, key, { plan, cell, writeId })) ? 'APPLIED' : undefined;
   const closing = settlement ? cell : closed(cell, writeId, checkStamp(deps, name));
   const verdict = await verdictOf(deps, key, { plan, name, closing });
+  if (verdict === 'SUPERSEDED' && key.epoch > 1) {
+    // Replicas that the key has moved to since another gateway counted were not closed: a hint may have
+    // brought them the write. That gateway's verdict stands.
+    const earlier = settlementOf(await presentCell(deps, key, plan), writeId)?.settlement?.verdict;
+    if (earlier) return earlier;
+  }
   await bringTo(deps, key, { plan, cell: withVerdict(closing, writeId, verdict) });
   return verdict;
+}
+
+async function presentCell(deps: Deps, key: PlacedKey, plan: Plan): Promise<Cell> {
+  const found = await behindLocks(deps, key, plan);
+  const cells = found.replies.flatMap(({ reply }) => (reply ? [reply.cell] : []));
+  if (cells.length < plan.need)
+    throw readFailure(found, plan, { verb: 'read', keyspace: key.keyspace });
+  return cells.reduce(key.convergence.join);
 }
 
 /** Closes every replica that can be reached to the write, and counts what their logs say then. */
