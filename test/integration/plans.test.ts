@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import pg from 'pg';
 import {
   keepNewestCells,
@@ -12,6 +12,8 @@ import {
   sumCells,
 } from '../../src/replica/postgres/statements/scan-statements.ts';
 import { endedCells } from '../../src/replica/postgres/statements/retirement-statements.ts';
+import { bucketDigests, keyDigests } from '../../src/replica/postgres/statements/digest-statements.ts';
+import { rowsOut } from '../../src/replica/postgres/statements/row-copy-statements.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 
 /**
@@ -170,4 +172,26 @@ test.each([
   const hot = after.hot - before.hot;
   if (isHot) expect(hot).toBeGreaterThanOrEqual(18);
   else expect(hot).toBe(0);
+});
+
+describe('a stretch of the ring', () => {
+  const whole = { tenant: 't', storageName: 'ring' };
+  const scopes = [
+    whole,
+    { ...whole, keys: { from: 'a', to: 'z' } },
+    { ...whole, modulo: { divisor: 3, remainder: 1 } },
+  ];
+  const asked = scopes.flatMap((scope) => [
+    bucketDigests(scope, { arcs: 256 }, false),
+    ...[false, true].flatMap((more) => [keyDigests(scope, more), rowsOut(scope, more)]),
+  ]);
+
+  // A new replica plans while it is empty. Along the primary key, each stretch would then read all that it has been given.
+  test.each(asked)('$name reads its own tokens only, also by the plan of an empty table', async ({ text }) => {
+    await client.query('truncate cells');
+    const { rows } = await client.query(`explain (generic_plan) ${text}`);
+    const plan = rows.map((row) => row['QUERY PLAN']).join('\n');
+    expect(plan).toMatch(/cells_by_place.*\n\s*Index Cond:.*token >=.*token </);
+    expect(plan).not.toMatch(/cells_pkey/);
+  });
 });

@@ -13,9 +13,10 @@ const [first, second, third] = leafFactors;
 /**
  * Rows of the keyspace $1, $2. The expression is what the index `cells_by_place` is on, which is kept
  * from single keys so that they use their own; the names are compared again, as two pairs could look
- * the same with a slash between.
+ * the same with a slash between. `is true` keeps the planner from the primary key, along which each stretch
+ * would read the whole keyspace.
  */
-const inKeyspace = `(c.tenant || '/' || c.keyspace) = ($1::text || '/' || $2::text) and c.tenant = $1 and c.keyspace = $2`;
+const inKeyspace = `(c.tenant || '/' || c.keyspace) = ($1::text || '/' || $2::text) and (c.tenant = $1 and c.keyspace = $2) is true`;
 
 /** Fixed parameters come first: tenant, keyspace; then as `scopeValues` has them. */
 export function conditions(scope: DigestScope): { name: string; sql: string; next: number } {
@@ -63,7 +64,8 @@ export function dealingValue(dealing: Dealing): unknown {
 
 /**
  * Bucket, rows and XOR of leaves. `whole` leaves the bounds of tokens out, so that Postgres may
- * read the table as it lies.
+ * read the table as it lies. `offset 0` has each step worked out once; Postgres would else put it into each place
+ * that names it.
  */
 export function bucketDigests(scope: DigestScope, dealing: Dealing, whole: boolean): Statement {
   const where = conditions(scope);
@@ -81,7 +83,7 @@ export function bucketDigests(scope: DigestScope, dealing: Dealing, whole: boole
             select (${bucketSql[name](at)})::int8 as bucket, (c.digest >> 32) & ${word} as high,
               (((c.digest & ${word}) # c.token) * ${first}) & ${word} as x
             from cells c where ${where.sql} ${between}
-          ) as mixed_low ) as folded_low ) as mixed_high ) as folded_high
+          offset 0 ) as mixed_low ) as folded_low offset 0 ) as mixed_high ) as folded_high
     group by bucket`,
   };
 }
