@@ -62,6 +62,7 @@ const smallMachine: Readonly<Record<string, string>> = {
   io_method: 'sync', // spares three worker processes a replica
   jit: 'off', // compiling costs more than any statement here
   max_parallel_workers_per_gather: '0', // the other cores have the other replicas
+  autovacuum_vacuum_cost_limit: '50', // a quarter: replicas that were written alike vacuum together
   log_checkpoints: 'off',
   log_line_prefix: '%m [%p] ',
 };

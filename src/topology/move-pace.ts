@@ -1,3 +1,4 @@
+import type { Latencies } from '../placement/latency-record.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 
@@ -15,7 +16,7 @@ const wellTimes = 1.25;
 const leastPart = 1 / 2;
 /** What is quicker than this is no hardship, however much quicker it was. */
 const noticedMs = 2;
-const judgeEveryMs = 250;
+const judgeEveryMs = 1_000;
 /** The time of a step with a few rows is spent waiting behind requests, and takes nothing from them. */
 const rowsMin = 50;
 const restMaxMs = 2_000;
@@ -32,9 +33,9 @@ export function nextPart(part: number, times: number): number {
 /** Leaves time to requests while data is moved: more of it when the replicas slow down. */
 export class MovePace {
   readonly #parts: MovePaceParts;
-  /** How quickly each replica answered before the change began, in ms. */
-  readonly #usualMs = new Map<string, number>();
-  #part = 1;
+  /** How quickly each replica answered before the change began. */
+  readonly #usual = new Map<string, Latencies>();
+  #part = leastPart;
   /** Since the last rest. */
   #rows = 0;
   #judgedMs = -Infinity;
@@ -45,12 +46,13 @@ export class MovePace {
 
   /** Takes down how quickly replicas answer: to be called when a change is first heard of. */
   begin(): void {
-    this.#part = 1;
-    this.#usualMs.clear();
+    // Gently: connections are opened now, and reads find the new replicas empty.
+    this.#part = leastPart;
+    this.#usual.clear();
     const atMs = this.#parts.clock.monotonicMs();
     for (const { id, pace } of this.#parts.members().map(readsOf)) {
       const figures = pace.figures(atMs);
-      if (figures) this.#usualMs.set(id, figures.p50);
+      if (figures) this.#usual.set(id, figures);
     }
   }
 
@@ -63,19 +65,22 @@ export class MovePace {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#judgedMs >= judgeEveryMs) {
       this.#judgedMs = nowMs;
-      this.#part = nextPart(this.#part, this.#timesSlower());
+      this.#part = nextPart(this.#part, this.#timesSlower(nowMs));
     }
     const restMs = workedMs * (1 / (share * this.#part) - 1);
     if (restMs > 0) await clock.sleep(Math.min(restMaxMs, restMs));
   }
 
-  /** Of the replica that has slowed down most. */
-  #timesSlower(): number {
+  /** Of the replica that has slowed down most: in its latest answers, or in its slowest ones. */
+  #timesSlower(atMs: number): number {
     const times = this.#parts.members().map((replica) => {
       const { id, pace } = readsOf(replica);
-      const [usualMs, nowMs] = [this.#usualMs.get(id), pace.latestMedian()];
-      if (usualMs === undefined || nowMs === undefined) return 1;
-      return nowMs / Math.max(noticedMs, usualMs);
+      const usual = this.#usual.get(id);
+      if (!usual) return 1;
+      return Math.max(
+        (pace.latestMedian() ?? 0) / Math.max(noticedMs, usual.p50),
+        (pace.figures(atMs)?.p99 ?? 0) / Math.max(noticedMs, usual.p99),
+      );
     });
     return Math.max(1, ...times);
   }

@@ -44,7 +44,7 @@ const closeMs = 35_000;
 const callMs = 5_000;
 const releaseMs = 500;
 /** Rows of a replica that are compared at a time: all replicas are asked at once. */
-const comparedRows = 2_000;
+const comparedRows = 500;
 
 /** Ends the work on a stage that was paused, cancelled or finished elsewhere, or that another gateway has taken over. */
 class Superseded extends Error {}

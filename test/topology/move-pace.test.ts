@@ -5,16 +5,16 @@ import { HandClock } from '../support/hand-clock.ts';
 /** Replicas that answer in so many ms; how long is rested after each 10 ms of work, at half of the time. */
 function world() {
   const clock = new HandClock();
-  const answers = { usualMs: 4, nowMs: 4 };
+  const answers = { usualMs: 4, nowMs: 4, p99: 10 };
   const pace = {
-    figures: () => ({ p50: answers.usualMs }),
+    figures: () => ({ p50: answers.usualMs, p99: answers.p99 }),
     latestMedian: () => answers.nowMs,
   };
   const members = () => [{ id: 'a', pace: () => pace }];
   const copyPace = new MovePace({ clock, share: 0.5, members });
   copyPace.begin();
   const rested = async () => {
-    await clock.advance(250);
+    await clock.advance(1_000);
     const startMs = clock.monotonicMs();
     await clock.settled(copyPace.rest(10));
     return clock.monotonicMs() - startMs;
@@ -22,16 +22,22 @@ function world() {
   return { answers, rested };
 }
 
-test('half of the time is left to requests, and more as soon as replicas answer late', async () => {
-  const { answers, rested } = world();
-  expect(await rested()).toBe(10);
-  answers.nowMs = 9;
-  expect([await rested(), await rested()]).toEqual([30, 30]);
-  answers.nowMs = 4;
-  const [first, ...later] = [await rested(), await rested(), await rested()];
-  expect(first).toBeLessThan(30);
-  expect(later).toEqual(later.toSorted((a, b) => b - a));
-});
+test.each([
+  ['most answers are', { nowMs: 9 }],
+  ['the slowest answers are', { p99: 20 }],
+])(
+  'it begins gently, works up to its share, and leaves more time once %s late',
+  async (_, late) => {
+    const { answers, rested } = world();
+    const rests = [];
+    for (let nth = 0; nth < 9; nth += 1) rests.push(await rested());
+    expect(rests[0]).toBeGreaterThan(25);
+    expect(rests).toEqual(rests.toSorted((a, b) => b - a));
+    expect(rests.at(-1)).toBe(10);
+    Object.assign(answers, late);
+    expect([await rested(), await rested()]).toEqual([30, 30]);
+  },
+);
 
 test('it never stops altogether, and goes back to its whole share', () => {
   let part = 1;

@@ -1,4 +1,4 @@
-import { tokensOfArcs, type BucketDigest, type TokenRange } from '../../replica/buckets.ts';
+import type { BucketDigest, TokenRange } from '../../replica/buckets.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Log } from '../../runtime/log.ts';
@@ -15,6 +15,7 @@ import {
   type RepairKeyspace,
 } from './repair-keyspace.ts';
 import { Strays } from './strays.ts';
+import { stretchFrom } from './stretch.ts';
 import { RepairTally, type RepairSummary } from './repair-summary.ts';
 
 export interface AntiEntropyDeps {
@@ -64,7 +65,7 @@ export interface PassOptions extends RepairOptions {
   readonly stretchRows?: number;
   /** The step to begin with. */
   readonly from?: number;
-  /** After each stretch: the next step, and what this stretch has found. False ends the pass. */
+  /** After each stretch: the first step that is not done, and what this stretch has found. False ends the pass. */
   readonly onStretch?: (reached: number, found: RepairSummary) => Promise<boolean>;
 }
 
@@ -132,18 +133,16 @@ export class AntiEntropy {
     const total = new RepairTally();
     for (let step = options.from ?? 0; step < steps;) {
       const stretchMs = clock.monotonicMs();
-      const next = Math.min(steps, step + this.#stepsAtOnce(name, steps, options.stretchRows));
+      const length = this.#stepsAtOnce(name, steps, options.stretchRows);
+      const { tokens, end } = stretchFrom(steps, step, length);
       const found = new RepairTally();
-      const rows = await this.#stretch(keyspace, tokensOfArcs(steps, step, next - 1), {
-        ...options,
-        tally: found,
-      });
-      if (rows !== undefined) this.#density.set(name, rows / (next - step));
+      const rows = await this.#stretch(keyspace, tokens, { ...options, tally: found });
+      if (rows !== undefined) this.#density.set(name, rows / (end - step));
       for (const kind of ['compared', 'different', 'repaired', 'refused', 'failed'] as const)
         metrics.antiEntropyKeys.inc({ kind }, found[kind]);
       total.add(found);
-      step = next;
-      if ((await options.onStretch?.(step, found)) === false) break;
+      step = end;
+      if ((await options.onStretch?.(Math.floor(step), found)) === false) break;
       const { share = 1 } = options;
       const workedMs = clock.monotonicMs() - stretchMs;
       if (share < 1) await clock.sleep(Math.min(pauseMaxMs, workedMs * (1 / share - 1)));
@@ -154,8 +153,8 @@ export class AntiEntropy {
 
   #stepsAtOnce(name: string, steps: number, stretchRows = usualStretchRows): number {
     const density = this.#density.get(name);
-    if (density === undefined) return Math.ceil(steps / 16);
-    return Math.max(1, Math.floor(stretchRows / Math.max(density, stretchRows / steps)));
+    if (density === undefined) return (Math.ceil(steps / 16) * stretchRows) / usualStretchRows;
+    return stretchRows / Math.max(density, stretchRows / steps);
   }
 
   /**

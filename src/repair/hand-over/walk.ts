@@ -1,4 +1,4 @@
-import { tokensOfArcs, type TokenRange } from '../../replica/buckets.ts';
+import type { TokenRange } from '../../replica/buckets.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import {
@@ -8,6 +8,7 @@ import {
   type RepairKeyspace,
   type Territory,
 } from '../anti-entropy/repair-keyspace.ts';
+import { stretchFrom } from '../anti-entropy/stretch.ts';
 
 export interface WalkOptions {
   readonly clock: Clock;
@@ -26,9 +27,9 @@ export interface Part {
 }
 
 /** Rows of a page. Requests wait while the gateway is at one, so it takes about as long as a request. */
-export const pageRows = 200;
+export const pageRows = 100;
 /** Rows of a stretch, about, of all replicas together. */
-const stretchRows = 10_000;
+const stretchRows = 2_500;
 /** Parts of fewer rows take their time in round trips, so several are visited at once. */
 const smallRows = 50;
 const smallAtOnce = 4;
@@ -52,8 +53,8 @@ export async function walk(
   const steps = stepsOf(keyspace);
   for (let step = 0, length = 1; step < steps;) {
     const startMs = clock.monotonicMs();
-    const end = Math.min(steps, step + length);
-    const parts = await partsOf(keyspace, replicas, tokensOfArcs(steps, step, end - 1), clock);
+    const { tokens, end } = stretchFrom(steps, step, length);
+    const parts = await partsOf(keyspace, replicas, tokens, clock);
     const counts = parts.flatMap(({ rows }) => [...rows.values()]);
     const rows = counts.reduce((sum, count) => sum + count, 0);
     await rest(clock.monotonicMs() - startMs, rows);
@@ -62,9 +63,9 @@ export async function walk(
     };
     const atOnce = counts.every((count) => count < smallRows) ? smallAtOnce : 1;
     await Promise.all(Array.from({ length: atOnce }, work));
-    length = Math.ceil((length * stretchRows) / Math.max(1, rows));
+    length = ((end - step) * stretchRows) / Math.max(1, rows);
     step = end;
-    onReached?.(step);
+    onReached?.(Math.floor(step));
   }
 }
 
