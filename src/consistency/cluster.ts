@@ -59,10 +59,11 @@ export class Cluster {
   /** From now on keys lie where this topology has them; an older one changes nothing. */
   adopt(topology: Topology): void {
     if (topology.epoch <= this.#topology.epoch) return;
-    const wasMoving = this.#topology.move !== undefined;
+    // Data may have moved in epochs that this gateway has not heard of.
+    const hasMoved = this.#topology.move !== undefined || topology.epoch > this.#topology.epoch + 1;
     this.#topology = topology;
     this.#placements = new WeakMap();
-    if (wasMoving) this.#moved();
+    if (hasMoved) this.#moved();
   }
 
   /** Calls back whenever data has come to other replicas. */

@@ -4,9 +4,8 @@ import { entryOf } from '../consistency/entry.ts';
 import { levels } from '../consistency/levels.ts';
 import { policies } from '../consistency/policies.ts';
 import type { Sealer } from '../consistency/seal.ts';
-import type { Cell } from '../causality/cell.ts';
 import { goneAt } from '../causality/gone.ts';
-import type { ConsistencyOptions, Caller, Entry, Store } from '../consistency/store.ts';
+import type { Caller, Entry, Store } from '../consistency/store.ts';
 import { StoreError } from '../errors.ts';
 import type { ChangeSource } from '../replica/change-source.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -18,6 +17,7 @@ import { Bookmarks } from './bookmarks.ts';
 import { decodeFeedCursor, encodeFeedCursor } from './feed-cursor.ts';
 import { Hub } from './hub.ts';
 import { keyHistory } from './key-history.ts';
+import { lookupOf } from './lookup.ts';
 import { presentEntries } from './present-entries.ts';
 import { SeenKeys } from './seen-keys.ts';
 import { bindingOf, selectorOf, type Selector } from './selector.ts';
@@ -43,6 +43,8 @@ export interface FeedDependencies {
   readonly epoch?: () => number;
   /** Calls back whenever data has come to other replicas; left out, it never does. */
   readonly onMoved?: (listener: () => void) => void;
+  /** Whether replicas that keys have moved away from still hold some; left out, they never do. */
+  readonly isClearing?: () => boolean;
   /** A session that has been shown this entry. */
   readonly sessionAfter: (caller: Caller, entry: Entry) => string;
   readonly settings?: Partial<FeedSettings> | undefined;
@@ -189,7 +191,7 @@ function subscriptionOf(parts: SubscriptionParts): Subscription<ChangeEvent> {
     epoch: deps.epoch ?? (() => 0),
     limits: settings,
     make: eventMaker({ deps, caller, keyspace, selector }),
-    lookup: lookupOf(parts, readLevel),
+    lookup: lookupOf(deps, { caller, keyspace: keyspace.name, level: readLevel }),
     snapshot: what.snapshot
       ? () => presentEntries({ store: deps.store, caller, what, level: readLevel })
       : undefined,
@@ -197,23 +199,6 @@ function subscriptionOf(parts: SubscriptionParts): Subscription<ChangeEvent> {
   });
 }
 
-/**
- * What was sent at ONE may be held by one replica alone: so all are asked first, and only when one does
- * not answer, a quorum.
- */
-function lookupOf(
-  { deps, caller, keyspace }: SubscriptionParts,
-  level: 'QUORUM' | 'ALL',
-): (key: string) => Promise<{ cell: Cell; isWhole: boolean }> {
-  return async (key) => {
-    const read = (asked: ConsistencyOptions) =>
-      deps.store.get(caller, { keyspace: keyspace.name, key }, asked);
-    const whole = await read({ level: 'ALL', timeoutMs: wholeReadMs }).catch(() => undefined);
-    return { cell: (whole ?? (await read({ level }))).entry.cell, isWhole: whole !== undefined };
-  };
-}
-
-const wholeReadMs = 500;
 const feedLevels = ['ONE', 'QUORUM', 'ALL'] as const;
 
 /**

@@ -51,7 +51,7 @@ export class Subscription<T> implements Subscriber {
    * reached.
    */
   async start(readyMs: number): Promise<boolean> {
-    const { hub, after } = this.#options;
+    const { hub, after, seen, epoch } = this.#options;
     hub.attach(this);
     // Before anything is delivered: `attach` only asks. Replicas that are gone from the cluster are
     // left out.
@@ -60,9 +60,11 @@ export class Subscription<T> implements Subscriber {
     if (joined === 0 || this.queue.closed) return false;
     for (const replica of hub.replicas) this.#links.of(replica);
     this.#started = true;
-    this.#tell({ kind: 'bookmark', cursor: this.#cursor() });
-    if (this.#links.areForeign(hub.replicas)) this.#tellGap('foreign');
-    else if (this.#links.isBefore(this.#options.epoch())) this.moved();
+    const hasMoved = seen.waits && this.#links.isOfAnother(epoch());
+    const gap = this.#links.areForeign(hub.replicas) ? 'foreign' : hasMoved && 'moved';
+    // A client that takes the bookmark and not the gap is told the gap next time.
+    this.#tell({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
+    if (gap) this.#tellGap(gap);
     this.#recalling = this.#logs.recallAll();
     void this.#settle(this.#links.in('catching'), true);
     this.#bookmarks();

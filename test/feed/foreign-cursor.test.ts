@@ -86,11 +86,12 @@ test.each([
   await feed.close();
 });
 
-// Guard: `Links.isBefore`. What was confirmed by the replicas that held a key before says nothing to those that do now.
+// Guard: `Links.isOfAnother`. What was confirmed by the replicas that held a key before says nothing to those that do now.
 test.each([
   { from: 0, to: 1, told: 'FeedBookmark' }, // the first gateway has written the topology down
   { from: 3, to: 3, told: 'FeedBookmark' },
   { from: 3, to: 4, told: 'FeedGap' },
+  { from: 4, to: 3, told: 'FeedGap' }, // a gateway that is behind
 ])('a cursor of epoch $from that comes back in epoch $to is told $told', async (row) => {
   const [before, now] = [row.from, row.to].map((epoch) => feedThat({ epoch: () => epoch }));
   const asked = { keyspace: 'k', consistency: 'QUORUM' } as const;
@@ -98,8 +99,12 @@ test.each([
   const { cursor } = (await events.next()).value;
   await events.return?.();
   const resumed = await now!.subscribe({ tenant: 't' }, { ...asked, after: cursor });
-  await resumed.next();
+  const bookmark = (await resumed.next()).value;
   expect((await resumed.next()).value.__typename).toBe(row.told);
+  // The same where the connection broke after the first bookmark.
+  const again = await now!.subscribe({ tenant: 't' }, { ...asked, after: bookmark.cursor });
+  await again.next();
+  expect((await again.next()).value.__typename).toBe(row.told);
   await resumed.return?.();
   await Promise.all([before!.close(), now!.close()]);
 });

@@ -106,6 +106,7 @@ export class Gateway {
       sources: () => sources,
       store,
       epoch: () => cluster.topology.epoch,
+      isClearing: () => cluster.topology.move?.stage === 'NEW',
       onMoved: (listener) => cluster.onMoved(listener),
       replicasOf: (keyspace, key) =>
         cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
