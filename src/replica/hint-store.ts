@@ -57,6 +57,8 @@ export interface Hint extends HintName {
 export interface NewHint extends Omit<Hint, 'digest'> {
   /** From now, on the holder's clock. While it is there, the reaper forgets no deletion of its key. */
   readonly lifeMs: number;
+  /** It counts as an acknowledgement, and is fenced like one: by a later epoch its holder may have left the cluster. */
+  readonly counts?: true | undefined;
 }
 
 export interface HintClaim {

@@ -157,6 +157,28 @@ describe.each([
     for (const call of Object.values(reads)) await call();
   });
 
+  test('refuses an older hint that would count as an acknowledgement, and keeps the others', async () => {
+    await replica.closeBefore(fence, inTime());
+    const hints = [
+      { epoch: fence - 1, counts: true },
+      { epoch: fence - 1 },
+      { epoch: fence, counts: true },
+    ].map((terms, nth) => ({
+      ...terms,
+      target: 'replica-2',
+      ref: ref(`h${nth}`),
+      cell: next(emptyCell),
+      stamp: '',
+      lifeMs: 60_000,
+    }));
+    const [refused] = await Promise.allSettled(
+      hints.map((hint) => replica.putHint(hint, inTime())),
+    );
+    expect(refused).toMatchObject({ reason: stale(fence) });
+    const kept = await Promise.all(hints.map((hint) => replica.hasHintFor(hint.ref, inTime())));
+    expect(kept).toEqual([false, true, true]);
+  });
+
   test('shows in what the database says of itself', async () => {
     await replica.closeBefore(fence, inTime());
     expect(await replica.register.look(inTime())).toMatchObject({ epoch: fence });

@@ -111,7 +111,7 @@ export class HintKeeper {
     const stamp = convergence.stampOf(cell);
     const lifeMs = counts ? untilDelivered : settings.expireMs;
     await holder.putHint(
-      { target, ref, cell, stamp, epoch, lifeMs },
+      { target, ref, cell, stamp, epoch, lifeMs, counts },
       { deadlineMs: Math.min(clock.monotonicMs() + putMs, deadlineMs) },
     );
     ledger.added(holder.id, target, bytes);

@@ -184,6 +184,7 @@ export class MemoryReplica implements Replica {
     this.#hints.removeKeyspace(what);
   }
   async putHint(hint: NewHint, options: CallOptions): Promise<void> {
+    if (hint.counts) this.#refuseStale(hint);
     this.#refuseLate(options);
     this.#hints.put(hint);
   }

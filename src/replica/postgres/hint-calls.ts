@@ -33,6 +33,8 @@ function keeping(clock: Clock) {
       name: 'put_hint',
       statement: putHints,
       writes: true,
+      xidColumn: 3,
+      epochOf: ({ what }) => (what.counts ? what.epoch : undefined),
       keyOf: ({ what }) => nameOf({ ...what, digest: digestOf(what.cell) }),
       values: (calls, connection) => {
         const texts = calls.map(({ what }) => encodeCell(what.cell));
@@ -47,6 +49,9 @@ function keeping(clock: Clock) {
           calls.map(({ what }) => what.epoch),
           calls.map(({ what }) => what.lifeMs),
           calls.map(({ deadlineMs }) => serverTimeMs(deadlineMs, { connection, clock })),
+          Math.min(
+            ...calls.map(({ what }) => (what.counts ? what.epoch : Number.MAX_SAFE_INTEGER)),
+          ),
         ];
       },
       replies: byPosition((row) => (row?.[2] === true ? undefined : tooLate())),

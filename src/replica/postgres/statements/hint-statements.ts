@@ -1,4 +1,4 @@
-import type { Statement } from './statements.ts';
+import { closedBefore, unlessClosed, type Statement } from './statements.ts';
 
 /**
  * Every SQL text about hints. What keeps, takes or removes one carries a deadline in the replica's
@@ -11,8 +11,8 @@ export const putHints: Statement = {
   name: 'quorate_put_hints',
   text: `
     with input as materialized (
-      select i.*, extract(epoch from clock_timestamp()) * 1000 < i.deadline as in_time
-      from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::int8[], $6::text[], $7::text[], $8::text[], $9::text[],
+      select i.*, ${unlessClosed('extract(epoch from clock_timestamp()) * 1000 < i.deadline', '$13')} as in_time
+      from replica r cross join unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::int8[], $6::text[], $7::text[], $8::text[], $9::text[],
                   $10::int4[], $11::float8[], $12::float8[]) with ordinality
         as i (target, tenant, keyspace, key, digest, siblings, context, outcomes, stamp, epoch, life_ms, deadline, n)
     ),
@@ -25,7 +25,7 @@ export const putHints: Statement = {
       on conflict (target, tenant, keyspace, key, digest)
         do update set expires_at = greatest(hints.expires_at, excluded.expires_at), claimed_by = null, claimed_until = null
     )
-    select n::int, true, in_time from input`,
+    select n::int, true, in_time, case when in_time is null then ${closedBefore} end from input`,
 };
 
 /**

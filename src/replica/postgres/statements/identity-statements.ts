@@ -89,8 +89,8 @@ export const raiseEpoch: Statement = {
  * look at the fence until they have committed. What only reads is not among them, a backup for one. Any role may ask.
  */
 const writers = `
-    select virtualtransaction from pg_locks
-    where locktype = 'relation' and relation = 'cells'::regclass and mode = 'RowExclusiveLock'
+    select distinct virtualtransaction from pg_locks
+    where locktype = 'relation' and relation in ('cells'::regclass, 'hints'::regclass) and mode = 'RowExclusiveLock'
       and database = (select oid from pg_database where datname = current_database())`;
 export const writersNow: Statement = { name: 'quorate_writers', text: writers };
 export const writersLeft: Statement = {
