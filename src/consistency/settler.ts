@@ -1,17 +1,21 @@
+import { hash } from 'node:crypto';
 import { readWriteName, type WriteName } from '../causality/write-id.ts';
 import { awaitVersion } from '../coordinator/in-doubt/await-version.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import { settle, type Doubt, type Resolution } from '../coordinator/in-doubt/resolve.ts';
-import { settleNewest } from '../coordinator/in-doubt/settle-newest.ts';
+import { settleNewest, type Verdict } from '../coordinator/in-doubt/settle-newest.ts';
 import { badInput, failures, StoreError } from '../errors.ts';
 import { checkKey } from './arguments.ts';
 import type { Cluster } from './cluster.ts';
 import type { Directory } from './keyspaces/directory.ts';
+import { SystemRecords, type Records } from './keyspaces/system-records.ts';
 import type { LevelName } from './levels.ts';
 import { majority } from '../placement/quorum.ts';
+import { refName } from '../replica/cell-ref.ts';
 import { policies } from './policies.ts';
 import { grant, levelled, timesOf, type TimeoutRules } from './request-plan.ts';
 import type { Caller, LevelledReceipt, WriteRef } from './store.ts';
+import { firstVerdict, verdictRecords, type VerdictRecord } from './verdicts.ts';
 
 export interface SettlerDeps {
   readonly coordinator: Deps;
@@ -31,9 +35,11 @@ const writeIdCharsMax = 256;
  */
 export class Settler {
   readonly #deps: SettlerDeps;
+  readonly #verdicts: Records<VerdictRecord>;
 
   constructor(deps: SettlerDeps) {
     this.#deps = deps;
+    this.#verdicts = new SystemRecords(deps.coordinator, deps.cluster, verdictRecords);
   }
 
   /** Errors: those of `settle` and `settleNewest`; the outcome of the write stays UNKNOWN then. */
@@ -60,9 +66,12 @@ export class Settler {
     const key = cluster.placeKey(keyspace, checkKey(what.key));
     const need = majority(keyspace.replicationFactor);
     const plan = { ...granted.plan, need, writeBack: true };
-    return policies[keyspace.conflicts].mintsDots
-      ? settle(coordinator, key, { plan, doubt: what.name })
-      : settleNewest(coordinator, key, { plan, name: what.name });
+    if (policies[keyspace.conflicts].mintsDots)
+      return settle(coordinator, key, { plan, doubt: what.name });
+    const write = hash('sha256', `${refName(key.ref)}/${what.name.writeId}`);
+    const agree = (verdict: Verdict) =>
+      firstVerdict(this.#verdicts, { write, verdict, deadlineMs: plan.deadlineMs });
+    return settleNewest(coordinator, key, { plan, name: what.name, agree });
   }
 
   /** Errors: those of `awaitVersion`; LEVEL_NOT_ALLOWED. */

@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import { visible, type Cell } from '../causality/cell.ts';
 import type { Keeping } from '../consistency/keyspaces/record-memory.ts';
-import type { RecordKind } from '../consistency/keyspaces/system-records.ts';
+import { decoder, type RecordKind } from '../consistency/keyspaces/system-records.ts';
 
 const planSchema = z.object({
   epoch: z.int(),
@@ -65,10 +64,3 @@ export const progressRecords: RecordKind<ProgressRecord> = {
   isShown: () => true,
   keeping,
 };
-
-function decoder<R>(schema: z.ZodType<R>): (cell: Cell) => R | undefined {
-  return (cell) => {
-    const [version] = visible(cell);
-    return version?.value ? schema.parse(JSON.parse(version.value)) : undefined;
-  };
-}

@@ -1,7 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import { seenNothing } from '../../src/causality/cell.ts';
-import { settleNewest } from '../../src/coordinator/in-doubt/settle-newest.ts';
+import { uncertainName } from '../../src/causality/write-id.ts';
+import { Cluster } from '../../src/consistency/cluster.ts';
 import { write, writeNewest } from '../../src/coordinator/write/write.ts';
+import { createTopology } from '../../src/placement/membership.ts';
 import { begun } from '../../src/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
@@ -71,17 +73,30 @@ test.each([
   },
 );
 
-test('a write that was settled as NEVER stays so when new replicas log it afterwards', async () => {
-  const { bench, present } = await joint('LAST_WRITE_WINS');
-  const sinceUs = bench.clock.nowMs() * 1_000;
-  const stamp = { actor: 'gateway', counter: sinceUs };
-  const name = { writeId: 'w', stamp, sinceUs, witnesses: present.targets };
-  const settle = () => settleNewest(bench.gateway.deps, present, { plan: bench.plan({}), name });
-  // The first gateway reads the logs late, when the second has answered and hints have been delivered.
-  const logged = { complete: true, versions: [{ writeId: 'w' }] };
-  for (const { replica } of present.targets)
-    jest
-      .spyOn(replica, 'history')
-      .mockImplementationOnce(() => bench.clock.sleep(100).then(() => logged));
-  expect(await bench.run(Promise.all([settle(), settle()]))).toEqual(['NEVER', 'NEVER']);
+test.each([0, 100])(
+  'two callers get one verdict, though new replicas log the write for one that counts %i ms later',
+  async (laterMs) => {
+    const { bench, present } = await joint('LAST_WRITE_WINS');
+    const writeId = uncertainName('w', { atUs: bench.clock.nowMs() * 1_000, gateway: 'a1' });
+    const settle = () => bench.store.resolveWrite(me, { keyspace: 'carts', key: 'k', writeId }, {});
+    const logged = { complete: true, versions: [{ writeId: 'w' }] };
+    for (const { replica } of [...present.targets, ...present.fallbacks])
+      jest
+        .spyOn(replica, 'history')
+        .mockImplementationOnce(() => bench.clock.sleep(10 + laterMs).then(() => logged))
+        .mockImplementationOnce(() =>
+          bench.clock.sleep(10).then(() => ({ ...logged, versions: [] })),
+        );
+    const [one, other] = await bench.run(Promise.all([settle(), settle()]));
+    expect([other, await bench.run(settle())]).toEqual([one, one]);
+  },
+);
+
+test('a gateway that has missed the epochs of a move tells its subscriptions that data has moved', () => {
+  const at = (epoch) => createTopology({ epoch, members: [{ id: 'a' }] });
+  const cluster = new Cluster(at(1), []);
+  const told = [];
+  cluster.onMoved(() => told.push(cluster.topology.epoch));
+  for (const epoch of [2, 5]) cluster.adopt(at(epoch));
+  expect(told).toEqual([5]);
 });

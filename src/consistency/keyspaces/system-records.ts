@@ -1,4 +1,5 @@
-import type { Cell } from '../../causality/cell.ts';
+import type { z } from 'zod';
+import { visible, type Cell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { keyAfter, prefixBounds } from '../../coordinator/range/key-bounds.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
@@ -21,6 +22,16 @@ export interface RecordKind<R extends object> {
   /** Whether `find` shows it: a record that only says that something is gone may be hidden. */
   readonly isShown: (record: R) => boolean;
   readonly keeping: Keeping;
+  /** So long after its last change a record may be forgotten; left out, never. */
+  readonly lifeMs?: number;
+}
+
+/** Reads records that are JSON of this shape. */
+export function decoder<R>(schema: z.ZodType<R>): (cell: Cell) => R | undefined {
+  return (cell) => {
+    const [version] = visible(cell);
+    return version?.value ? schema.parse(JSON.parse(version.value)) : undefined;
+  };
 }
 
 /** What `modify` leaves of a record; undefined: it stays as it is. */
@@ -50,7 +61,11 @@ export interface Records<R extends object> {
    * it at once one comes first. The new record; undefined when `modify` wants no change, or removes
    * it.
    */
-  change(key: string, modify: (before: R | undefined) => Modified<R>): Promise<R | undefined>;
+  change(
+    key: string,
+    modify: (before: R | undefined) => Modified<R>,
+    deadlineMs?: number,
+  ): Promise<R | undefined>;
   /**
    * All records whose key begins so, in byte order, hidden ones too; read at QUORUM, unless a plan says
    * otherwise.
@@ -104,6 +119,7 @@ export class SystemRecords<R extends object> implements Records<R> {
   async change(
     key: string,
     modify: (before: R | undefined) => Modified<R>,
+    deadlineMs?: number,
   ): Promise<R | undefined> {
     const { consensus, hybridClock, random, clock } = this.#deps;
     const writeId = random.uuid();
@@ -111,12 +127,16 @@ export class SystemRecords<R extends object> implements Records<R> {
       const answer = modify(this.#kind.decode(state));
       if (answer === undefined) return { kind: 'answer', answer };
       const value = answer === 'REMOVED' ? null : JSON.stringify(answer);
-      const version = { writeId, writtenAtUs: hybridClock.tick(), value };
+      const { lifeMs } = this.#kind;
+      const end = lifeMs === undefined ? {} : { expiresAtMs: Math.ceil(clock.nowMs() + lifeMs) };
+      const version = { writeId, writtenAtUs: hybridClock.tick(), ...end, value };
       return { kind: 'write', answer, draft: { version } };
     };
     const readMs = clock.monotonicMs();
     const placed = this.#placed(key);
-    const request = { plan: planOfSystem(clock, placed), operation: { decide }, writeId };
+    const usual = planOfSystem(clock, placed);
+    const plan = { ...usual, deadlineMs: deadlineMs ?? usual.deadlineMs };
+    const request = { plan, operation: { decide }, writeId };
     const { answer } = await consensus.run(placed, request);
     if (answer === undefined) return undefined;
     const record = answer === 'REMOVED' ? undefined : answer;

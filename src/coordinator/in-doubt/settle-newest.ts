@@ -23,14 +23,19 @@ import { whereItLies } from '../where-it-lies.ts';
 
 const pauseMs = 10;
 
+/** Of a write that is not the value of its key. */
+export type Verdict = 'SUPERSEDED' | 'NEVER';
+
 interface Uncertain {
   readonly plan: Plan;
   readonly name: WriteName & Doubt;
+  /** Answers with the first verdict that any gateway has found. */
+  readonly agree: (found: Verdict) => Promise<Verdict>;
 }
 
 /**
  * Settles a write of a key where the last write wins: a greater stamp keeps the uncertain write out,
- * wherever it turns up, so no round of consensus is needed.
+ * wherever it turns up.
  *
  * The current version is written again under the stamp that directly follows the uncertain one, or a
  * deletion where there is none; a write with a later stamp still wins. A replica that has stored this repeat is
@@ -39,9 +44,10 @@ interface Uncertain {
  * Gateways that settle it at the same time must find the same, whichever replicas each can reach. So each
  * log is read after that replica was closed, and the logs are counted. APPLIED: a majority shows the write.
  * NEVER: a majority is closed and has not logged it. SUPERSEDED: so many have logged it that no such
- * majority is left. Each stays true once it is, and no two can be true at once.
+ * majority is left. Each stays true once it is, and no two can be true at once, until the key moves: its new
+ * replicas were not closed, and a hint may bring them the write. So gateways agree on the first verdict.
  *
- * Errors: those of a quorum read; WRITE_UNCERTAIN while the logs that can be read decide neither;
+ * Errors: those of a quorum read and of `agree`; WRITE_UNCERTAIN while the logs that can be read decide neither;
  * BAD_USER_INPUT when the name lacks the stamp and it is needed.
  */
 export function settleNewest(deps: Deps, key: PlacedKey, what: Uncertain): Promise<Resolution> {
@@ -62,7 +68,7 @@ async function untilSettled(deps: Deps, key: PlacedKey, what: Uncertain): Promis
 async function lookAndSettle(
   deps: Deps,
   key: PlacedKey,
-  { plan, name }: Uncertain,
+  { plan, name, agree }: Uncertain,
 ): Promise<Resolution | undefined> {
   const { writeId } = name;
   const cell = await presentCell(deps, key, plan);
@@ -72,13 +78,7 @@ async function lookAndSettle(
   if (standing?.writeId === writeId)
     return (await holdsAfterwards(deps, key, { plan, cell, writeId })) ? 'APPLIED' : undefined;
   const closing = settlement ? cell : closed(cell, writeId, checkStamp(deps, name));
-  const verdict = await verdictOf(deps, key, { plan, name, closing });
-  if (verdict === 'SUPERSEDED' && key.epoch > 1) {
-    // Replicas that the key has moved to since another gateway counted were not closed: a hint may have
-    // brought them the write. That gateway's verdict stands.
-    const earlier = settlementOf(await presentCell(deps, key, plan), writeId)?.settlement?.verdict;
-    if (earlier) return earlier;
-  }
+  const verdict = await agree(await verdictOf(deps, key, { plan, name, closing }));
   await bringTo(deps, key, { plan, cell: withVerdict(closing, writeId, verdict) });
   return verdict;
 }
@@ -95,8 +95,8 @@ async function presentCell(deps: Deps, key: PlacedKey, plan: Plan): Promise<Cell
 async function verdictOf(
   deps: Deps,
   key: PlacedKey,
-  { plan, name, closing }: Uncertain & { closing: Cell },
-): Promise<'SUPERSEDED' | 'NEVER'> {
+  { plan, name, closing }: Omit<Uncertain, 'agree'> & { closing: Cell },
+): Promise<Verdict> {
   const { writeId, sinceUs } = name;
   // The key may have moved since: the logs of the replicas that it has now do not tell what a majority held then.
   const asked = key.epoch > 1 ? name.witnesses : key.targets;
@@ -186,7 +186,7 @@ function closed(cell: Cell, writeId: string, stamp: Sibling['dot']): Cell {
   return { ...(isOver ? cell : newestCell({ ...(standing ?? deletion), dot })), outcomes };
 }
 
-function withVerdict(cell: Cell, writeId: string, verdict: 'SUPERSEDED' | 'NEVER'): Cell {
+function withVerdict(cell: Cell, writeId: string, verdict: Verdict): Cell {
   const record = settlementOf(cell, writeId);
   if (!record) return cell;
   const settled = { ...record, settlement: { stage: 'fenced', verdict } } as const;
