@@ -12,7 +12,10 @@ import {
   sumCells,
 } from '../../src/replica/postgres/statements/scan-statements.ts';
 import { endedCells } from '../../src/replica/postgres/statements/retirement-statements.ts';
-import { bucketDigests, keyDigests } from '../../src/replica/postgres/statements/digest-statements.ts';
+import {
+  bucketDigests,
+  keyDigests,
+} from '../../src/replica/postgres/statements/digest-statements.ts';
 import { rowsOut } from '../../src/replica/postgres/statements/row-copy-statements.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 
@@ -181,17 +184,31 @@ describe('a stretch of the ring', () => {
     { ...whole, keys: { from: 'a', to: 'z' } },
     { ...whole, modulo: { divisor: 3, remainder: 1 } },
   ];
+  const bucketsUpTo = (to, scope) =>
+    bucketDigests({ ...scope, tokens: { from: 0, to }, dealing: { arcs: 256 } }, false);
   const asked = scopes.flatMap((scope) => [
-    bucketDigests(scope, { arcs: 256 }, false),
+    bucketsUpTo(2 ** 24, scope),
     ...[false, true].flatMap((more) => [keyDigests(scope, more), rowsOut(scope, more)]),
   ]);
 
-  // A new replica plans while it is empty. Along the primary key, each stretch would then read all that it has been given.
-  test.each(asked)('$name reads its own tokens only, also by the plan of an empty table', async ({ text }) => {
-    await client.query('truncate cells');
-    const { rows } = await client.query(`explain (generic_plan) ${text}`);
-    const plan = rows.map((row) => row['QUERY PLAN']).join('\n');
-    expect(plan).toMatch(/cells_by_place.*\n\s*Index Cond:.*token >=.*token </);
-    expect(plan).not.toMatch(/cells_pkey/);
+  test('that is long reads a small range of keys, and not all the keyspace around it', async () => {
+    const { rows } = await client.query(
+      `explain (generic_plan) ${bucketsUpTo(2 ** 31, scopes[1]).text}`,
+    );
+    expect(rows.map((row) => row['QUERY PLAN']).join('\n')).toMatch(
+      /cells_pkey.*\n\s*Index Cond:.*key >=.*key </,
+    );
   });
+
+  // A new replica plans while it is empty. Along the primary key, each stretch would then read all that it has been given.
+  test.each(asked)(
+    '$name reads its own tokens only, also by the plan of an empty table',
+    async ({ text }) => {
+      await client.query('truncate cells');
+      const { rows } = await client.query(`explain (generic_plan) ${text}`);
+      const plan = rows.map((row) => row['QUERY PLAN']).join('\n');
+      expect(plan).toMatch(/cells_by_place.*\n\s*Index Cond:.*token >=.*token </);
+      expect(plan).not.toMatch(/cells_pkey/);
+    },
+  );
 });

@@ -48,7 +48,7 @@ export function bucketsKind(
   const bounds = whole ? [] : [tokens.from, tokens.to];
   return alone({
     name: 'bucket_digests',
-    statement: bucketDigests(request, dealing, whole),
+    statement: bucketDigests(request, whole),
     values: [...scopeValues(request), dealingValue(dealing), ...bounds],
     reply: (rows) =>
       new Map(

@@ -1,5 +1,5 @@
-import { leafFactors, type Dealing } from '../../buckets.ts';
-import type { DigestScope } from '../../digest-source.ts';
+import { leafFactors, wholeRing, type Dealing } from '../../buckets.ts';
+import type { BucketRequest, DigestScope } from '../../digest-source.ts';
 import type { Statement } from './statements.ts';
 
 /**
@@ -18,8 +18,17 @@ const [first, second, third] = leafFactors;
  */
 const inKeyspace = `(c.tenant || '/' || c.keyspace) = ($1::text || '/' || $2::text) and (c.tenant = $1 and c.keyspace = $2) is true`;
 
+/** The same along the primary key. */
+const byPrimaryKey = 'c.tenant = $1 and c.keyspace = $2';
+
+/** A range of keys is read along the primary key where a pass has at most so many stretches: each reads all of it. */
+const fewStretches = 16;
+
 /** Fixed parameters come first: tenant, keyspace; then as `scopeValues` has them. */
-export function conditions(scope: DigestScope): { name: string; sql: string; next: number } {
+export function conditions(
+  scope: DigestScope,
+  rows = inKeyspace,
+): { name: string; sql: string; next: number } {
   let next = 3;
   const parts: { name: string; sql: string }[] = [];
   const add = (name: string, sql: (at: number) => string, count = 1): void => {
@@ -31,7 +40,7 @@ export function conditions(scope: DigestScope): { name: string; sql: string; nex
   if (scope.modulo) add('modulo', (at) => `and c.token % $${at}::int8 = $${at + 1}::int8`, 2);
   return {
     name: parts.map(({ name }) => `_${name}`).join(''),
-    sql: `${inKeyspace} and c.digest <> 0 and c.token is not null ${parts.map(({ sql }) => sql).join(' ')}`,
+    sql: `${rows} and c.digest <> 0 and c.token is not null ${parts.map(({ sql }) => sql).join(' ')}`,
     next,
   };
 }
@@ -67,13 +76,15 @@ export function dealingValue(dealing: Dealing): unknown {
  * read the table as it lies. `offset 0` has each step worked out once; Postgres would else put it into each place
  * that names it.
  */
-export function bucketDigests(scope: DigestScope, dealing: Dealing, whole: boolean): Statement {
-  const where = conditions(scope);
+export function bucketDigests(request: BucketRequest, whole: boolean): Statement {
+  const { keys, tokens, dealing } = request;
+  const byKeys = keys !== undefined && (tokens.to - tokens.from) * fewStretches >= wholeRing.to;
+  const where = conditions(request, byKeys ? byPrimaryKey : inKeyspace);
   const name = dealingName(dealing);
   const at = where.next;
   const between = whole ? '' : `and c.token >= $${at + 1}::int8 and c.token < $${at + 2}::int8`;
   return {
-    name: `quorate_buckets_${name}${where.name}${whole ? '_whole' : ''}`,
+    name: `quorate_buckets_${name}${where.name}${whole ? '_whole' : ''}${byKeys ? '_by_keys' : ''}`,
     text: `
     select bucket, count(*)::int, bit_xor((y << 32) | (((x # y) * ${third}) & ${word}))
     from (
