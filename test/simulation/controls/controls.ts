@@ -412,7 +412,7 @@ export const controls: readonly Control[] = [
     name: 'a fence leaves the stamp of what stands as it is',
     scenario: 'resolve-newest',
     within: 1000,
-    caughtBy: 61,
+    caughtBy: 330,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnstampedFences(link) : link),
     }),

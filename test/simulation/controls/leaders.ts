@@ -59,7 +59,7 @@ export const leaderControls: readonly Control[] = [
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'leader-disks',
     within: 400,
-    caughtBy: 47,
+    caughtBy: 137,
     defects: () => ({ unnoticed: true }),
   },
   {

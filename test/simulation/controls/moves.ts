@@ -43,35 +43,35 @@ const atOnceIn = (scenario: string, caughtBy: number): Control => ({
 
 /** Controls of changes of the topology; the storms themselves have theirs without them. */
 export const movingControls: readonly Control[] = [
-  atOnceIn('quorum-moving', 10),
+  atOnceIn('quorum-moving', 3),
   {
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 14,
+    caughtBy: 12,
     defects: () => ({ link: (link) => new OpenLink(link) }),
   },
   {
     name: 'a key in two places is read and written as if it were in one',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 8,
+    caughtBy: 9,
     defects: () => ({ store: countingAsEver }),
   },
   {
     name: 'a row that was emptied goes on under its old name',
     scenario: 'single-moving',
     within: 100,
-    caughtBy: 2,
+    caughtBy: 1,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'an old member that is there is left out of the copy',
     scenario: 'single-moving',
     within: 40,
-    caughtBy: 4,
+    caughtBy: 1,
     defects: () => ({ operator: leavingOneOut }),
   },
-  atOnceIn('linearizable-moving', 15),
+  atOnceIn('linearizable-moving', 24),
   atOnceIn('range-moving', 5),
 ];
