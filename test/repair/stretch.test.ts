@@ -23,3 +23,7 @@ test('a stretch is whole steps, or lies within one', () => {
   expect(stretchFrom(256, 3, 0.25).end).toBe(3.25);
   expect(stretchFrom(256, 3.75, 0.5).end).toBe(4);
 });
+
+test('no sliver of a step is left for the next stretch', () => {
+  expect(stretchFrom(256, 3.75, 0.249).end).toBe(4);
+});

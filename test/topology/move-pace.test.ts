@@ -36,6 +36,10 @@ test.each([
     expect(rests.at(-1)).toBe(10);
     Object.assign(answers, late);
     expect([await rested(), await rested()]).toEqual([30, 30]);
+    Object.assign(answers, { nowMs: 4, p99: 10 });
+    const [first, ...later] = [await rested(), await rested(), await rested()];
+    expect(first).toBeLessThan(30);
+    expect(later).toEqual(later.toSorted((a, b) => b - a));
   },
 );
 

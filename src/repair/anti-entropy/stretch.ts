@@ -17,10 +17,13 @@ const pieces = 4_096;
  * Law: stretches that each begin at the end of the one before have every token once.
  */
 export function stretchFrom(steps: number, step: number, length: number): Stretch {
-  const wanted =
-    length >= 1
-      ? Math.floor(step + length)
-      : Math.min(Math.floor(step) + 1, step + Math.ceil(length * pieces) / pieces);
-  const end = Math.min(steps, wanted);
+  const end = Math.min(steps, length >= 1 ? Math.floor(step + length) : endInStep(step, length));
   return { tokens: tokensOfArcs(steps * pieces, step * pieces, end * pieces - 1), end };
+}
+
+/** Leaves no sliver: it might hold no row, and the next stretch would be sized for an empty keyspace. */
+function endInStep(step: number, length: number): number {
+  const next = Math.floor(step) + 1;
+  const end = step + Math.ceil(length * pieces) / pieces;
+  return next - end < length / 2 ? next : end;
 }

@@ -3,6 +3,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { Hint, HintClaim, HintCount, HintName, HintRemoval, NewHint } from '../hint-store.ts';
 import { refName } from '../cell-ref.ts';
 import { ReplicaError, type CellRef } from '../replica.ts';
+import { oldestEpoch } from '../topology-fence.ts';
 import { byPosition, type CallKind } from './batching/call-kind.ts';
 import { serverTimeMs } from './calls.ts';
 import type { Row } from './connection.ts';
@@ -49,9 +50,8 @@ function keeping(clock: Clock) {
           calls.map(({ what }) => what.epoch),
           calls.map(({ what }) => what.lifeMs),
           calls.map(({ deadlineMs }) => serverTimeMs(deadlineMs, { connection, clock })),
-          Math.min(
-            ...calls.map(({ what }) => (what.counts ? what.epoch : Number.MAX_SAFE_INTEGER)),
-          ),
+          oldestEpoch(calls.flatMap(({ what }) => (what.counts ? what : []))) ??
+            Number.MAX_SAFE_INTEGER,
         ];
       },
       replies: byPosition((row) => (row?.[2] === true ? undefined : tooLate())),
