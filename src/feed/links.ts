@@ -1,6 +1,6 @@
 import type { ChangePosition } from '../replica/change-source.ts';
 import type { FeedCursor, Place } from './feed-cursor.ts';
-import { linkAt, type ReplicaProgress } from './replica-progress.ts';
+import { linkAt, type ReplicaProgress, type Step } from './replica-progress.ts';
 
 /** How one subscription hangs on all its replicas: where it is with each of them. */
 export class Links {
@@ -47,6 +47,12 @@ export class Links {
   /** A replica that is there from the start of a new subscription: there is nothing to catch up with. */
   joinedAtStart(replica: string, position: ChangePosition): ReplicaProgress {
     return this.#links.get(replica) ?? this.#keep(replica, linkAt(position));
+  }
+
+  /** The step is dealt with. Its place is then reached, unless it was pulled ahead of others in its log. */
+  pass(step: Step): void {
+    if (step.kind === 'gap') this.of(step.replica).place = step.position;
+    else if (!step.early) this.of(step.replica).place = step.change.position;
   }
 
   /** See `FeedCursor.learntUs`. */

@@ -39,6 +39,7 @@ export const gapReasons: Readonly<Record<string, string>> = {
   foreign: 'The cursor was given out over other databases than these',
   slow: 'The subscriber was too slow, and its queue was dropped',
   moved: 'Data was moved to other replicas, and what only some had confirmed by then is not told',
+  unread: 'A key has changed, and too few replicas answered to tell its present state',
   behind:
     'A replica that is away, or that keys have left, may alone hold what was told, so that older states may follow',
 };

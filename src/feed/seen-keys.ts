@@ -41,7 +41,7 @@ export type Offered =
 
 /**
  * `expired`: nothing was written, but what the cell holds has expired. `before`: the replica said so before the
- * subscription began. `always`: no lookup is possible, so better once too often.
+ * subscription began. `always`: the key has just been looked up, so there is nothing left to doubt.
  */
 export interface Report {
   readonly cell: Cell;

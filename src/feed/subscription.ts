@@ -32,6 +32,8 @@ export class Subscription<T> implements Subscriber {
   #busy = false;
   /** How much was forgotten when the client was last warned of a state that may be behind. */
   #warnedAt: number | undefined;
+  /** No replica has reported since the last gap: what the client reads after that gap holds all that waits here. */
+  #isCoveredByGap = false;
   #cancelBookmark: Cancel | undefined;
   /** The cursor of what the client took last: from here a resumption misses nothing. */
   #taken: FeedCursor | undefined;
@@ -74,12 +76,14 @@ export class Subscription<T> implements Subscriber {
   joined(replica: string, position: ChangePosition): void {
     const isLate = this.#options.after !== undefined || this.#started;
     const link = isLate ? this.#links.of(replica) : this.#links.joinedAtStart(replica, position);
+    this.#isCoveredByGap = false;
     this.#held = this.#held.filter((step) => step.replica !== replica);
     Object.assign(link, { state: 'catching', target: position, overflowed: false });
     if (this.#started) void this.#settle([replica], false);
   }
 
   deliver(replica: string, change: Change, early: boolean): void {
+    this.#isCoveredByGap = false;
     this.#step({ kind: 'change', replica, change, early });
   }
 
@@ -193,9 +197,8 @@ export class Subscription<T> implements Subscriber {
   }
 
   #apply(step: Step): Promise<void> | undefined {
-    const link = this.#links.of(step.replica);
     if (step.kind === 'gap') {
-      link.place = step.position;
+      this.#links.pass(step);
       this.#tellGap(step.reason);
       return undefined;
     }
@@ -207,43 +210,49 @@ export class Subscription<T> implements Subscriber {
     return undefined;
   }
 
-  /** Tells what came of a change; its place is then reached, unless it was pulled ahead of it. */
+  /** Tells what came of a change, and passes it. */
   #tellOffered(step: Step & { kind: 'change' }, offered: Offered): void {
     const { replica, early, change } = step;
     const emissions = offered.kind === 'emit' ? offered.emissions : [];
+    // It may confirm a state later on, and no cursor leads back to it.
+    if (early && this.#options.seen.waits) this.#links.learnt(newestOf(change.cell));
     const last = early ? undefined : emissions.at(-1);
     for (const emission of emissions) {
       // A cursor promises that everything before it was sent: only the last of several states may say
       // so of this change. The others are sent with the place before it.
-      if (emission === last) this.#links.of(replica).place = change.position;
+      if (emission === last) this.#links.pass(step);
       else this.#links.learnt(newestOf(emission.cell));
       const cursor = this.#cursor(emission === last ? undefined : replica);
       this.#tell({ kind: 'changed', cursor, key: change.key, ...emission });
     }
-    if (!early) this.#links.of(replica).place = change.position;
+    this.#links.pass(step);
   }
 
   /**
    * The client may have been sent a later state already: send the present one instead, so that the feed
-   * never goes back.
+   * never goes back. If that cannot be read, the client has to read it: the report might stay its last word.
    */
   async #lookUp(step: Step & { kind: 'change' }): Promise<void> {
     const { seen, lookup } = this.#options;
     const { key, cell, expired } = step.change;
     const present = await lookup(key).catch(() => undefined);
-    if (!present?.isWhole) this.#links.learnt(this.#options.clock.nowMs() * 1000);
-    if (!present?.isWhole && this.#warnedAt !== seen.forgotten) {
+    if (!present) {
+      this.#links.pass(step);
+      if (!this.#isCoveredByGap) this.#tellGap('unread');
+      return;
+    }
+    if (!present.isWhole) this.#links.learnt(this.#options.clock.nowMs() * 1000);
+    if (!present.isWhole && this.#warnedAt !== seen.forgotten) {
       this.#warnedAt = seen.forgotten;
       this.#tell({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
     }
-    const learnt = present && seen.learn(key, present.cell);
+    const learnt = seen.learn(key, present.cell);
     if (learnt) {
       this.#links.learnt(newestOf(learnt));
       const cursor = this.#cursor(step.replica);
       this.#tell({ kind: 'changed', cursor, key, cell: learnt, confirmedBy: 1 });
     }
-    // What was read may not hold this change (it is then unconfirmed), or nothing could be read:
-    // rather once too often than never.
+    // What was read may not hold this change: it is then unconfirmed.
     this.#tellOffered(step, seen.offer(step.replica, key, { cell, expired, always: true }));
   }
 
@@ -258,6 +267,7 @@ export class Subscription<T> implements Subscriber {
   }
 
   #tellGap(reason: string): void {
+    this.#isCoveredByGap = true;
     this.#forget();
     this.#tell({ kind: 'gap', reason: gapReasons[reason] ?? reason, cursor: this.#cursor() });
   }
@@ -273,11 +283,7 @@ export class Subscription<T> implements Subscriber {
    * wants to miss nothing.
    */
   #overflow(): void {
-    for (const step of this.#inbox) {
-      const link = this.#links.of(step.replica);
-      if (step.kind === 'gap') link.place = step.position;
-      else if (!step.early) link.place = step.change.position;
-    }
+    for (const step of this.#inbox) this.#links.pass(step);
     this.#inbox = [];
     this.#forget();
     const cursor = this.#taken ?? this.#cursor();
