@@ -10,7 +10,7 @@ import {
   type Statement,
 } from '../../src/replica/postgres/statements/statements.ts';
 import {
-  pageMarks,
+  rowMark,
   scanCells,
   sumCells,
 } from '../../src/replica/postgres/statements/scan-statements.ts';
@@ -173,9 +173,9 @@ async function range({ from, first }: { from: string; first: number }): Promise<
   ]);
   if (sent?.[4] !== told?.[4]) throw new Error('the replicas differ');
   return String(sent?.[3])
-    .split(pageMarks.row)
+    .split(rowMark)
     .map((row) => {
-      const [, , , key = '', siblings = ''] = row.split(pageMarks.field);
+      const [, , , key = '', siblings = ''] = row.split(fieldMark);
       return { key: JSON.parse(key) as string, value: (JSON.parse(siblings) as [string])[0] };
     });
 }

@@ -5,7 +5,7 @@ import { absentCell, SharedCells, type BriefCell, type StoredCell } from '../rep
 import type { Row } from './connection.ts';
 
 /** Between two fields of a cell that comes as one text. See `readCells`. */
-const fieldMark = '\u001f';
+export const fieldMark = '\u001f';
 
 /** Texts of this length at most are remembered, so many of them. */
 const remembered = { chars: 1_024, texts: 2_048 } as const;
