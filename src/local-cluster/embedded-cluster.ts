@@ -59,7 +59,6 @@ const smallMachine: Readonly<Record<string, string>> = {
   // A quarter of Postgres's own: three replicas fill a disk three times; checkpoints come sooner.
   max_wal_size: '256MB',
   min_wal_size: '32MB',
-  io_method: 'sync', // spares three worker processes a replica
   jit: 'off', // compiling costs more than any statement here
   max_parallel_workers_per_gather: '0', // the other cores have the other replicas
   autovacuum_vacuum_cost_limit: '50', // a quarter: replicas that were written alike vacuum together
@@ -143,7 +142,8 @@ function prepare({ clock, log, settings, fill }: EmbeddedOptions, wanted: Member
   const onLost = (how: string): void =>
     log.warn({ replica: id, how }, `the Postgres of ${id} is gone; the next start brings it back`);
   const common = { id, directory, logFile, clock, onLost, program: binaries.postgres };
-  const own = { ...smallMachine, cluster_name: id, ...settings };
+  const withoutIoWorkers = binaries.major >= 18 ? { io_method: 'sync' } : {};
+  const own = { ...smallMachine, ...withoutIoWorkers, cluster_name: id, ...settings };
   const user = inDirectory(wanted.directory, () => ownerOf(directory)) ?? preferred;
   const postmaster = new Postmaster({ ...common, user, settings: own });
   const makeReady = async (): Promise<void> => {

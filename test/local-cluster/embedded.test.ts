@@ -22,6 +22,7 @@ import { silentLog } from '../../src/runtime/log.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
 import { queryOnce } from '../support/cluster.ts';
 import { copiedDatabases } from '../support/copied-database.ts';
+import { debianBinaries } from '../support/debian-postgres.ts';
 import { processesIn, runProgram } from '../support/process.ts';
 
 const around = { clock: systemClock, random: systemRandom, log: silentLog };
@@ -240,5 +241,31 @@ describe('a data directory', () => {
     rmSync(join(directory, 'replica-2', 'global'), { recursive: true });
     await expect(start(directory, 2)).rejects.toThrow(/^The Postgres of replica-2 did not start: /);
     expect(processesIn(directory)).toEqual([]);
+  });
+});
+
+describe('QUORATE_POSTGRES_BIN', () => {
+  function startWith(bin: string) {
+    const before = process.env;
+    process.env = { ...before, QUORATE_POSTGRES_BIN: bin };
+    undo.push(() => (process.env = before));
+    return embeddedProvider({ dataDirectory: temporaryDirectory(), ...around }).start(
+      nameReplicas(1),
+    );
+  }
+
+  (debianBinaries ? test : test.skip)('runs the Postgres that is installed there', async () => {
+    const cluster = await startWith(debianBinaries);
+    undo.push(() => cluster.stop());
+    const asked = "select setting from pg_config where name = 'BINDIR'";
+    expect(JSON.stringify(await queryOnce(cluster.replicas[0].url, asked))).toContain(
+      debianBinaries,
+    );
+  });
+
+  test('is refused where there is none', async () => {
+    await expect(startWith(temporaryDirectory())).rejects.toThrow(
+      /QUORATE_POSTGRES_BIN is .* no "postgres"/,
+    );
   });
 });
