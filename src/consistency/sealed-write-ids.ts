@@ -1,10 +1,18 @@
 import { StoreError } from '../errors.ts';
 import { extendStore } from './extend-store.ts';
-import type { Keyspace } from './keyspaces/keyspace.ts';
 import { openWriteId, sealWriteId } from './opaque.ts';
 import type { Sealer } from './seal.ts';
 import { stillUnknown } from './settler.ts';
-import type { Caller, DeleteManyAnswer, ItemAnswer, KeyRef, Store, WriteRef } from './store.ts';
+import type {
+  Caller,
+  CompareAndSetAnswer,
+  DeleteManyAnswer,
+  ItemAnswer,
+  KeyRef,
+  Store,
+  WriteAnswer,
+  WriteRef,
+} from './store.ts';
 
 /**
  * The store as it is seen from outside: ids of writes leave it signed, bound to tenant, keyspace and
@@ -19,6 +27,8 @@ export function sealWriteIds(store: Store, sealer: Sealer): Store {
   const rules = createRules(store, sealer);
   return extendStore(store, {
     put: (caller, what, asked) => rules.writing(caller, what, () => store.put(caller, what, asked)),
+    // For `awaitReplication`. The id of a failure stays unsigned: `resolveWrite` cannot settle a change of a document.
+    update: async (...request) => sealed(sealer, await store.update(...request)),
     delete: (caller, what, asked) =>
       rules.writing(caller, what, () => store.delete(caller, what, asked)),
     compareAndSet: (caller, what, asked) =>
@@ -52,17 +62,37 @@ async function withFailed<T extends DeleteManyAnswer>(
   return { ...answer, failed: await Promise.all(answer.failed.map(name)) };
 }
 
-interface Answered {
-  readonly entry: { readonly keyspace: Keyspace; readonly key: string };
-  readonly writeId: string | undefined;
+type Answered = WriteAnswer | CompareAndSetAnswer;
+
+/** Its id is signed only when it is read. Of a class: an accessor of one object makes all of that object slow. */
+class SealedAnswer {
+  readonly entry: Answered['entry'];
+  readonly receipt: Answered['receipt'];
+  readonly applied: boolean;
+  readonly #plain: Answered;
+  readonly #sealer: Sealer;
+
+  constructor(sealer: Sealer, plain: Answered) {
+    this.entry = plain.entry;
+    this.receipt = plain.receipt;
+    this.applied = !('applied' in plain) || plain.applied;
+    this.#plain = plain;
+    this.#sealer = sealer;
+  }
+
+  get session(): string {
+    return this.#plain.session;
+  }
+
+  get writeId(): string | undefined {
+    const { writeId } = this.#plain;
+    return writeId && sealWriteId(this.#sealer, this.entry, writeId);
+  }
 }
 
-/** Signed only when it is read. */
 function sealed<T extends Answered>(sealer: Sealer, answer: T): T {
-  const { entry, writeId } = answer;
-  if (writeId === undefined) return answer;
-  const get = (): string => sealWriteId(sealer, entry, writeId);
-  return Object.defineProperty(answer, 'writeId', { enumerable: true, get });
+  const withId: CompareAndSetAnswer = new SealedAnswer(sealer, answer);
+  return withId as T;
 }
 
 function createRules(store: Store, sealer: Sealer) {

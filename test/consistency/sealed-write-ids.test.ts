@@ -4,6 +4,7 @@ import { sealWriteIds } from '../../src/consistency/sealed-write-ids.ts';
 import type { Store } from '../../src/consistency/store.ts';
 import { StoreError } from '../../src/errors.ts';
 import { createMemoryStore, type MemoryStore } from '../support/memory-store.ts';
+import { openOverMemory } from '../support/over-memory.ts';
 
 const caller = { tenant: 'demo' };
 const at = { keyspace: 'demo', key: 'k' };
@@ -85,4 +86,15 @@ test('the session of an answer is still signed only when it is looked at, and an
   const answer = await put(sealWriteIds(memory.store, { ...counting, seal }));
   expect(signed).toBe(0);
   expect([answer.writeId === answer.writeId, signed]).toEqual([true, 2]);
+});
+
+test('the id of a change of a document is taken by awaitReplication', async () => {
+  const assembled = openOverMemory({ requestMs: 5_000 });
+  const real = sealWriteIds(assembled.store, assembled.sealer);
+  await real.createKeyspace(caller, 'demo', { conflicts: 'MERGE' });
+  const changes = [{ kind: 'increment', path: '/n', value: '1' }];
+  const { writeId } = await real.update(caller, { ...at, changes }, { level: 'ONE' });
+  const receipt = await real.awaitReplication(caller, { ...at, writeId, level: 'ALL' }, {});
+  await assembled.close();
+  expect(receipt.answered).toBe(3);
 });
