@@ -32,6 +32,11 @@ export function expectShortLives(): void {
 }
 
 const lookEveryMs = 5_000;
+/**
+ * Collections without a request in sight drop the shapes of their objects, and with them the optimised code: requests
+ * then cost up to three times as much for some seconds. So a shorter pause than this is no end of a load.
+ */
+const overAfterMs = 60_000;
 /** Requests, and not the work that goes on in the background. */
 const busyFrom = 0.05;
 /** Less is not worth a collection, which takes about a tenth of a second. */
@@ -49,13 +54,17 @@ const collections = 2;
  *
  * For the whole life of the process.
  */
-export function giveBackWhenIdle(clock: Clock, heap: Heap = ownHeap()): void {
+export function giveBackWhenIdle(
+  clock: Clock,
+  { heap = ownHeap(), afterMs = overAfterMs } = {},
+): void {
   let keptBytes = heap.bytes();
   let left = 0;
+  let idleMs = 0;
   const look = (): void => {
-    const isIdle = heap.busy() < busyFrom;
+    idleMs = heap.busy() < busyFrom ? idleMs + lookEveryMs : 0;
     if (heap.bytes() > keptBytes + worthBytes) left = collections;
-    if (isIdle && left > 0) {
+    if (idleMs >= afterMs && left > 0) {
       left -= 1;
       heap.collect();
       keptBytes = heap.bytes();
@@ -68,6 +77,9 @@ export function giveBackWhenIdle(clock: Clock, heap: Heap = ownHeap()): void {
 
 /** With V8's own function for it, which nothing else in the process gets to see. */
 function ownHeap(): Heap {
+  // Its own collection after a pause of eight seconds would drop the optimised code. Not every V8 knows the flag.
+  if (process.versions.v8.startsWith('13.6.'))
+    setFlagsFromString('--no-memory-reducer-favors-memory');
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');

@@ -4,7 +4,10 @@ import { systemClock } from '../../src/runtime/clock.ts';
 /** Fills its memory with what it does not keep, and says how large its heap is before and after a rest. */
 const megabytes = (): number => Math.round(process.memoryUsage().heapTotal / 1_048_576);
 const looks: (() => void)[] = [];
-giveBackWhenIdle({ ...systemClock, after: (_, look) => (looks.push(look), () => undefined) });
+giveBackWhenIdle(
+  { ...systemClock, after: (_, look) => (looks.push(look), () => undefined) },
+  { afterMs: 5_000 },
+);
 fill();
 const before = megabytes();
 looks.pop()?.(); // the time until now was no rest

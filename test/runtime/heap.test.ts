@@ -5,7 +5,7 @@ import { runProgram } from '../support/process.ts';
 
 const megabyte = 1_048_576;
 
-test('memory is given back in two steps when a load is over, and never under load', async () => {
+test('memory is given back in two steps when a load is over, and never under load or in a pause of it', async () => {
   const clock = new HandClock();
   const now = { bytes: 60 * megabyte, busy: 0, collected: 0 };
   const heap: Heap = {
@@ -16,11 +16,15 @@ test('memory is given back in two steps when a load is over, and never under loa
       now.bytes = 80 * megabyte;
     },
   };
-  giveBackWhenIdle(clock, heap);
+  giveBackWhenIdle(clock, { heap });
   Object.assign(now, { bytes: 300 * megabyte, busy: 0.4 });
   await clock.advance(60_000);
   expect(now.collected).toBe(0);
-  now.busy = 0.01;
+  for (const busy of [0.01, 0.4, 0.01]) {
+    now.busy = busy;
+    await clock.advance(55_000);
+  }
+  expect(now.collected).toBe(0);
   await clock.advance(5_000);
   expect(now.collected).toBe(1);
   await clock.advance(60_000);
