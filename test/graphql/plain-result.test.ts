@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { OperationTypeNode, parse, type OperationDefinitionNode } from 'graphql';
-import { compile, type ObjectPlan } from '../../src/graphql/execution/compiled-document.ts';
+import { compile } from '../../src/graphql/execution/compiled-document.ts';
 import { PlainResult } from '../../src/graphql/execution/plain-result.ts';
 import { RawJson, stringifyResult } from '../../src/graphql/execution/raw-json.ts';
 import { createExecutableSchema } from '../../src/graphql/schema.ts';
@@ -15,7 +15,7 @@ const document = parse(`{
   }
 }`);
 
-function plan(): ObjectPlan {
+function plan() {
   const operation = document.definitions[0] as OperationDefinitionNode;
   expect(operation.operation).toBe(OperationTypeNode.QUERY);
   const compiled = compile(createExecutableSchema(), document, operation);

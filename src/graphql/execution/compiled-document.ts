@@ -12,17 +12,17 @@ import {
   type FieldNode,
   type FragmentDefinitionNode,
   type GraphQLField,
-  type GraphQLFieldResolver,
-  type GraphQLLeafType,
   type GraphQLObjectType,
   type GraphQLOutputType,
   type GraphQLSchema,
   type OperationDefinitionNode,
   type SelectionSetNode,
 } from 'graphql';
-import { planArguments, type ArgumentsPlan } from './compiled-arguments.ts';
+import { planArguments } from './compiled-arguments.ts';
 import { planVariables, type LeafVariable } from './compiled-variables.ts';
 import { hasJsonVariables } from './json-variables.ts';
+import type { FieldPlan, ObjectPlan, ValuePlan } from './plan.ts';
+import { printerOf } from './printer.ts';
 
 /** An operation with everything decided that does not depend on its variables or its data. */
 export interface CompiledOperation {
@@ -34,34 +34,6 @@ export interface CompiledOperation {
   readonly holdsJson: boolean;
   readonly root: ObjectPlan;
 }
-
-/** What is asked of an object: fields of one name are one already. */
-export interface ObjectPlan {
-  readonly type: GraphQLObjectType;
-  readonly fields: readonly FieldPlan[];
-}
-
-export interface FieldPlan {
-  readonly key: string;
-  /** The key as an answer prints it, with its colon. */
-  readonly label: string;
-  readonly nodes: readonly FieldNode[];
-  readonly field: GraphQLField<unknown, unknown>;
-  readonly parent: GraphQLObjectType;
-  /** Undefined: a property of the source, or what it returns when it is a function. */
-  readonly resolve: GraphQLFieldResolver<unknown, unknown> | undefined;
-  /** The same, where it looks at nothing but its source: nothing else need be put together for it. */
-  readonly read?: ((source: unknown) => unknown) | undefined;
-  readonly args: ArgumentsPlan | undefined;
-  readonly value: ValuePlan;
-}
-
-export type ValuePlan =
-  | { readonly kind: 'nonNull'; readonly of: ValuePlan }
-  | { readonly kind: 'list'; readonly of: ValuePlan }
-  | { readonly kind: 'leaf'; readonly type: GraphQLLeafType }
-  | { readonly kind: 'typeName'; readonly name: string }
-  | { readonly kind: 'object'; readonly plan: ObjectPlan };
 
 /** What this compiler leaves to graphql-js. */
 class NotCompiled extends Error {}
@@ -178,8 +150,9 @@ class Compiler {
     if (isNonNullType(type)) return { kind: 'nonNull', of: this.#value(type.ofType, inner) };
     if (isListType(type)) return { kind: 'list', of: this.#value(type.ofType, inner) };
     if (isLeafType(type)) return { kind: 'leaf', type };
-    if (isObjectType(type)) return { kind: 'object', plan: this.object(type, inner) };
-    throw new NotCompiled();
+    if (!isObjectType(type)) throw new NotCompiled();
+    const plan = this.object(type, inner);
+    return { kind: 'object', plan, print: printerOf(plan) };
   }
 }
 

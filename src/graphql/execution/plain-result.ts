@@ -1,6 +1,6 @@
 import type { ExecutionResult } from 'graphql';
-import type { ObjectPlan, ValuePlan } from './compiled-document.ts';
-import { RawJson, stringifyResult } from './raw-json.ts';
+import type { ObjectPlan, ValuePlan } from './plan.ts';
+import { leafText, RawJson } from './raw-json.ts';
 
 type Data = Record<string, unknown>;
 
@@ -32,6 +32,7 @@ function objectText({ fields }: ObjectPlan, data: Data): string {
 
 function valueText(plan: ValuePlan, value: unknown): string {
   if (value === null || value === undefined) return 'null';
+  if (value instanceof RawJson) return value.text;
   switch (plan.kind) {
     case 'nonNull':
       return valueText(plan.of, value);
@@ -43,9 +44,4 @@ function valueText(plan: ValuePlan, value: unknown): string {
     case 'leaf':
       return leafText(value);
   }
-}
-
-function leafText(value: unknown): string {
-  if (value instanceof RawJson) return value.text;
-  return typeof value === 'object' ? stringifyResult(value) : JSON.stringify(value);
 }

@@ -59,3 +59,9 @@ export function stringifyResult(result: unknown): string {
   if (parts.length !== collected.length + 1) throw new Error('a mark was lost while printing');
   return parts.map((part, index) => part + (collected[index] ?? '')).join('');
 }
+
+/** The JSON text of a scalar that has been serialized. */
+export function leafText(value: unknown): string {
+  if (value instanceof RawJson) return value.text;
+  return typeof value === 'object' ? stringifyResult(value) : JSON.stringify(value);
+}

@@ -6,9 +6,11 @@ import {
   type GraphQLResolveInfo,
 } from 'graphql';
 import { argumentValues } from './compiled-arguments.ts';
-import type { CompiledOperation, FieldPlan, ObjectPlan, ValuePlan } from './compiled-document.ts';
+import type { CompiledOperation } from './compiled-document.ts';
 import { variableValues } from './compiled-variables.ts';
 import { PlainResult } from './plain-result.ts';
+import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
+import { RawJson } from './raw-json.ts';
 import type { RequestContext } from '../request-context.ts';
 
 interface Path {
@@ -208,9 +210,21 @@ function complete(plan: ValuePlan, value: unknown, where: Where): unknown {
       throw new Error(`Expected a value of ${plan.type.name} to be printed as something`);
     }
     case 'object':
-      return objectOf(plan.plan, { source: value, path: where.path, run: where.run });
+      return (
+        printedBy(plan.print, value, where.run) ??
+        objectOf(plan.plan, { source: value, path: where.path, run: where.run })
+      );
     case 'list':
       return listOf(plan.of, value, where);
+  }
+}
+
+/** Undefined where the object has to be resolved field by field. */
+function printedBy(print: Printer | undefined, value: unknown, run: Run): RawJson | undefined {
+  try {
+    return print && new RawJson(print(value, run.context));
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,0 +1,68 @@
+import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
+import { leafText } from './raw-json.ts';
+
+/** THE TABLE of the types that answers hold by the hundred. Their resolvers are pure, and never wait. */
+const printedTypes = new Set([
+  'Entry',
+  'EntryEdge',
+  'Revision',
+  'Sibling',
+  'Receipt',
+  'ReplicaOutcome',
+]);
+
+/** Undefined where some part of it needs the executor. */
+export function printerOf({ type, fields }: ObjectPlan): Printer | undefined {
+  if (!printedTypes.has(type.name)) return undefined;
+  const members = fields.flatMap((field, nth) => {
+    const [read, print] = [readerOf(field), valuePrinter(field.value)];
+    return read && print ? { before: `${nth === 0 ? '{' : ','}${field.label}`, read, print } : [];
+  });
+  if (members.length < fields.length) return undefined;
+  return (source, context) => {
+    let text = '';
+    for (const { before, read, print } of members)
+      text += before + print(read(source, undefined, context), context);
+    return `${text}}`;
+  };
+}
+
+type Reader = (source: unknown, args: undefined, context: unknown) => unknown;
+
+function readerOf({ field: { name, args }, resolve, value }: FieldPlan): Reader | undefined {
+  if (value.kind === 'typeName') return () => value.name;
+  if (args.length > 0) return undefined;
+  if (!resolve) return (source) => (source as Record<string, unknown>)[name];
+  const needsInfo = resolve.length > 3;
+  return needsInfo ? undefined : (resolve as Reader);
+}
+
+function valuePrinter(plan: ValuePlan): Printer | undefined {
+  const isNullable = plan.kind !== 'nonNull';
+  const print = presentPrinter(plan);
+  if (!print) return undefined;
+  return (value, context) => {
+    if (value !== null && value !== undefined) return print(value, context);
+    if (isNullable) return 'null';
+    throw new Error('a value is missing that cannot be null');
+  };
+}
+
+function presentPrinter(plan: ValuePlan): Printer | undefined {
+  switch (plan.kind) {
+    case 'nonNull':
+      return presentPrinter(plan.of);
+    case 'typeName':
+      return leafText;
+    case 'leaf':
+      return (value) => leafText(plan.type.serialize(value));
+    case 'object':
+      return plan.print;
+    case 'list': {
+      const print = valuePrinter(plan.of);
+      if (!print) return undefined;
+      return (items, context) =>
+        `[${(items as readonly unknown[]).map((item) => print(item, context)).join(',')}]`;
+    }
+  }
+}

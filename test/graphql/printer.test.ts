@@ -1,0 +1,31 @@
+import { expect, test } from '@jest/globals';
+import { buildSchema, execute, parse } from 'graphql';
+import { compile } from '../../src/graphql/execution/compiled-document.ts';
+import { RawJson, stringifyResult } from '../../src/graphql/execution/raw-json.ts';
+import { runCompiled } from '../../src/graphql/execution/run-compiled.ts';
+
+const document = parse('{ entry { __typename k: key siblings { count } } }');
+
+function bothWays(entry: object) {
+  const schema = buildSchema(`
+    type Query { entry: Entry }
+    type Entry { key: String!, siblings: [Sibling!] }
+    type Sibling { count: Int }`);
+  schema.getQueryType().getFields().entry.resolve = () => entry;
+  const compiled = compile(schema, document, document.definitions[0]);
+  return [runCompiled(compiled, { variables: {} }), execute({ schema, document })];
+}
+
+test.each([
+  ['text that needs quoting', { key: '"\n\\é', siblings: [{ count: 1 }, {}] }, true],
+  ['an empty list', { key: '', siblings: [] }, true],
+  ['no list', { key: 'k' }, true],
+  ['a missing value that cannot be null', { siblings: [] }, false],
+  ['a missing item', { key: 'k', siblings: [{}, null] }, false],
+  ['a value of the wrong type', { key: 'k', siblings: [{ count: 1 }, { count: 0.5 }] }, false],
+  ['something else than a list', { key: 'k', siblings: 1 }, false],
+])('an entry with %s is answered as graphql-js answers it', (_, entry, isPrinted) => {
+  const [ours, theirs] = bothWays(entry);
+  expect(stringifyResult(ours)).toBe(JSON.stringify(theirs));
+  expect(ours.data.entry instanceof RawJson).toBe(isPrinted);
+});
