@@ -5,7 +5,7 @@ import type { ReplicaIdentity } from '../identity.ts';
 import { clockOffset, type ClockReading } from './clock-offset.ts';
 import { codeOf, faultOf } from './faults.ts';
 import { identityOf } from './identity-rows.ts';
-import { parametersOf } from './parameters.ts';
+import { PreparedStatements, type Row } from './prepared.ts';
 import { dropSession, openSession, streamOf } from './session.ts';
 import { identify } from './statements/identity-statements.ts';
 import { endWhenAbandoned, type Statement } from './statements/statements.ts';
@@ -25,7 +25,7 @@ export interface Connection {
   close(): Promise<void>;
 }
 
-export type Row = readonly unknown[];
+export type { Row };
 
 export interface ConnectOptions {
   readonly url: string;
@@ -149,7 +149,7 @@ function saysNothing(error: unknown): boolean {
 /** Servers on systems that cannot tell refuse it; there `statement_timeout` is what is left. */
 async function askToEndWhenAbandoned(client: pg.Client): Promise<void> {
   try {
-    await query(client, endWhenAbandoned, []);
+    await client.query(endWhenAbandoned);
   } catch (error) {
     if (!(error instanceof pg.DatabaseError)) throw error;
   }
@@ -167,8 +167,8 @@ async function identified(client: pg.Client): Promise<Row | undefined> {
   let refusal: unknown;
   for (const asked of identityAsked) {
     try {
-      const [row] = await query(client, identify(asked), []);
-      return row;
+      const { rows } = await client.query({ ...identify(asked), rowMode: 'array' });
+      return rows[0];
     } catch (error) {
       const { fault } = faultOf(error);
       const code = codeOf(error);
@@ -188,6 +188,7 @@ function wrap(
 ): Connection {
   let { clockOffsetMs } = found;
   let identity = found;
+  const statements = new PreparedStatements(client);
   return {
     get identity() {
       return identity;
@@ -201,7 +202,7 @@ function wrap(
     observeClock(reading) {
       clockOffsetMs = clockOffset(clockOffsetMs, reading);
     },
-    run: (statement, values) => query(client, statement, values),
+    run: (statement, values) => statements.run(statement, values),
     destroy: () => dropSession(client),
     async close() {
       // A frozen server never says goodbye.
@@ -209,19 +210,4 @@ function wrap(
       await client.end().finally(cancel);
     },
   };
-}
-
-/**
- * Named, so that Postgres parses and plans each text once a connection; rows as arrays, so that no
- * object is built a row.
- */
-async function query(
-  client: pg.Client,
-  statement: Statement,
-  values: readonly unknown[],
-): Promise<readonly Row[]> {
-  const written = parametersOf(statement, values);
-  const config: pg.QueryArrayConfig = { ...statement, rowMode: 'array', values: written };
-  const { rows } = await client.query<unknown[]>(config);
-  return rows;
 }

@@ -5,13 +5,22 @@ import type { Statement } from './statements/statements.ts';
  * The parameters of a statement as they are sent. Columns of a batch go in Postgres's binary format: as text, every
  * quote of a cell would be escaped here and every number printed, and the server would undo both.
  */
-export function parametersOf({ text }: Statement, values: readonly unknown[]): unknown[] {
+export function parametersOf(
+  { text }: Statement,
+  values: readonly unknown[],
+): (Buffer | string | null)[] {
   const types = typesIn(text);
   return values.map((value, at) => {
-    if (!Array.isArray(value)) return value;
+    if (!Array.isArray(value)) return scalarOf(value);
     const type = types[at];
     return type ? binaryArray(value, type) : arrayText(value);
   });
+}
+
+function scalarOf(value: unknown): string | null {
+  if (value === null || value === undefined) return null;
+  if (typeof value === 'object') throw new TypeError('a parameter is a list or a primitive');
+  return (value as string | number | bigint | boolean).toString();
 }
 
 interface ElementType {
@@ -24,6 +33,7 @@ interface ElementType {
 
 /** Up to here a text is given room for the worst case, which is cheaper than to measure it. */
 const shortChars = 1_024;
+const nameChars = 24;
 const word = 2 ** 32;
 
 /** THE TABLE of the types that are sent so, by their names in a cast. */
@@ -32,7 +42,7 @@ const elementTypes: Readonly<Record<string, ElementType>> = {
     oid: 25,
     bytesOf: (value: string) =>
       value.length > shortChars ? Buffer.byteLength(value) : 3 * value.length,
-    write: (into, value: string, at) => (value === '' ? at : at + into.write(value, at)),
+    write: writeText,
   },
   int8: {
     oid: 20,
@@ -54,6 +64,17 @@ const elementTypes: Readonly<Record<string, ElementType>> = {
   },
 };
 
+/** Most texts are short names in ASCII, which a loop has copied before a call of `write` has begun. */
+function writeText(into: Buffer, text: string, at: number): number {
+  if (text.length > nameChars) return at + into.write(text, at);
+  for (let nth = 0; nth < text.length; nth += 1) {
+    const unit = text.charCodeAt(nth);
+    if (unit > 0x7f) return at + into.write(text, at);
+    into[at + nth] = unit;
+  }
+  return at + text.length;
+}
+
 /** By the texts of statements, of which there are some dozens. */
 const known = new Map<string, readonly (ElementType | undefined)[]>();
 
@@ -71,16 +92,18 @@ function typesIn(text: string): readonly (ElementType | undefined)[] {
 function binaryArray(column: readonly unknown[], { oid, bytesOf, write }: ElementType): Buffer {
   const head = [1, 0, oid, column.length, 1];
   let bytes = 4 * (head.length + column.length);
-  for (const value of column)
+  // Not `for of`: over lists of all kinds it makes an object for each element.
+  column.forEach((value) => {
     if (value !== null && value !== undefined) bytes += bytesOf(value as never);
+  });
   const into = Buffer.allocUnsafe(bytes);
   let at = 0;
   for (const field of head) at = into.writeInt32BE(field, at);
-  for (const value of column) {
+  column.forEach((value) => {
     const isNull = value === null || value === undefined;
     const end = isNull ? at + 4 : write(into, value as never, at + 4);
     into.writeInt32BE(isNull ? -1 : end - at - 4, at);
     at = end;
-  }
+  });
   return into.subarray(0, at);
 }

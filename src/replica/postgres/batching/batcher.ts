@@ -198,7 +198,8 @@ export class Batcher {
         else fail(pending, fault);
     } finally {
       vacate(slot);
-      this.#pump();
+      // What these answers set off goes with the next batch, and not in a small one behind it.
+      this.#pumpAtEndOfTurn();
     }
   }
 

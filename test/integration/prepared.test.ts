@@ -1,0 +1,29 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import pg from 'pg';
+import { PreparedStatements } from '../../src/replica/postgres/prepared.ts';
+import { startTestCluster } from '../support/cluster.ts';
+
+let cluster, client, statements;
+beforeAll(async () => {
+  cluster = await startTestCluster({ replicas: 1 });
+  client = new pg.Client(cluster.url('replica-1'));
+  await client.connect();
+  statements = new PreparedStatements(client);
+});
+afterAll(() => client.end().then(() => cluster.stop()));
+
+test('a statement that is run again takes and answers the same types', async () => {
+  const echo = { name: 'echo', text: 'select $1::text[], $2::int, $3::bool, $4::int8, $5::text' };
+  const texts = ['', 'name', 'abé', 'a😀', 'x'.repeat(25), null];
+  const run = () => statements.run(echo, [texts, 7, false, 2n ** 60n, undefined]);
+  const rows = [[texts, 7, false, String(2n ** 60n), null]];
+  expect([await run(), await run()]).toEqual([rows, rows]);
+});
+
+test('a commit that fails after the rows have come is a failure, and the session goes on', async () => {
+  await client.query('create temp table once (n int unique deferrable initially deferred)');
+  const insert = { name: 'insert', text: 'insert into once values ($1) returning n' };
+  await statements.run(insert, [1]);
+  await expect(statements.run(insert, [1])).rejects.toMatchObject({ code: '23505' });
+  expect(await statements.run(insert, [2])).toEqual([[2]]);
+});
