@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { memoize } from '../runtime/memoize.ts';
 import { emptyCell, type Cell, type Dependency, type Reservation, type Sibling } from './cell.ts';
 import { decodeOutcomes, encodeOutcomes } from './outcomes.ts';
 import type { StoredParts } from './stored-parts.ts';
@@ -53,20 +54,11 @@ const valueMark = ',"value":';
 const headerLength = /^\{"header":(\d+),/;
 
 /** A cell is a value that goes to N replicas: what it is as text is told once. */
-const texts = new WeakMap<Cell, Required<CellText>>();
-const digests = new WeakMap<Cell, bigint>();
-
-export function encodeCell(cell: Cell): Required<CellText> {
-  const known = texts.get(cell);
-  if (known) return known;
-  const text = {
-    siblings: `[${encodeSiblings(cell.siblings)}]`,
-    context: encodeVector(cell.context),
-    outcomes: encodeOutcomes(cell.outcomes),
-  };
-  texts.set(cell, text);
-  return text;
-}
+export const encodeCell = memoize((cell: Cell): Required<CellText> => ({
+  siblings: `[${encodeSiblings(cell.siblings)}]`,
+  context: encodeVector(cell.context),
+  outcomes: encodeOutcomes(cell.outcomes),
+}));
 
 /**
  * The same for a replica that has the first `kept` siblings: what their text, without its last
@@ -95,8 +87,8 @@ export function storedBytes(cell: Cell): number {
 export function decodeCell(text: CellText): Cell {
   const context = decodeVector(text.context);
   if (context.size === 0) return emptyCell;
-  const outcomes = text.outcomes ? { outcomes: decodeOutcomes(text.outcomes) } : {};
-  return { siblings: decodeSiblings(text.siblings), context, ...outcomes };
+  const cell = { siblings: decodeSiblings(text.siblings), context };
+  return text.outcomes ? { ...cell, outcomes: decodeOutcomes(text.outcomes) } : cell;
 }
 
 /**
@@ -107,10 +99,8 @@ export function decodeCell(text: CellText): Cell {
  * a version that lost. Expiry enters as the time that was set, never as "has it
  * passed", so that a hash does not change by waiting.
  */
-export function digestOf(cell: Cell): bigint {
+export const digestOf = memoize((cell: Cell): bigint => {
   if (cell.context.size === 0) return 0n;
-  const known = digests.get(cell);
-  if (known !== undefined) return known;
   const siblings = cell.siblings.map(
     ({ dot, value, expiresAtMs }) =>
       `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs ?? ''}`,
@@ -118,10 +108,8 @@ export function digestOf(cell: Cell): bigint {
   const state = `${siblings.join(',')}|${encodeVector(cell.context)}${encodeOutcomes(cell.outcomes)}`;
   // By way of text: to make a buffer for the hash costs more than the hash.
   const digest = BigInt.asIntN(64, BigInt(`0x${hash('sha1', state).slice(0, 16)}`));
-  const named = digest === 0n ? 1n : digest;
-  digests.set(cell, named);
-  return named;
-}
+  return digest === 0n ? 1n : digest;
+});
 
 /** The members of `SiblingHeader`, in its order. */
 function encodeSibling(sibling: Sibling): string {
@@ -185,6 +173,8 @@ function decodeSiblings(text: string): Sibling[] {
   const siblings: Sibling[] = [];
   for (let at = 1; at < text.length - 1;) {
     const [sibling, end] = plainSibling(text, at) ?? siblingAt(text, at);
+    // A list that was pushed to has room for sixteen more.
+    if (at === 1 && end + 2 === text.length) return [sibling];
     siblings.push(sibling);
     at = end + 2; // past "}" and "," (or the closing "]")
   }

@@ -1,3 +1,4 @@
+import type { Sibling } from '../causality/cell.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import { keyAfter, prefixBounds, type KeyBounds } from '../coordinator/range/key-bounds.ts';
 import { joinedOn, type Plan } from '../coordinator/plan.ts';
@@ -9,7 +10,7 @@ import { badInput } from '../errors.ts';
 import { compareKeys } from '../placement/key-order.ts';
 import { checkBound, checkPage } from './arguments.ts';
 import type { Cluster } from './cluster.ts';
-import { withoutValues } from './entry.ts';
+import { entryOf, withoutValues } from './entry.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { majority } from '../placement/quorum.ts';
 import { openCursor, sealCursor } from './opaque.ts';
@@ -120,10 +121,11 @@ async function coverRows(
   what: PageToCover,
 ): Promise<{ rows: readonly Entry[]; more: boolean; isFull?: boolean; session: Session }> {
   const { page, bounds, limit, reverse, terms } = what;
-  const { deps, reader } = parts;
+  const { deps } = parts;
+  const nowMs = deps.clock.nowMs();
   const isPlain = terms.level.floor === 'none';
   const entries = isPlain
-    ? page.rows.map(({ key, cell }) => reader.entry({ keyspace, key }, cell))
+    ? page.rows.map(({ key, cell }) => entryOf(keyspace, key, { cell, nowMs }))
     : await coveredEntries(parts, keyspace, what);
   const live = entries.filter((entry) => entry.live.length > 0);
   const shown = { keyspace, bounds };
@@ -243,6 +245,7 @@ function sessionAfter(
 ): Session {
   // A page at ONE promises nothing to go back on.
   if (!plan.writeBack) return session;
-  const versions = shown.rows.flatMap(({ cell }) => cell.siblings);
+  const versions: Sibling[] = [];
+  for (const { cell } of shown.rows) versions.push(...cell.siblings);
   return inherit(onQuorum(session, listedWithin(session, shown)), versions);
 }

@@ -1,3 +1,4 @@
+import type { VersionVector } from '../../causality/version-vector.ts';
 import type { Sibling } from '../../causality/cell.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { macBytes } from '../seal.ts';
@@ -13,6 +14,8 @@ const payloadBytesMax = Math.floor(
 const bytesPerChar = 6;
 /** An actor, a counter, and what stands between: at most. */
 const dotBytes = 128;
+/** The same without the actor. */
+const counterBytes = 24;
 /** What stands around the names and the dots of one key: at most. */
 const frameBytes = 16;
 /** The latest stamp that a session has met, with its name: at most. */
@@ -59,11 +62,17 @@ export function roomFor(
 export function isSmall({ floors }: Session, room: TokenSpace): boolean {
   let bytes = frameBytes + stampBytes + room.bytes;
   for (const { storageName, key, written, read } of floors.values()) {
-    bytes += bytesPerChar * (storageName.length + key.length) + frameBytes;
-    bytes += dotBytes * (written.size + read.size);
+    bytes += storageName.length + bytesPerChar * key.length + frameBytes;
+    bytes += mostBytesOf(written) + mostBytesOf(read);
     if (bytes > payloadBytesMax) return false;
   }
-  return true;
+  return floors.size + room.keys <= tokenLimits.keys;
+}
+
+function mostBytesOf(dots: VersionVector): number {
+  let bytes = 0;
+  for (const actor of dots.keys()) bytes += 3 * actor.length + counterBytes;
+  return bytes;
 }
 
 /** Whether a token can hold it. */
