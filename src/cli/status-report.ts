@@ -3,7 +3,7 @@ import { createPlacement, ownedPartitions } from '../placement/preference-list.t
 import { inspect, type ReplicaReport } from '../replica/postgres/inspect.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { topologyOf } from '../topology/record.ts';
-import { parseRecord } from '../topology/topology-keeper.ts';
+import { parseRecord } from '../topology/record-codec.ts';
 import { askGateway, type GatewayAddress } from './graphql-client.ts';
 import { rangeFields, type RangeAnswer } from './topology-ranges.ts';
 

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { z } from 'zod';
-import { visible, type Cell } from '../causality/cell.ts';
+import type { Cell } from '../causality/cell.ts';
 import { Cluster } from '../consistency/cluster.ts';
 import { keyspaceDefaults, type Keyspace } from '../consistency/keyspaces/keyspace.ts';
 import { planOfSystem } from '../consistency/keyspaces/system-keyspace.ts';
@@ -13,7 +12,8 @@ import { majority } from '../placement/quorum.ts';
 import type { Decision } from '../paxos/proposer.ts';
 import type { CellRef } from '../replica/replica.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
-import { leaderRecordSchema, noElections, type LeaderRecord } from './leaders/election.ts';
+import { noElections, type LeaderRecord } from './leaders/election.ts';
+import { decode } from './record-codec.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 
 /** So soon after a change every gateway that is not cut off places keys by it. */
@@ -26,41 +26,6 @@ const place = { tenant: '$system', storageName: 'topology' } as const;
 export function holdsTheRecord({ tenant, storageName }: Omit<CellRef, 'key'>): boolean {
   return tenant === place.tenant && storageName === place.storageName;
 }
-
-const memberSchema = z.object({
-  id: z.string(),
-  zone: z.string().optional(),
-  seat: z.string().optional(),
-});
-
-const copiesSchema = z.record(z.string(), z.int()).optional();
-const rangeSchema = z.object({
-  from: z.string(),
-  point: z.int(),
-  isAutomatic: z.literal(true).optional(),
-});
-const rangesSchema = z.record(z.string(), z.array(rangeSchema)).optional();
-
-const recordSchema = z.object({
-  epoch: z.int(),
-  partitions: z.int(),
-  members: z.array(memberSchema),
-  copies: copiesSchema,
-  ranges: rangesSchema,
-  leaders: leaderRecordSchema.optional(),
-  change: z
-    .object({
-      plan: z.string(),
-      members: z.array(memberSchema),
-      copies: copiesSchema,
-      ranges: rangesSchema,
-      stage: z.enum(['JOINT', 'NEW']),
-      isPaused: z.boolean(),
-      isCancelled: z.boolean(),
-      lost: z.array(z.string()),
-    })
-    .optional(),
-});
 
 /**
  * The topology as all gateways agree on it: one record that lies on every member, read again twice a second and
@@ -193,25 +158,43 @@ export class TopologyKeeper {
   async #read(): Promise<TopologyRecord | undefined> {
     for (;;) {
       const { epoch } = this.#cluster.topology;
-      const placed = this.#place();
-      const plan = planOfSystem(this.#deps.clock, placed);
-      const { cell } = await (epoch === 0
-        ? readCovering(this.#deps, placed, {
-            // Any record will do, however old: the members that it names are asked next.
-            plan: { ...plan, need: 1, writeBack: false },
-            covers: (found) => decode(found) !== undefined,
-            silent: () => silentOf(placed),
-          })
-        : read(this.#deps, placed, plan));
-      const found = decode(cell);
-      // The members of an epoch choose the next record, and no later one.
-      const isChosen = !found || (epoch > 0 && found.epoch <= epoch + 1);
-      const record = isChosen ? found : await this.#usable(found);
+      const record = await this.#readAmongMembers(epoch).catch(async (error: unknown) => {
+        // Those of an epoch that is over may never make a quorum again: some are shut down, or keep a promise that no
+        // round can end behind the fence.
+        const later = this.#closedTo > epoch && epoch > 0 && (await this.#anyAfter(epoch));
+        if (!later) throw error;
+        return this.#confirmed(later);
+      });
       if (record) this.#adopt(record);
       // A record of a later epoch is read again, from a majority of the members that it names: these may hold a
       // still later one.
       if (!record || record.epoch <= epoch) return record;
     }
+  }
+
+  async #readAmongMembers(epoch: number): Promise<TopologyRecord | undefined> {
+    const placed = this.#place();
+    const plan = planOfSystem(this.#deps.clock, placed);
+    const found =
+      epoch === 0 ? await this.#anyAfter(0) : decode((await read(this.#deps, placed, plan)).cell);
+    // The members of an epoch choose the next record, and no later one.
+    const isChosen = !found || (epoch > 0 && found.epoch <= epoch + 1);
+    return isChosen ? found : this.#usable(found);
+  }
+
+  /** Any later record will do, from a single replica: the members that it names are asked next. */
+  async #anyAfter(epoch: number): Promise<TopologyRecord | undefined> {
+    const placed = this.#place();
+    const covers = (cell: Cell): boolean => (decode(cell)?.epoch ?? 0) > epoch;
+    const plan = { ...planOfSystem(this.#deps.clock, placed), need: 1, writeBack: false };
+    const silent = (): number => silentOf(placed);
+    const { cell } = await readCovering(this.#deps, placed, { plan, covers, silent });
+    return covers(cell) ? decode(cell) : undefined;
+  }
+
+  /** The highest fence of any replica, as they were last examined. */
+  get #closedTo(): number {
+    return Math.max(...this.#cluster.replicas.map(({ register }) => register.latest?.epoch ?? 0));
   }
 
   /**
@@ -220,8 +203,7 @@ export class TopologyKeeper {
    */
   #usable(found: TopologyRecord): Promise<TopologyRecord> {
     return this.#confirmed(found).catch((error: unknown) => {
-      const closedTo = this.#cluster.replicas.map(({ register }) => register.latest?.epoch ?? 0);
-      if (found.change && Math.max(...closedTo) < found.epoch) throw error;
+      if (found.change && this.#closedTo < found.epoch) throw error;
       return found;
     });
   }
@@ -289,14 +271,4 @@ function silentOf({ targets }: PlacedKey): number {
   if (targets.some(({ replica }) => (replica.register.latest?.epoch ?? 0) > 0))
     return targets.length;
   return Math.max(majority(targets.length), targets.length - 1);
-}
-
-/** The record as one replica has it; undefined where it has none. */
-export function decode(cell: Cell): TopologyRecord | undefined {
-  const [version] = visible(cell);
-  return version?.value ? parseRecord(version.value) : undefined;
-}
-
-export function parseRecord(text: string): TopologyRecord {
-  return recordSchema.parse(JSON.parse(text));
 }

@@ -49,3 +49,26 @@ test('a range that was read before a move repairs by the epoch of then, which fe
   expect(ref.epoch).toBe(1);
   expect(targets.map(({ replica }) => replica.id).toSorted()).toEqual(idsOf(1, 2, 3));
 });
+
+test.each([
+  ['is shut down, too', (replica) => replica.only('read', 'down')],
+  ['keeps a promise', (replica, ref) => replica.prepare(ref, 2 ** 52, { deadlineMs: Infinity })],
+])(
+  'a gateway that missed a move finds the present members when a former one is shut down, and another %s',
+  async (_, spoil) => {
+    const bench = new Bench(5, undefined, undefined, { share: 1, founders: idsOf(1, 2, 3) });
+    const old = bench.addGateway();
+    for (const { topology } of bench.gateways) await bench.run(topology.keeper.begin());
+    for (const loop of old.topology.loops) loop.stop();
+    old.cluster.refreshBy(async () => undefined);
+    await move(bench, 3, 4, 5);
+    const ref = { tenant: '$system', storageName: 'topology', key: 'current' };
+    bench.replica('replica-1').only('read', 'down');
+    await bench.run(Promise.resolve(spoil(bench.replica('replica-2'), ref)));
+    await bench.clock.advance(3_000);
+    expect(old.cluster.topology.epoch).toBe(1);
+    expect(await bench.run(old.topology.keeper.refresh())).toEqual(
+      bench.gateway.topology.keeper.known,
+    );
+  },
+);

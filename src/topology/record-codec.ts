@@ -1,0 +1,49 @@
+import { z } from 'zod';
+import { visible, type Cell } from '../causality/cell.ts';
+import { leaderRecordSchema } from './leaders/election.ts';
+import type { TopologyRecord } from './record.ts';
+
+const memberSchema = z.object({
+  id: z.string(),
+  zone: z.string().optional(),
+  seat: z.string().optional(),
+});
+
+const copiesSchema = z.record(z.string(), z.int()).optional();
+const rangeSchema = z.object({
+  from: z.string(),
+  point: z.int(),
+  isAutomatic: z.literal(true).optional(),
+});
+const rangesSchema = z.record(z.string(), z.array(rangeSchema)).optional();
+
+const recordSchema = z.object({
+  epoch: z.int(),
+  partitions: z.int(),
+  members: z.array(memberSchema),
+  copies: copiesSchema,
+  ranges: rangesSchema,
+  leaders: leaderRecordSchema.optional(),
+  change: z
+    .object({
+      plan: z.string(),
+      members: z.array(memberSchema),
+      copies: copiesSchema,
+      ranges: rangesSchema,
+      stage: z.enum(['JOINT', 'NEW']),
+      isPaused: z.boolean(),
+      isCancelled: z.boolean(),
+      lost: z.array(z.string()),
+    })
+    .optional(),
+});
+
+/** The record as one replica has it; undefined where it has none. */
+export function decode(cell: Cell): TopologyRecord | undefined {
+  const [version] = visible(cell);
+  return version?.value ? parseRecord(version.value) : undefined;
+}
+
+export function parseRecord(text: string): TopologyRecord {
+  return recordSchema.parse(JSON.parse(text));
+}
