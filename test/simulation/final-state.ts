@@ -55,6 +55,20 @@ export function leftovers(
   );
 }
 
+/** Whether a restore has brought back to a member what had moved away from it: that is not the mover's to clear. */
+export function hasRestoredStrays(world: World, keyspace: Keyspace): boolean {
+  const members = world.gateways[0]!.assembled.cluster.members.map(({ id }) => id);
+  return world.servers.some(
+    ({ id, broughtBack }) =>
+      members.includes(id) &&
+      broughtBack.size > 0 &&
+      rowsOf(world, keyspace, id).some(
+        ({ key, isOwner }) =>
+          !isOwner && broughtBack.has([keyspace.tenant, keyspace.storageName, key].join('\0')),
+      ),
+  );
+}
+
 function rowsOf(
   world: World,
   keyspace: Keyspace,

@@ -7,6 +7,7 @@ import { Moves } from './world/moves.ts';
 import { Nemesis } from './world/nemesis.ts';
 import { Stuck } from './world/schedule.ts';
 import { World } from './world/world.ts';
+import { hasRestoredStrays } from './final-state.ts';
 
 /** One run, from its seed. */
 export interface RunOptions {
@@ -86,10 +87,20 @@ async function live(scenario: Scenario, world: World): Promise<void> {
   // A fault that was about to end may have begun after the calm.
   world.calm();
   await moves.settle();
+  if (scenario.movesEveryMs !== undefined && !scenario.withoutAntiEntropy)
+    await leadRestoredStrays(world);
   if (scenario.healsWithinMs !== undefined) await world.sleep(scenario.healsWithinMs);
   else if (!scenario.withoutAntiEntropy) await repair.settle();
   if (!scenario.afterwards) return;
   world.afterwards();
   await scenario.afterwards(world);
   if (!scenario.withoutAntiEntropy) await repair.settle();
+}
+
+/** The gateways' own anti-entropy, which most scenarios switch off, finds such rows; hints then take them away. */
+async function leadRestoredStrays(world: World): Promise<void> {
+  if (!world.keyspaces.some((keyspace) => hasRestoredStrays(world, keyspace))) return;
+  const { repair } = world.gateways[0]!.assembled;
+  for (const keyspace of await repair.keyspaces()) await repair.antiEntropy.pass(keyspace, {});
+  await world.sleep(30_000);
 }
