@@ -491,6 +491,7 @@ export const controls: readonly Control[] = [
     name: 'the last event before a reconnect is lost',
     scenario: 'changes',
     within: 50,
+    caughtBy: 4,
     defects: () => ({ feed: unsteadyFeed }),
   },
   {
@@ -501,9 +502,9 @@ export const controls: readonly Control[] = [
   },
   {
     name: 'the log is read past the oldest running transaction',
-    scenario: 'changes',
+    scenario: 'changes-of-keys',
     within: 200,
-    caughtBy: 139,
+    caughtBy: 24,
     defects: () => ({ log: readingPastTheOldestRunning }),
   },
   {
@@ -517,6 +518,7 @@ export const controls: readonly Control[] = [
     name: 'what was not followed at the first read of a log is never sent',
     scenario: 'changes-of-keys',
     within: 60,
+    caughtBy: 18,
     defects: () => ({ log: withTheFirstSieve }),
   },
   {

@@ -43,7 +43,7 @@ const atOnceIn = (scenario: string, caughtBy: number): Control => ({
 
 /** Controls of changes of the topology; the storms themselves have theirs without them. */
 export const movingControls: readonly Control[] = [
-  atOnceIn('quorum-moving', 3),
+  atOnceIn('quorum-moving', 6),
   {
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
@@ -55,14 +55,14 @@ export const movingControls: readonly Control[] = [
     name: 'a key in two places is read and written as if it were in one',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 9,
+    caughtBy: 3,
     defects: () => ({ store: countingAsEver }),
   },
   {
     name: 'a row that was emptied goes on under its old name',
     scenario: 'single-moving',
     within: 100,
-    caughtBy: 1,
+    caughtBy: 65,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
@@ -72,6 +72,6 @@ export const movingControls: readonly Control[] = [
     caughtBy: 1,
     defects: () => ({ operator: leavingOneOut }),
   },
-  atOnceIn('linearizable-moving', 24),
-  atOnceIn('range-moving', 5),
+  atOnceIn('linearizable-moving', 22),
+  atOnceIn('range-moving', 3),
 ];
