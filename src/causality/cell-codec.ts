@@ -173,7 +173,7 @@ function decodeSiblings(text: string): Sibling[] {
   const siblings: Sibling[] = [];
   for (let at = 1; at < text.length - 1;) {
     const [sibling, end] = plainSibling(text, at) ?? siblingAt(text, at);
-    // A list that was pushed to has room for sixteen more.
+    // Most cells have one version, and `push` would allocate room for sixteen more.
     if (at === 1 && end + 2 === text.length) return [sibling];
     siblings.push(sibling);
     at = end + 2; // past "}" and "," (or the closing "]")

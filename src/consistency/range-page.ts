@@ -245,6 +245,7 @@ function sessionAfter(
 ): Session {
   // A page at ONE promises nothing to go back on.
   if (!plan.writeBack) return session;
+  // Not `flatMap`, which costs several times as much for each row.
   const versions: Sibling[] = [];
   for (const { cell } of shown.rows) versions.push(...cell.siblings);
   return inherit(onQuorum(session, listedWithin(session, shown)), versions);

@@ -214,7 +214,7 @@ export class Subscription<T> implements Subscriber {
   #tellOffered(step: Step & { kind: 'change' }, offered: Offered): void {
     const { replica, early, change } = step;
     const emissions = offered.kind === 'emit' ? offered.emissions : [];
-    // It may confirm a state later on, and no cursor leads back to it.
+    // A report that was pulled ahead may confirm a state later on, and no cursor leads back to it.
     if (early && this.#options.seen.waits) this.#links.learnt(newestOf(change.cell));
     const last = early ? undefined : emissions.at(-1);
     for (const emission of emissions) {

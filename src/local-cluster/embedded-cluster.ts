@@ -142,6 +142,7 @@ function prepare({ clock, log, settings, fill }: EmbeddedOptions, wanted: Member
   const onLost = (how: string): void =>
     log.warn({ replica: id, how }, `the Postgres of ${id} is gone; the next start brings it back`);
   const common = { id, directory, logFile, clock, onLost, program: binaries.postgres };
+  // Spares three processes a replica; earlier versions refuse the setting.
   const withoutIoWorkers = binaries.major >= 18 ? { io_method: 'sync' } : {};
   const own = { ...smallMachine, ...withoutIoWorkers, cluster_name: id, ...settings };
   const user = inDirectory(wanted.directory, () => ownerOf(directory)) ?? preferred;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { visible, type Cell } from '../causality/cell.ts';
+import { decoder } from '../consistency/keyspaces/system-records.ts';
 import { leaderRecordSchema } from './leaders/election.ts';
 import type { TopologyRecord } from './record.ts';
 
@@ -39,10 +39,7 @@ const recordSchema = z.object({
 });
 
 /** The record as one replica has it; undefined where it has none. */
-export function decode(cell: Cell): TopologyRecord | undefined {
-  const [version] = visible(cell);
-  return version?.value ? parseRecord(version.value) : undefined;
-}
+export const decode = decoder<TopologyRecord>(recordSchema);
 
 export function parseRecord(text: string): TopologyRecord {
   return recordSchema.parse(JSON.parse(text));

@@ -254,6 +254,7 @@ describe('QUORATE_POSTGRES_BIN', () => {
     );
   }
 
+  // Skipped, and reported as skipped, where Debian's `postgresql` is not installed.
   (debianBinaries ? test : test.skip)('runs the Postgres that is installed there', async () => {
     const cluster = await startWith(debianBinaries);
     undo.push(() => cluster.stop());
