@@ -4,16 +4,13 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type * as graphql from 'graphql';
 import pg from 'pg';
-import {
-  keepNewestCells,
-  readCells,
-  type Statement,
-} from '../../src/replica/postgres/statements/statements.ts';
+import { readCells, type Statement } from '../../src/replica/postgres/statements/statements.ts';
 import {
   rowMark,
   scanCells,
   sumCells,
 } from '../../src/replica/postgres/statements/scan-statements.ts';
+import { keepNewestCells } from '../../src/replica/postgres/statements/write-statements.ts';
 import { migrate } from '../../src/replica/postgres/migrate.ts';
 import { fieldMark } from '../../src/replica/postgres/rows.ts';
 import { silentLog } from '../../src/runtime/log.ts';

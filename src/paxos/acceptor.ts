@@ -2,7 +2,7 @@ import { following, proposerOf, roundsBetween } from '../causality/ballot.ts';
 import { isReservation } from './reservation.ts';
 
 /**
- * THE ACCEPTOR'S RULES, as pure conditions. Postgres has them in SQL (replica/postgres/statements/statements),
+ * THE ACCEPTOR'S RULES, as pure conditions. Postgres has them in SQL (replica/postgres/statements/write-statements),
  * the memory replica calls them.
  * Source: Rystsov, "CASPaxos: Replicated State Machines without logs", 2018; docs/design/consensus.md.
  */

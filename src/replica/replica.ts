@@ -107,7 +107,8 @@ export interface SwapRequest {
 
 /**
  * - `swapped`: `next` is durably there.
- * - `mismatch`: nothing was written; `current` is what is there instead.
+ * - `mismatch`: nothing was written; `current` is what is there instead. It can be the expected cell, where another
+ *   caller wrote the row at the same moment: the swap may then be repeated.
  * - `promised`: nothing was written, because `next` would advance π below the row's promise (rule
  *   A).
  */

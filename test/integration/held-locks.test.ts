@@ -67,7 +67,7 @@ const valuesOf = async (key: string) =>
     ({ value }) => value,
   );
 
-// The guard is in `judged` (replica/postgres/statements/statements): a statement reads the time when it has its rows, not when it begins. The two
+// The guard is in `lockedCalls` (replica/postgres/statements/locked-calls): a statement reads the time when it has its rows, not when it begins. The two
 // swaps go in one statement, whose connection stays open because the first still has time. Without `all_locked` the ghost appears.
 test('a swap that had to wait for its row until after its deadline changes nothing, though its statement goes on', async () => {
   await put('everywhere', '"before"');

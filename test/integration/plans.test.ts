@@ -3,9 +3,9 @@ import pg from 'pg';
 import {
   keepNewestCells,
   prepareBallots,
-  readCells,
   swapCells,
-} from '../../src/replica/postgres/statements/statements.ts';
+} from '../../src/replica/postgres/statements/write-statements.ts';
+import { readCells } from '../../src/replica/postgres/statements/statements.ts';
 import {
   rowMark,
   scanCells,
@@ -49,7 +49,7 @@ const written = [
 ];
 const swapped = [
   ...written,
-  ...['int8[]', 'text[]', 'text[]', 'int8[]', 'bool[]', 'int[]', 'int8[]', 'int8', 'bool[]'],
+  ...['int8[]', 'text[]', 'text[]', 'int8[]', 'bool[]', 'int[]', 'int8[]', 'bool[]', 'int8'],
 ];
 const statements = [
   [readCells, [...address, 'bool[]']],
@@ -80,7 +80,7 @@ test('what has ended is looked up by its time', async () => {
     );
     await client.query('deallocate ended');
     const plan = rows.map((row) => row['QUERY PLAN']).join('\n');
-    expect(plan).toMatch(/Index Scan using cells_ending on cells/);
+    expect(plan).toMatch(/Index Scan using cells_by_end on cells/);
   }
 });
 
@@ -156,7 +156,7 @@ test.each([
   const put = (nth: number) => {
     const gone = goneAt[nth % 2] ?? 'null';
     const state = `'{[]}', '{${nth}}', '{${nth + 1}}', '{""}', '{1e15}', '{5}', '{${gone}}'`;
-    const terms = `'{0}', '{""}', '{""}', '{${nth}}', '{f}', '{null}', '{0}', 9, '{f}'`;
+    const terms = `'{0}', '{""}', '{""}', '{${nth}}', '{f}', '{null}', '{0}', '{f}', 9`;
     return client.query(`execute swapped ('{t}', '{hot}', '{key}', ${state}, ${terms})`);
   };
   const counts = async () => {

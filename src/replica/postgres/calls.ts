@@ -24,13 +24,8 @@ import { charsOf } from '../traffic.ts';
 import { alone, byPosition, placed, sizeOfChars, type CallKind } from './batching/call-kind.ts';
 import type { Connection, Row } from './connection.ts';
 import { cellsIn, storedCell } from './rows.ts';
-import {
-  areYouThere,
-  keepNewestCells,
-  prepareBallots,
-  readCells,
-  swapCells,
-} from './statements/statements.ts';
+import { areYouThere, readCells } from './statements/statements.ts';
+import { keepNewestCells, prepareBallots, swapCells } from './statements/write-statements.ts';
 
 /**
  * A call as the batcher carries it. Deadlines are on our monotonic clock; they are translated when
@@ -90,8 +85,8 @@ export function callKinds(clock: Clock) {
         calls.map(({ request }) => request.acceptedBy !== undefined),
         calls.map(emptiedOf),
         calls.map(({ request }) => request.promises ?? 0),
-        oldestOf(calls),
         calls.map(({ request }) => request.retires === true),
+        oldestOf(calls),
       ],
       replies: byPosition(swapReply),
     } satisfies CallKind<SwapCall, SwapResult>,

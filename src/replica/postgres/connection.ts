@@ -55,7 +55,7 @@ const settings = {
   read: { ...planned, enable_sort: 'off', statement_timeout: 30_000 },
   write: {
     ...{ ...durable, ...looksAgain, ...planned, statement_timeout: 30_000, lock_timeout: 5_000 },
-    ...{ enable_hashjoin: 'off', enable_mergejoin: 'off' },
+    ...{ enable_hashjoin: 'off', enable_mergejoin: 'off', enable_tidscan: 'on' },
     // What a statement keeps of a large cell, several times over, must not go to its disk.
     work_mem: '64MB',
   },

@@ -44,6 +44,11 @@ const elementTypes: Readonly<Record<string, ElementType>> = {
       value.length > shortChars ? Buffer.byteLength(value) : 3 * value.length,
     write: writeText,
   },
+  int4: {
+    oid: 23,
+    bytesOf: () => 4,
+    write: (into, value: number, at) => into.writeInt32BE(value, at),
+  },
   int8: {
     oid: 20,
     bytesOf: () => 8,

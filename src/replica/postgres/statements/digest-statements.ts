@@ -1,5 +1,6 @@
 import { leafFactors, wholeRing, type Dealing } from '../../buckets.ts';
 import type { BucketRequest, DigestScope } from '../../digest-source.ts';
+import { address, batchOf, itsCell } from './batch-input.ts';
 import type { Statement } from './statements.ts';
 
 /**
@@ -130,10 +131,13 @@ export const rowsWithoutToken: Statement = {
 export const fillTokens: Statement = {
   name: 'quorate_fill_tokens',
   text: `
-    with filled as (
+    with locked as materialized (
+      select i.*, (select c.ctid from cells c where ${itsCell} for update) as place
+      from ${batchOf({ ...address, token: 'int8', gone_at: 'int8', digest: 'int8' })}
+    ),
+    filled as (
       update cells c set token = i.token, gone_at = case when c.digest = i.digest then i.gone_at else c.gone_at end
-      from unnest($1::text[], $2::text[], $3::text[], $4::int8[], $5::int8[], $6::int8[]) as i (tenant, keyspace, key, token, gone_at, digest)
-      where c.tenant = i.tenant and c.keyspace = i.keyspace and c.key = i.key and c.token is null
+      from locked i where c.ctid = i.place and (c.token is null) is true
       returning 1)
     select count(*)::int from filled`,
 };

@@ -1,9 +1,10 @@
+import { address, batchOf } from './batch-input.ts';
 import { closedBefore, unlessClosed, type Statement } from './statements.ts';
 
 /**
  * Every SQL text about hints. What keeps, takes or removes one carries a deadline in the replica's
- * own time, as in `statements.ts`: a hint that a frozen server stored hours later could bring back
- * what has been deleted and forgotten since.
+ * own time: a hint that a frozen server stored hours later could bring back what has been deleted and
+ * forgotten since. Rows are found by a subquery and changed by their place, for the reason of `itsCell`.
  */
 
 /** One row for each hint. One that is there already is the same cell: only its time is new, if it is longer. */
@@ -35,26 +36,23 @@ export const putHints: Statement = {
 export const claimHints: Statement = {
   name: 'quorate_claim_hints',
   text: `
-    with open as materialized (
-      select target, tenant, keyspace, key, digest from hints
+    update hints h set claimed_by = $3, claimed_until = clock_timestamp() + $4::float8 * interval '1 millisecond'
+    where ctid = any (array(
+      select ctid from hints
       where target = $1 and expires_at > clock_timestamp()
         and (claimed_until is null or claimed_until <= clock_timestamp())
         and extract(epoch from clock_timestamp()) * 1000 < $5::float8
-      order by tenant, keyspace, key, digest limit $2 for update skip locked
-    )
-    update hints h set claimed_by = $3, claimed_until = clock_timestamp() + $4::float8 * interval '1 millisecond'
-    from open o
-    where h.target = o.target and h.tenant = o.tenant and h.keyspace = o.keyspace and h.key = o.key and h.digest = o.digest
+      order by tenant, keyspace, key, digest limit $2 for update skip locked))
     returning h.tenant, h.keyspace, h.key, h.digest, h.stamp, h.epoch, h.siblings, h.context, h.digest, 0, h.outcomes`,
 };
 
 export const removeHints: Statement = {
   name: 'quorate_remove_hints',
   text: `
-    delete from hints h
-    using unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::int8[]) as i (target, tenant, keyspace, key, digest)
-    where h.target = i.target and h.tenant = i.tenant and h.keyspace = i.keyspace and h.key = i.key and h.digest = i.digest
-      and h.claimed_by = $6 and extract(epoch from clock_timestamp()) * 1000 < $7::float8`,
+    delete from hints where ctid = any (array(
+        select (select h.ctid from hints h where (h.target, h.tenant, h.keyspace, h.key, h.digest) = (i.target, i.tenant, i.keyspace, i.key, i.digest))
+        from ${batchOf({ target: 'text', ...address, digest: 'int8' })}))
+      and claimed_by = $6 and extract(epoch from clock_timestamp()) * 1000 < $7::float8`,
 };
 
 export const countHints: Statement = {
@@ -80,10 +78,10 @@ export const expireHints: Statement = {
   name: 'quorate_expire_hints',
   text: `
     with gone as (
-      delete from hints where (target, tenant, keyspace, key, digest) in (
-        select target, tenant, keyspace, key, digest from hints
-        where expires_at <= clock_timestamp() and (claimed_until is null or claimed_until <= clock_timestamp())
-        order by expires_at limit $1 for update skip locked)
+      delete from hints where ctid = any (array(
+        select ctid from hints
+        where expires_at <= (select clock_timestamp()) and (claimed_until is null or claimed_until <= clock_timestamp())
+        order by expires_at limit $1 for update skip locked))
       returning 1)
     select count(*)::int from gone`,
 };

@@ -1,3 +1,4 @@
+import { batchOf } from './batch-input.ts';
 import { answering, type Statement } from './statements.ts';
 
 /** Between two rows of a page. See `scanCells`. */
@@ -12,7 +13,8 @@ interface Stretch {
 /**
  * Pages of key ranges, one for every call: bounds, never LIKE; bytes, never a locale. Each is cut at its
  * bytes here, so that the rest is never sent; `octet_length` does not fetch what lies in TOAST, and what
- * is left out by `filter` is not put together. `found` counts the rows before that cut.
+ * is left out is not put together (by `case`: with `filter` Postgres sorts the rows again).
+ * `found` counts the rows before that cut.
  *
  * A page comes as one text, and not as a row a cell: what a row takes on its way, at both ends, is more
  * than what is in it, and pages that are equal are seen to be by comparing two texts. No field can hold
@@ -20,14 +22,14 @@ interface Stretch {
  * stands but white space.
  */
 export function scanCells(what: Stretch): Statement {
-  const page = `string_agg(concat_ws(E'\\x1f', digest, promised, emptied, to_json(key), siblings, context, outcomes), E'\\x1e' order by ${orderOf(what)})`;
+  const page = `string_agg(case when ${fits} then concat_ws(E'\\x1f', digest, promised, emptied, to_json(key), siblings, context, outcomes) end, E'\\x1e' order by ${orderOf(what)})`;
   return {
     name: `quorate_scan_${nameOf(what)}`,
     text: `
-    select i.n::int, ${answering}, p.found, p.page, p.sum
+    select i.n, ${answering}, p.found, p.page, p.sum
     from ${input(what, 'summed')}
     cross join lateral (
-      select count(*)::int as found, ${page} filter (where ${fits}) as page, ${sumOf(`i.summed and (${fits})`)} as sum
+      select count(*)::int as found, ${page} as page, ${sumOf(`i.summed and (${fits})`)} as sum
       from ${rowsOf(what)}
     ) p`,
   };
@@ -41,7 +43,7 @@ export function sumCells(what: Stretch): Statement {
   return {
     name: `quorate_sum_${nameOf(what)}`,
     text: `
-    select i.n::int, ${answering}, p.found, p.found > 1 and p.bytes > i.room, p.sum
+    select i.n, ${answering}, p.found, p.found > 1 and p.bytes > i.room, p.sum
     from ${input(what)}
     cross join lateral (
       select count(*)::int as found, max(bytes) as bytes, ${sumOf(fits)} as sum
@@ -86,18 +88,11 @@ function rowsOf({ reverse, bounded }: Stretch): string {
 
 /** Bounds come last but for what only one of the statements asks. */
 function input({ bounded }: Stretch, more?: 'summed'): string {
-  const columns = [
-    ...['tenant', 'keyspace', 'low'].map((name) => [name, 'text']),
-    ...[
-      ['most', 'int4'],
-      ['room', 'int8'],
-    ],
-    ...(bounded ? [['high', 'text']] : []),
-    ...(more ? [[more, 'bool']] : []),
-  ];
-  const arrays = columns.map(([, type], at) => `$${at + 1}::${type}[]`).join(', ');
-  const names = columns.map(([name]) => name).join(', ');
-  return `replica r cross join unnest(${arrays}) with ordinality as i (${names}, n)`;
+  return `replica r cross join ${batchOf({
+    ...{ tenant: 'text', keyspace: 'text', low: 'text', most: 'int4', room: 'int8' },
+    ...(bounded && { high: 'text' }),
+    ...(more && { [more]: 'bool' }),
+  })}`;
 }
 
 function orderOf({ reverse }: Pick<Stretch, 'reverse'>): string {

@@ -1,4 +1,6 @@
-import { closedBefore, unlessClosed, type Statement } from './statements.ts';
+import { address } from './batch-input.ts';
+import { lockedCalls } from './locked-calls.ts';
+import { closedBefore, type Statement } from './statements.ts';
 
 /** The SQL of letting go of deletions, and of the ledger of repairs. A row that holds nothing has `gone_at` 0. */
 
@@ -16,38 +18,28 @@ export function goneKeys(more: boolean): Statement {
 /**
  * Forgets cells that still have the expected digest. A row that was promised to a ballot, or that
  * consensus has written, stays behind empty with its promise: an older ballot must go on being
- * refused. So does one that was handed over, with how often it was. Locks and deadline as in `judged` of the writing statements.
+ * refused. So does one that was handed over, with how often it was.
  */
 export const collectCells: Statement = {
   name: 'quorate_collect',
   text: `
-    with locked as materialized (
-      select 1 from unnest($1::text[], $2::text[], $3::text[]) with ordinality as i (tenant, keyspace, key, n)
-      join cells c on c.tenant = i.tenant and c.keyspace = i.keyspace and c.key = i.key
-      order by i.n for update of c
-    ),
-    judged as materialized (
-      select i.*, ${unlessClosed('extract(epoch from clock_timestamp()) * 1000 < i.deadline', '$7')} as in_time
-      from (select count(*) from locked) as all_locked cross join replica r
-      cross join unnest($1::text[], $2::text[], $3::text[], $4::int8[], $5::float8[], $6::bool[]) with ordinality
-        as i (tenant, keyspace, key, expected, deadline, handed_over, n)
-    ),
+    with ${lockedCalls({ ...address, expected: 'int8', deadline: 'float8', handed_over: 'bool' })},
     emptied as (
       update cells c set siblings = '[]', context = '{}', digest = 0, stamp = '', outcomes = '', gone_at = 0, retired_at = 0,
-        promised = greatest(c.promised, c.pi), pi = 0, emptied = c.emptied + j.handed_over::int, updated_at = clock_timestamp()
-      from judged j
-      where c.tenant = j.tenant and c.keyspace = j.keyspace and c.key = j.key and c.digest = j.expected and j.in_time
-        and (c.promised > 0 or c.pi > 0 or c.emptied > 0 or j.handed_over)
-      returning j.n
+        promised = greatest(c.promised, c.pi), pi = 0, emptied = c.emptied + i.handed_over::int, updated_at = clock_timestamp()
+      from calls i
+      where c.ctid = i.place and c.digest = i.expected and i.in_time
+        and (c.promised > 0 or c.pi > 0 or c.emptied > 0 or i.handed_over)
+      returning i.n
     ),
     removed as (
-      delete from cells c using judged j
-      where c.tenant = j.tenant and c.keyspace = j.keyspace and c.key = j.key and c.digest = j.expected and j.in_time
-        and c.promised = 0 and c.pi = 0 and c.emptied = 0 and not j.handed_over
-      returning j.n
+      delete from cells c using calls i
+      where c.ctid = i.place and c.digest = i.expected and i.in_time
+        and c.promised = 0 and c.pi = 0 and c.emptied = 0 and not i.handed_over
+      returning i.n
     )
-    select j.n::int, j.n in (select n from emptied union all select n from removed), j.in_time, case when j.in_time is null then ${closedBefore} end
-    from judged j`,
+    select n, n in (select n from emptied union all select n from removed), in_time, case when in_time is null then ${closedBefore} end
+    from calls`,
 };
 
 /** A pass that is over begins anew when it is due; one that is not goes on where it was left. */

@@ -1,0 +1,119 @@
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { emptyCell } from '../../src/causality/cell.ts';
+import { callKinds, readKind } from '../../src/replica/postgres/calls.ts';
+import { connect } from '../../src/replica/postgres/connection.ts';
+import * as digests from '../../src/replica/postgres/digest-calls.ts';
+import { hintKinds } from '../../src/replica/postgres/hint-calls.ts';
+import { endedKind, retireKind } from '../../src/replica/postgres/retirement-calls.ts';
+import { inKind, outKind } from '../../src/replica/postgres/row-copy-calls.ts';
+import { scanKind, sumKind } from '../../src/replica/postgres/scan-calls.ts';
+import { systemClock as clock } from '../../src/runtime/clock.ts';
+import { startTestCluster } from '../support/cluster.ts';
+
+/**
+ * A session plans a statement once, and keeps the plan while the table grows: a new replica plans while it is empty,
+ * and is then filled. Whatever the planner knew, a call must read about the rows that it asks for.
+ */
+const grownTo = 4_000;
+const rowsMax = 300;
+
+const scope = { tenant: 't', storageName: 'k' };
+const ref = { ...scope, key: 'key-3999' };
+const deadlineMs = clock.monotonicMs() + 3_600_000;
+const tokens = { from: 3_990, to: 4_010 };
+const page = { ...scope, from: 'key-3', reverse: false, limit: 10, bytes: 1e6 };
+const written = { ref, next: emptyCell, stamp: 'z', deadlineMs };
+const hint = { target: 'r2', ref, digest: 1n };
+const copied = [[ref.key], ['[]'], ['{}'], [1], [''], [0], [''], [1], [null]];
+const { swap, keepNewest, prepare } = callKinds(clock);
+const hints = hintKinds(clock);
+
+const calls = {
+  read: [readKind, { refs: [ref] }],
+  swap: [swap, { ...written, request: { expected: 1n } }],
+  'swap that loses': [swap, { ...written, request: { expected: 2n } }],
+  keepNewest: [keepNewest, written],
+  prepare: [prepare, { ref, ballot: 4_097, deadlineMs }],
+  scan: [scanKind(page), page],
+  sum: [sumKind(page), page],
+  buckets: [digests.bucketsKind({ ...scope, tokens, dealing: { arcs: 256 } })],
+  keyDigests: [digests.keysKind({ ...scope, tokens: [tokens], limit: 10 })],
+  copyOut: [outKind({ ...scope, tokens, limit: 10, bytes: 1e6 })],
+  copyIn: [inKind({ ...scope, columns: copied }, { clock, deadlineMs, epoch: 1 })],
+  withoutToken: [digests.withoutTokenKind(10)],
+  fillTokens: [digests.fillKind([['t'], ['k'], [ref.key], [1], [null], [1]])],
+  gone: [digests.goneKind({ ...scope, beforeMs: 9, limit: 10 })],
+  ended: [endedKind({ byMs: 9, limit: 10 })],
+  retire: [retireKind(clock), { ref, ended: { digest: 1n, hasExpired: true }, deadlineMs }],
+  collect: [digests.collectKind(clock), { ref, expected: 1n, isHandedOver: true, deadlineMs }],
+  findHint: [hints.find, ref],
+  claimHints: [hints.claim, { what: { ...hint, limit: 10, owner: 'g', claimMs: 9 }, deadlineMs }],
+  removeHints: [hints.remove, { what: { hints: [hint], owner: 'g' }, deadlineMs }],
+  expireHints: [hints.expire, 10],
+};
+
+const fill = (from, to) => `
+  insert into cells (tenant, keyspace, key, siblings, context, digest, token, gone_at)
+  select 't', 'k', 'key-' || n, '[]', '{}', 1, n, 7 from generate_series(${from}, ${to}) n;
+  insert into hints (target, tenant, keyspace, key, digest, siblings, context, outcomes, stamp, epoch, bytes, expires_at)
+  select 'r2', 't', 'k', 'key-' || n, 1, '[]', '{}', '', '', 1, 4, now() + interval '1 day' from generate_series(${from}, ${to}) n`;
+
+let cluster;
+beforeAll(async () => {
+  cluster = await startTestCluster({ replicas: 1, settings: { autovacuum: 'off' } });
+});
+afterAll(() => cluster.stop());
+
+const sql = (text) => cluster.query(cluster.replicas[0].id, text);
+const open = (lane) =>
+  connect({ url: cluster.replicas[0].url, clock, connectMs: 5_000, lane, onLost: () => undefined });
+
+const counted = {
+  name: 'counted',
+  text: `select sum(pg_stat_get_xact_tuples_returned(oid))::int from pg_class where relname ~ '^(cells|hints)'`,
+};
+
+/** Rows and entries of indexes that a statement goes through; it leaves no trace. */
+async function rowsRead(connection, statement, values) {
+  await connection.run({ name: 'begin', text: 'begin' }, []);
+  const [[before]] = await connection.run(counted, []);
+  await connection.run(statement, values);
+  const [[after]] = await connection.run(counted, []);
+  await connection.run({ name: 'rollback', text: 'rollback' }, []);
+  return after - before;
+}
+
+describe.each([
+  ['never analysed', undefined],
+  ['analysed without rows', 0],
+  ['analysed with one row', 1],
+  ['analysed with 8 rows', 8],
+  ['analysed with 200 rows', 200],
+])('by the plans of tables that were %s', (_, rows) => {
+  const lanes = {};
+  const run = ([kind, call]) => {
+    const connection = kind.writes ? lanes.write : lanes.read;
+    return rowsRead(connection, kind.statement, kind.values([call], connection));
+  };
+  const joined = {
+    name: 'joined',
+    text: `select count(c.key) from (select unnest($1::text[]) as key) i full join cells c on c.key = i.key`,
+  };
+
+  beforeAll(async () => {
+    await sql('truncate cells, hints');
+    if (rows !== undefined) await sql(`${fill(1, rows)}; analyze cells, hints`);
+    Object.assign(lanes, { read: await open('read'), write: await open('write') });
+    for (const call of Object.values(calls)) await run(call);
+    await sql(fill((rows ?? 0) + 1, grownTo));
+  });
+  afterAll(() => Promise.all([lanes.read.close(), lanes.write.close()]));
+
+  test.each(Object.keys(calls))('%s reads few rows once they have grown', async (name) => {
+    expect(await run(calls[name])).toBeLessThan(rowsMax);
+  });
+
+  test('control: a join that reads the table is counted', async () => {
+    expect(await rowsRead(lanes.read, joined, [[ref.key]])).toBeGreaterThanOrEqual(grownTo);
+  });
+});
