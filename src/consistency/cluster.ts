@@ -6,7 +6,7 @@ import type { PlacedRange } from '../coordinator/range/range-report.ts';
 import { StoreError } from '../errors.ts';
 import { everyMember, type Topology } from '../placement/membership.ts';
 import { extraOf } from '../placement/joint-placement.ts';
-import { createPlacement, type Placement } from '../placement/preference-list.ts';
+import type { Placement } from '../placement/placement.ts';
 import { majority } from '../placement/quorum.ts';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
@@ -14,6 +14,7 @@ import { clusterView, type HintsFor } from './cluster-view.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { Leads } from './leads.ts';
 import { levels } from './levels.ts';
+import { placementsOf, type Placements } from './placements.ts';
 import { policies } from './policies.ts';
 import type { ClusterView } from './store.ts';
 
@@ -22,11 +23,7 @@ export class Cluster {
   readonly leads: Leads;
   #topology: Topology;
   #replicas: ReadonlyMap<string, GuardedReplica>;
-  /**
-   * A keyspace is a value that changes only by being read anew, so what is computed from it can
-   * hang on it, as long as the topology is the same.
-   */
-  #placements = new WeakMap<Keyspace, Placement>();
+  #placements: Placements;
   /** Called when data has come to other replicas. */
   #moved: () => void = () => undefined;
   /** Looks for a newer topology. */
@@ -48,6 +45,7 @@ export class Cluster {
   ) {
     this.leads = new Leads(zone);
     this.#topology = topology;
+    this.#placements = placementsOf(topology);
     this.#hintsFor = hintsFor;
     this.#replicas = new Map(replicas.map((replica) => [replica.id, replica]));
   }
@@ -59,10 +57,12 @@ export class Cluster {
   /** From now on keys lie where this topology has them; an older one changes nothing. */
   adopt(topology: Topology): void {
     if (topology.epoch <= this.#topology.epoch) return;
+    const { move } = this.#topology;
     // Data may have moved in epochs that this gateway has not heard of.
-    const hasMoved = this.#topology.move !== undefined || topology.epoch > this.#topology.epoch + 1;
+    const hasMoved =
+      (move !== undefined && move.stage !== 'FILL') || topology.epoch > this.#topology.epoch + 1;
     this.#topology = topology;
-    this.#placements = new WeakMap();
+    this.#placements = placementsOf(topology);
     if (hasMoved) this.#moved();
   }
 
@@ -209,7 +209,7 @@ export class Cluster {
 
   /** A keyspace as repair sees it. */
   repairView(keyspace: Keyspace): RepairKeyspace {
-    const placement = this.#placementOf(keyspace);
+    const placement = this.#placementOf(keyspace, 'holding');
     return {
       tenant: keyspace.tenant,
       name: keyspace.name,
@@ -240,17 +240,10 @@ export class Cluster {
   }
 
   /** Errors: QUORUM_UNAVAILABLE while this gateway has not read the topology. */
-  #placementOf(keyspace: Keyspace): Placement {
+  #placementOf(keyspace: Keyspace, of: keyof Placements = 'serving'): Placement {
     // The configuration may name replicas that hold nothing yet, and to be told nothing there is no answer.
     if (this.#topology.epoch === 0 && keyspace.replicationFactor !== Infinity) throw notRead();
-    const known = this.#placements.get(keyspace);
-    if (known) return known;
-    const placement = createPlacement(this.#topology, {
-      ...keyspace,
-      id: `${keyspace.tenant}/${keyspace.storageName}`,
-    });
-    this.#placements.set(keyspace, placement);
-    return placement;
+    return this.#placements[of](keyspace);
   }
 
   /** The replicas that own a part of these partitions, and in which groups. */

@@ -14,10 +14,12 @@ export interface Member {
 }
 
 /**
- * What a move has come to. JOINT: a key lies where it lay and where it will lie, and a quorum is formed in
- * each of the two. NEW: it lies in its new place; what is left in the old one is being cleared away.
+ * What a move has come to. FILL: a key lies where it lay, and is copied to replicas that no request asks yet.
+ * JOINT: it lies in both places, and a quorum is formed in each. NEW: it lies in its new place; what is left in the
+ * old one is being cleared away.
  */
-export type MoveStage = 'JOINT' | 'NEW';
+export const moveStages = ['FILL', 'JOINT', 'NEW'] as const;
+export type MoveStage = (typeof moveStages)[number];
 
 /**
  * How many copies keyspaces have, where that was changed since they were created. By what their rows are filed

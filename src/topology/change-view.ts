@@ -1,4 +1,9 @@
-import { createTopology, everyMember, type Member } from '../placement/membership.ts';
+import {
+  createTopology,
+  everyMember,
+  type Member,
+  type MoveStage,
+} from '../placement/membership.ts';
 import { createPlacement } from '../placement/preference-list.ts';
 import { unreachedBy, type RolledGateway } from './gateway-roll.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
@@ -27,7 +32,12 @@ export interface ChangeView {
   readonly notes: readonly string[];
 }
 
-const stages = { JOINT: 'COPYING', NEW: 'CLEARING' } as const;
+/** What each stage is called, and from where to where of that it goes. */
+const stages = {
+  FILL: { name: 'COPYING', from: 0, to: 0.7 },
+  JOINT: { name: 'COPYING', from: 0.7, to: 1 },
+  NEW: { name: 'CLEARING', from: 0, to: 1 },
+} as const;
 
 interface Known {
   readonly progress: ProgressRecord | undefined;
@@ -49,14 +59,14 @@ export function changeView(
   const told = progress?.epoch === epoch ? progress : undefined;
   const needed = everyMember(topologyOf(record)).map(({ id }) => id);
   return {
-    ...{ plan, epoch, stage: stages[stage], isPaused, isCancelled, lost },
+    ...{ plan, epoch, stage: stages[stage].name, isPaused, isCancelled, lost },
     members: change.members.map(({ id }) => id),
     joining: without(change.members, members),
     leaving: without(members, change.members),
     partitionsMoving: movingOf(record, change.members, factor),
-    done: told && (stage === 'JOINT' ? partDone(told, expectedKeys) : partDone(told)),
+    done: partDone(stage, told, expectedKeys),
     progress: told,
-    minutesLeft: told && stage === 'JOINT' ? minutesLeft(told, expectedKeys) : undefined,
+    minutesLeft: told && stage === 'FILL' ? minutesLeft(told, expectedKeys) : undefined,
     notes: unreachedBy(gateways, needed),
   };
 }
@@ -64,11 +74,17 @@ export function changeView(
 /** A new estimate of what moves would cost more than it tells: at the end there is always a little left. */
 const nearlyAll = 0.99;
 
-/** Half by the keys that are copied, where any are, and half by the steps that are compared or cleared. */
-function partDone({ done, of, copiedKeys }: ProgressRecord, expectedKeys?: number): number {
-  const compared = of === 0 ? 0 : done / of;
-  const copied = expectedKeys ? Math.min(1, copiedKeys / expectedKeys) : compared;
-  return Math.min(nearlyAll, (copied + compared) / 2);
+/** By the keys that are copied, where the plan has counted them; else by the steps round the ring. */
+function partDone(
+  stage: MoveStage,
+  told: ProgressRecord | undefined,
+  expectedKeys: number | undefined,
+): number | undefined {
+  const { from, to } = stages[stage];
+  if (!told) return from === 0 ? undefined : from;
+  const walked = told.of === 0 ? 0 : told.done / told.of;
+  const part = stage === 'FILL' && expectedKeys ? told.copiedKeys / expectedKeys : walked;
+  return Math.min(nearlyAll, from + (to - from) * Math.min(1, part));
 }
 
 function minutesLeft(

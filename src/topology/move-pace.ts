@@ -12,8 +12,8 @@ export interface MovePaceParts {
 /** So many times slower than before the move, and less is copied at a time; below the other mark more again. */
 const slowTimes = 1.5;
 const wellTimes = 1.25;
-/** It need not be the copying that slows them down: joint quorums do, too, for as long as the move lasts. */
-const leastPart = 1 / 2;
+/** It need not be the mover that slows them down, and a move must come to its end. */
+const leastPart = 1 / 4;
 /** What is quicker than this is no hardship, however much quicker it was. */
 const noticedMs = 2;
 const judgeEveryMs = 1_000;
@@ -27,7 +27,7 @@ const restMaxMs = 2_000;
  */
 export function nextPart(part: number, times: number): number {
   if (times > slowTimes) return Math.max(leastPart, part / 2);
-  return times < wellTimes ? Math.min(1, part + leastPart / 8) : part;
+  return times < wellTimes ? Math.min(1, part + leastPart / 4) : part;
 }
 
 /** Leaves time to requests while data is moved: more of it when the replicas slow down. */
@@ -46,7 +46,7 @@ export class MovePace {
 
   /** Takes down how quickly replicas answer: to be called when a change is first heard of. */
   begin(): void {
-    // Gently: connections are opened now, and reads find the new replicas empty.
+    // Gently: connections are opened now, and statements are planned.
     this.#part = leastPart;
     this.#usual.clear();
     const atMs = this.#parts.clock.monotonicMs();

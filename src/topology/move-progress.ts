@@ -46,8 +46,8 @@ export class MoveProgress {
   ): Promise<void> {
     const { clock, gateway, records } = this.#deps;
     const isCurrent = epoch === steps.epoch;
-    // Little says nothing about the rest; and in the second stage nothing is copied.
-    const isMeasured = change?.stage === 'JOINT' && copied.keys >= measuredKeys;
+    // Little says nothing about the rest; and in the last stage nothing is copied.
+    const isMeasured = change?.stage !== 'NEW' && copied.keys >= measuredKeys;
     const measured = (copied.keys * 60_000) / (clock.monotonicMs() - copied.sinceMs);
     const record = {
       ...{ epoch, gateway, waitsFor, atMs: clock.nowMs() },

@@ -1,4 +1,5 @@
 import type { Cluster } from '../consistency/cluster.ts';
+import type { MoveStage } from '../placement/membership.ts';
 import type { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
 import { stepsOf, type RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { RepairSummary } from '../repair/anti-entropy/repair-summary.ts';
@@ -53,6 +54,8 @@ class Superseded extends Error {}
  * Carries out a change of the topology, step by step. Every gateway is one; a lease keeps them from doing the same
  * work twice, and nothing else depends on it: each step can be repeated, and begins with what is there.
  *
+ * FILL: rows are copied in bulk. No request asks the new replicas yet, so none has to repair what they lack.
+ *
  * JOINT: every write now goes to the old and to the new replicas of its key, and no write that was placed by the
  * older topology is still on its way. So the join of what *all* old members hold has every write that was
  * acknowledged, or may still be. Once the new replicas hold that join, too, the old ones are not needed.
@@ -65,7 +68,7 @@ export class Mover {
   waitsFor = '';
   /** What it has brought to its new place since it has heard of the present change, and when that was. */
   readonly copied = { keys: 0, bytes: 0, sinceMs: 0 };
-  /** How many steps of the ring it has compared or cleared in the stage of that epoch, over all keyspaces. */
+  /** How many steps of the ring it has gone in the stage of that epoch, over all keyspaces. */
   readonly steps = { epoch: 0, done: 0, of: 0 };
   #plan = '';
   readonly #copied = (keys: number, bytes: number): void => {
@@ -99,7 +102,7 @@ export class Mover {
   }
 
   /** Does the work of a stage, and goes on to the next where none is left. */
-  async #finish(record: TopologyRecord, stage: 'JOINT' | 'NEW'): Promise<void> {
+  async #finish(record: TopologyRecord, stage: MoveStage): Promise<void> {
     const { keeper } = this.#deps;
     try {
       this.#wait(await this.#whatIsMissing(record, stage));
@@ -130,13 +133,16 @@ export class Mover {
   }
 
   /** Does the work of a stage; why it is not complete, or ''. */
-  async #whatIsMissing(record: TopologyRecord, stage: 'JOINT' | 'NEW'): Promise<string> {
+  async #whatIsMissing(record: TopologyRecord, stage: MoveStage): Promise<string> {
     const lost = record.change?.lost ?? [];
     const members = this.#deps.cluster.members.filter(({ id }) => !lost.includes(id));
-    return (
-      (await this.#close(record.epoch, members)) ||
-      (stage === 'JOINT' ? this.#copy(record.epoch, lost) : this.#clear(record.epoch, members))
-    );
+    const { epoch } = record;
+    const work = {
+      FILL: () => this.#fill(epoch, lost),
+      JOINT: () => this.#compare(epoch, lost),
+      NEW: () => this.#clear(epoch, members),
+    };
+    return (await this.#close(epoch, members)) || work[stage]();
   }
 
   /** Nothing that was placed by an older topology has an effect any more. */
@@ -185,14 +191,17 @@ export class Mover {
     }
   }
 
-  /** Brings to the new place what any member of the old one holds. */
-  async #copy(epoch: number, lost: readonly string[]): Promise<string> {
+  /** Brings to the new place what one member of the old one holds. */
+  async #fill(epoch: number, lost: readonly string[]): Promise<string> {
+    for await (const [keyspace, options] of this.#keyspaces(epoch))
+      await copyRows(without(lost, keyspace), { ...options, onCopied: this.#copied });
+    return '';
+  }
+
+  /** Brings it what any of them holds by now. */
+  async #compare(epoch: number, lost: readonly string[]): Promise<string> {
     const missing = new Set<string>();
     for await (const [keyspace, { clock, rest, onReached }] of this.#keyspaces(epoch)) {
-      const primariesOf = (partition: number) =>
-        keyspace.primariesOf(partition).filter(({ id }) => !lost.includes(id));
-      const view = { ...keyspace, primariesOf };
-      await copyRows(view, { clock, rest, onCopied: this.#copied });
       let startMs = clock.monotonicMs();
       const onStretch = async (step: number, { compared }: RepairSummary): Promise<boolean> => {
         onReached(step);
@@ -201,7 +210,7 @@ export class Mover {
         return true;
       };
       const how = { onlyMoving: true, stretchRows: comparedRows, onStretch } as const;
-      const found = await this.#deps.antiEntropy.pass(view, how);
+      const found = await this.#deps.antiEntropy.pass(without(lost, keyspace), how);
       for (const [replica, reason] of found.faults) missing.add(`${replica}: ${reason}`);
       if (found.failed + found.refused > 0) missing.add(`keys of "${keyspace.name}" are busy`);
     }
@@ -265,6 +274,12 @@ export class Mover {
       this.#deps.log.warn({ reason }, 'the change of the topology waits; requests go on');
     this.waitsFor = reason;
   }
+}
+
+function without(lost: readonly string[], keyspace: RepairKeyspace): RepairKeyspace {
+  const primariesOf = (partition: number) =>
+    keyspace.primariesOf(partition).filter(({ id }) => !lost.includes(id));
+  return { ...keyspace, primariesOf };
 }
 
 /** Whether a change is in the stage of this epoch, and not paused. */

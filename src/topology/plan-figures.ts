@@ -45,7 +45,7 @@ export interface PlanFigures {
   readonly notes: readonly string[];
 }
 
-/** Waiting for the gateways, and for what was begun before, in both stages. */
+/** Waiting for the gateways, and for what was begun before, in all stages. */
 const waitingMinutes = 0.2;
 /** What a gateway copies in a minute while it does nothing else, on one core; until a change has shown better. */
 const keysPerMinute = 120_000;

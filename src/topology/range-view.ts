@@ -24,7 +24,7 @@ export interface RangeView {
 export function rangeViews(topology: Topology, keyspace: Keyspace): readonly RangeView[] {
   const rules = { ...keyspace, id: idOf(keyspace) };
   const { move, ...held } = topology;
-  const isMoving = move?.stage === 'JOINT';
+  const isMoving = move !== undefined && move.stage !== 'NEW';
   const present = createPlacement(topology, rules);
   const old = isMoving ? createPlacement(createTopology(held), rules) : present;
   const next = isMoving ? createPlacement(createTopology({ ...held, ...move }), rules) : present;

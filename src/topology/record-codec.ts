@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { decoder } from '../consistency/keyspaces/system-records.ts';
+import { moveStages } from '../placement/membership.ts';
 import { leaderRecordSchema } from './leaders/election.ts';
 import type { TopologyRecord } from './record.ts';
 
@@ -30,7 +31,7 @@ const recordSchema = z.object({
       members: z.array(memberSchema),
       copies: copiesSchema,
       ranges: rangesSchema,
-      stage: z.enum(['JOINT', 'NEW']),
+      stage: z.enum(moveStages),
       isPaused: z.boolean(),
       isCancelled: z.boolean(),
       lost: z.array(z.string()),

@@ -1,7 +1,9 @@
 import {
   createTopology,
+  moveStages,
   type Copies,
   type Member,
+  type MoveStage,
   type Ranges,
   type Topology,
 } from '../placement/membership.ts';
@@ -14,7 +16,7 @@ export interface TopologyChange {
   readonly members: readonly Member[];
   readonly copies?: Copies | undefined;
   readonly ranges?: Ranges | undefined;
-  readonly stage: 'JOINT' | 'NEW';
+  readonly stage: MoveStage;
   /** Nothing is copied or cleared away until it is resumed; requests go on. */
   readonly isPaused: boolean;
   /** It goes back to where the data was. */
@@ -48,7 +50,7 @@ export function topologyOf({ change, ...place }: TopologyRecord): Topology {
   return createTopology({ ...place, move });
 }
 
-/** Opens the change: from now on keys that move lie in both places. */
+/** Opens the change: the new place is filled, while requests go to the old one. */
 export function begun(
   record: TopologyRecord,
   what: {
@@ -67,7 +69,7 @@ export function begun(
   const { copies = record.copies, ranges = record.ranges } = what;
   const flags = { isPaused: false, isCancelled: false, lost };
   const place = placeOf({ members: to, copies, ranges });
-  const change = { plan, ...place, stage: 'JOINT', ...flags } as const;
+  const change = { plan, ...place, stage: 'FILL', ...flags } as const;
   return { epoch: epoch + 1, partitions, ...placeOf(record), change };
 }
 
@@ -85,25 +87,23 @@ function placeOf({
   return { members, ...(copies ? { copies } : {}), ...(ranges ? { ranges } : {}) };
 }
 
-/**
- * What follows once the open stage is done: all is copied, then the old place is cleared. Undefined where
- * nothing is under way.
- */
+/** What follows once the open stage is done. Undefined where nothing is under way. */
 export function advanced(record: TopologyRecord): TopologyRecord | undefined {
   const { epoch, partitions, change } = record;
   if (!change) return undefined;
   const next = { epoch: epoch + 1, partitions };
-  if (change.stage === 'NEW') return { ...next, ...placeOf(change) };
-  return { ...next, ...placeOf(record), change: { ...change, stage: 'NEW' } };
+  const stage = moveStages[moveStages.indexOf(change.stage) + 1];
+  if (!stage) return { ...next, ...placeOf(change) };
+  return { ...next, ...placeOf(record), change: { ...change, stage } };
 }
 
 /**
- * Back to where the data was, which is whole as long as the change is JOINT; undefined afterwards, when only
+ * Back to where the data was, which is whole until the change is NEW; undefined afterwards, when only
  * a new change can bring it back.
  */
 export function cancelled(record: TopologyRecord): TopologyRecord | undefined {
   const { epoch, partitions, change } = record;
-  if (change?.stage !== 'JOINT') return undefined;
+  if (!change || change.stage === 'NEW') return undefined;
   const { plan, lost } = change;
   const flags = { isCancelled: true, isPaused: false, lost };
   const back = { plan, ...placeOf(record), stage: 'NEW', ...flags } as const;

@@ -10,7 +10,7 @@ interface Mark {
 
 const closing: Mark = { statement: 'quorate_raise_epoch', at: 'any' };
 const copying: Mark = { statement: 'quorate_rows_in', at: 'any' };
-/** Copying asks only those for digests that held the data before. */
+/** Filling asks for digests, too: they are a comparison only after the second closing. */
 const comparing: Mark = { statement: 'quorate_buckets_', at: 'coming' };
 const emptying: Mark = { statement: 'quorate_collect', at: 'any' };
 
@@ -22,10 +22,11 @@ interface MoverDeath {
 
 /** Every step of `topology/mover`. */
 const moverDeaths: readonly MoverDeath[] = [
-  { step: 'JOINT: closing the replicas to the old topology', marks: [closing] },
-  { step: 'JOINT: copying', marks: [closing, copying] },
-  { step: 'JOINT: comparing', marks: [closing, comparing] },
-  { step: 'NEW: closing them to the joint topology', marks: [closing, comparing, closing] },
+  { step: 'FILL: closing the replicas', marks: [closing] },
+  { step: 'FILL: copying', marks: [closing, copying] },
+  { step: 'JOINT: closing the replicas', marks: [closing, copying, closing] },
+  { step: 'JOINT: comparing', marks: [closing, copying, closing, comparing] },
+  { step: 'NEW: closing the replicas', marks: [closing, copying, closing, comparing, closing] },
   { step: 'NEW: emptying the old place', marks: [closing, emptying] },
 ];
 

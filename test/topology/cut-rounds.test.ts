@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals';
-import { begun } from '../../src/topology/record.ts';
+import { advanced, begun } from '../../src/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const members = (count) =>
   Array.from({ length: count }, (_, nth) => ({ id: `replica-${nth + 1}` }));
 
-test.each([0, 1])(
-  'a round of consensus whose accept is refused by an older topology goes on in the new one: %i replicas had taken it',
-  async (taken) => {
+test.each([0, 1].flatMap((taken) => [2, 3].map((epoch) => [taken, epoch])))(
+  'a round of consensus whose accept is refused by an older topology goes on in the new one: %i replicas had taken it, epoch %i',
+  async (taken, epoch) => {
     const founders = members(3).map(({ id }) => id);
     const bench = new Bench(4, undefined, undefined, { share: 1, founders });
     const { store, topology } = bench.gateway;
@@ -23,10 +23,11 @@ test.each([0, 1])(
     const change = { plan: 'p', to: members(4), lost: [] };
     const changed = topology.keeper.change((found) => begun(found, change));
     await bench.run(changed);
-    for (const holder of bench.replicas) await holder.inner.closeBefore(2);
-    expect(await bench.run(written)).toMatchObject({ applied: true, receipt: { epoch: 2 } });
+    if (epoch === 3) await bench.run(topology.keeper.change(advanced));
+    for (const holder of bench.replicas) await holder.inner.closeBefore(epoch);
+    expect(await bench.run(written)).toMatchObject({ applied: true, receipt: { epoch } });
     const { entry, receipt } = await bench.run(store.get(me, at, { level: 'LINEARIZABLE' }));
     expect(entry.live.map(({ value }) => value)).toEqual(['1']);
-    expect(receipt.epoch).toBeGreaterThanOrEqual(2);
+    expect(receipt.epoch).toBeGreaterThanOrEqual(epoch);
   },
 );

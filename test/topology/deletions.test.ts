@@ -15,7 +15,7 @@ test('no deletion is forgotten while data moves: the old place may bring back wh
   await bench.run(
     keeper.change((found) => begun(found, { plan: 'p', to: idsOf(2, 3, 4), lost: [] })),
   );
-  while (keeper.known.change.stage === 'JOINT') await bench.clock.advance(100);
+  while (keeper.known.change.stage !== 'NEW') await bench.clock.advance(100);
   await bench.run(keeper.change((found) => paused(found, true)));
   const { entry } = await bench.run(bench.store.get(me, asked, {}));
   const context = bench.store.contextOf(entry);

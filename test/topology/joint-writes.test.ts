@@ -4,7 +4,7 @@ import { uncertainName } from '../../src/causality/write-id.ts';
 import { Cluster } from '../../src/consistency/cluster.ts';
 import { write, writeNewest } from '../../src/coordinator/write/write.ts';
 import { createTopology } from '../../src/placement/membership.ts';
-import { begun } from '../../src/topology/record.ts';
+import { advanced, begun } from '../../src/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);
@@ -21,7 +21,8 @@ async function joint(conflicts, { hints = false } = {}) {
   const old = bench.place(keyspace, 'k');
   const to = founders.filter((id) => id !== old.targets[2].replica.id).map((id) => ({ id }));
   await bench.run(keeper.change((found) => begun(found, { plan: 'p', to, lost: [] })));
-  for (const { inner } of bench.replicas) await inner.closeBefore(2);
+  await bench.run(keeper.change(advanced));
+  for (const { inner } of bench.replicas) await inner.closeBefore(3);
   return { bench, keyspace, old, present: bench.place(keyspace, 'k') };
 }
 
@@ -30,14 +31,14 @@ test('a write of the epoch before does not pass the fence in the swap of a later
   const put = (key, id) =>
     write(bench.gateway.deps, key, { plan: bench.plan({ need: 1 }), change: changeOf(id) });
   const [, { receipt }] = await bench.run(Promise.all([put(present, 'new'), put(old, 'old')]));
-  expect(receipt.epoch).toBe(2);
+  expect(receipt.epoch).toBe(3);
 });
 
 test('hints do not stand in for primaries that refuse the epoch', async () => {
   const { bench, old } = await joint('LAST_WRITE_WINS', { hints: true });
   const plan = bench.plan({ sloppy: true });
   const written = writeNewest(bench.gateway.deps, old, { plan, change: changeOf('w') });
-  expect((await bench.run(written)).receipt.epoch).toBe(2);
+  expect((await bench.run(written)).receipt.epoch).toBe(3);
 });
 
 test('a document that must be read first is written with one of its four replicas away', async () => {
@@ -55,10 +56,10 @@ test('a document that must be read first is written with one of its four replica
 });
 
 test.each([
-  [2, 0],
-  [4, 4],
+  [3, 0],
+  [5, 4],
 ])(
-  'with fences at epoch %d, a gateway of epoch 2 leaves %d copies unretired',
+  'with fences at epoch %d, a gateway of epoch 3 leaves %d copies unretired',
   async (fence, left) => {
     const { bench } = await joint('SIBLINGS');
     const what = { keyspace: 'carts', key: 'k', value: '1', ttlSeconds: 1 };

@@ -30,15 +30,15 @@ test.each([
   async (_, late) => {
     const { answers, rested } = world();
     const rests = [];
-    for (let nth = 0; nth < 9; nth += 1) rests.push(await rested());
-    expect(rests[0]).toBeGreaterThan(25);
+    for (let nth = 0; nth < 13; nth += 1) rests.push(await rested());
+    expect(rests[0]).toBeGreaterThan(50);
     expect(rests).toEqual(rests.toSorted((a, b) => b - a));
     expect(rests.at(-1)).toBe(10);
     Object.assign(answers, late);
-    expect([await rested(), await rested()]).toEqual([30, 30]);
+    expect([await rested(), await rested(), await rested()]).toEqual([30, 70, 70]);
     Object.assign(answers, { nowMs: 4, p99: 10 });
     const [first, ...later] = [await rested(), await rested(), await rested()];
-    expect(first).toBeLessThan(30);
+    expect(first).toBeLessThan(70);
     expect(later).toEqual(later.toSorted((a, b) => b - a));
   },
 );

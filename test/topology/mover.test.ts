@@ -44,12 +44,33 @@ test('a pause stops the copying at once, and no row is sent twice when it goes o
   expect(sent()).toBe(keys);
 });
 
+test('no request asks a replica that is being filled, and what is written behind the copy arrives all the same', async () => {
+  const { bench, keeper, sent, until } = await moving();
+  await until(() => sent() > keys / 2);
+  await bench.run(keeper.change((found) => paused(found, true)));
+  const all = Array.from({ length: keys }, (_, nth) => ({ keyspace: 'carts', key: `k${nth}` }));
+  const asked = new Set();
+  for (const at of all) {
+    const read = await bench.run(bench.store.get(me, at, {}));
+    const context = bench.store.contextOf(read.entry);
+    const written = await bench.run(bench.store.put(me, { ...at, value: '2', context }, {}));
+    for (const { receipt } of [read, written])
+      for (const { replica } of receipt.replicas) asked.add(replica);
+  }
+  expect([...asked].toSorted()).toEqual(idsOf(1, 2, 3));
+  await bench.run(keeper.change((found) => paused(found, false)));
+  await until(() => keeper.known.change.stage === 'NEW');
+  const carts = await bench.run(bench.gateway.directory.require(me.tenant, 'carts'));
+  const held = all.flatMap(({ key }) => bench.values(bench.replica('replica-4'), carts, key));
+  expect(held).toEqual(all.map(() => '2'));
+});
+
 test('progress counts a copy for each new replica of a key, and the steps of users’ keyspaces', async () => {
   const { keeper, mover, until } = await moving();
   await until(() => !keeper.known.change);
   expect(Math.round(mover.copied.keys / keys)).toBe(2);
   const { partitions } = keeper.known;
-  expect(mover.steps).toEqual({ epoch: 3, done: partitions, of: partitions });
+  expect(mover.steps).toEqual({ epoch: 4, done: partitions, of: partitions });
 });
 
 test('the operator is told why the copying fails', async () => {

@@ -23,26 +23,30 @@ function placed(of) {
 
 describe('a change of the topology', () => {
   test('goes from the old place by way of both to the new one, an epoch each', () => {
-    const joint = begun(record, change);
+    const filling = begun(record, change);
+    const joint = advanced(filling);
     const moved = advanced(joint);
     const done = advanced(moved);
-    expect([joint, moved, done].map(({ epoch }) => epoch)).toEqual([8, 9, 10]);
+    expect([filling, joint, moved, done].map(({ epoch }) => epoch)).toEqual([8, 9, 10, 11]);
     expect(placed(joint)).toContain('abcd');
     expect(placed(moved)).not.toContain('abcd');
     expect(placed(done)).toEqual(placed(moved));
-    expect(done).toEqual({ epoch: 10, partitions: 16, members: change.to });
+    expect(done).toEqual({ epoch: 11, partitions: 16, members: change.to });
     expect(advanced(done)).toBeUndefined();
   });
 
-  test('that is cancelled goes back to the old place, and clears the new one', () => {
-    const back = cancelled(begun(record, change));
-    expect(placed(back)).toEqual(placed(record));
-    expect(idsOf(back.members)).toBe('abcd');
-    expect(advanced(back)).toEqual({ ...record, epoch: 10 });
-  });
+  test.each([begun(record, change), advanced(begun(record, change))])(
+    'that is cancelled in $change.stage goes back to the old place, and clears the new one',
+    (open) => {
+      const back = cancelled(open);
+      expect(placed(back)).toEqual(placed(record));
+      expect(idsOf(back.members)).toBe('abcd');
+      expect(advanced(back)).toEqual({ ...record, epoch: open.epoch + 2 });
+    },
+  );
 
   test('cannot be cancelled once the data has its new place', () => {
-    expect(cancelled(advanced(begun(record, change)))).toBeUndefined();
+    expect(cancelled(advanced(advanced(begun(record, change))))).toBeUndefined();
     expect(cancelled(record)).toBeUndefined();
   });
 

@@ -34,12 +34,12 @@ async function repeated(from, to) {
 }
 
 test('a request that was planned for one copy asks a majority, at least, of the three that there are by now', async () => {
-  const [before, joint, cleared, after] = await repeated(1, 3);
-  expect([before, joint]).toEqual([1, 3]);
+  const [before, filling, joint, cleared, after] = await repeated(1, 3);
+  expect([before, filling, joint]).toEqual([1, 1, 3]);
   expect(cleared).toBeGreaterThanOrEqual(2);
   expect(after).toBeGreaterThanOrEqual(2);
 });
 
 test('a request that was planned for three copies does not wait for more replicas than there are by now', async () => {
-  expect(await repeated(3, 1)).toEqual([2, 3, 1, 1]);
+  expect(await repeated(3, 1)).toEqual([2, 2, 3, 1, 1]);
 });

@@ -128,7 +128,7 @@ export type Role =
 export type TopologyStage =
   /** All data is at its new place, and the old one is being cleared. */
   | 'CLEARING'
-  /** Data is copied to its new place. Keys that move are read and written in both places. */
+  /** Data is copied to its new place. Towards the end, keys that move are read and written in both places. */
   | 'COPYING';
 
 /** What became of a write whose outcome was UNKNOWN. */

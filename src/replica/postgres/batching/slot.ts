@@ -27,8 +27,11 @@ export function vacate(slot: Slot): void {
   slot.keys = undefined;
 }
 
+/** A call that goes alone does not count: it is no sign of load, and no request should wait for the mover's. */
 export function underWayIn(slots: readonly Slot[]): readonly UnderWay[] {
-  return slots.flatMap(({ batch, sentMs }) => (batch ? [{ calls: batch.length, sentMs }] : []));
+  return slots.flatMap(({ batch, sentMs }) =>
+    batch && !batch[0]?.kind.alone ? [{ calls: batch.length, sentMs }] : [],
+  );
 }
 
 /** Whether the row that this call would lock is locked by one that is under way. */
