@@ -27,6 +27,7 @@ import { resolve, resolveLinearizable, resolveNewest } from './workloads/resolve
 import { session } from './workloads/session.ts';
 import { sessionBulk } from './workloads/session-bulk.ts';
 import { sessionNewest } from './workloads/session-newest.ts';
+import { stallsMoving } from './workloads/stalls.ts';
 
 /** THE TABLE of scenarios: one for each row of the table of promises. */
 export const scenarios: readonly Scenario[] = [
@@ -81,4 +82,5 @@ export const scenarios: readonly Scenario[] = [
   ...[range, handoff, sloppy, outages, strays].map((scenario) => moving(scenario, { founders: 4 })),
   ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
   singleMoving,
+  stallsMoving,
 ];

@@ -44,6 +44,8 @@ export interface Defects {
   readonly trustsStandbys?: boolean;
   /** What becomes of a change of the topology that an operator begins. */
   readonly operator?: (begun: TopologyRecord) => TopologyRecord;
+  /** A replica counts as closed while writes that found it open are still under way. */
+  readonly closesAtOnce?: boolean;
   /** Replicas are wiped in a scenario that does not wipe any otherwise. */
   readonly wipes?: boolean;
 }

@@ -1,6 +1,10 @@
 import type { AssembledStore } from '../../../src/assembly/store.ts';
 import type { Store } from '../../../src/consistency/store.ts';
+import { TombstoneReaper } from '../../../src/repair/anti-entropy/tombstone-reaper.ts';
+import type { CollectOptions } from '../../../src/replica/digest-source.ts';
+import type { CellRef } from '../../../src/replica/replica.ts';
 import type { TopologyRecord } from '../../../src/topology/record.ts';
+import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 import { UnawareReplica } from './replicas.ts';
@@ -9,6 +13,25 @@ import { UnawareReplica } from './replicas.ts';
 class OpenLink extends PassingLink {
   override async closeBefore(): Promise<void> {
     // The fence stays where it is.
+  }
+}
+
+/** Empties a row by whatever topology it was asked to. */
+class LateLink extends PassingLink {
+  override collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
+    const { tenant, storageName, key } = ref;
+    return super.collect({ tenant, storageName, key }, expected, options);
+  }
+}
+
+/** Says that it has emptied a row that was handed over. */
+class KeepingLink extends PassingLink {
+  override async collect(
+    ref: CellRef,
+    expected: bigint,
+    options: CollectOptions,
+  ): Promise<boolean> {
+    return options.isHandedOver ?? super.collect(ref, expected, options);
   }
 }
 
@@ -33,6 +56,48 @@ function countingAsEver({ store, cluster }: AssembledStore): Store {
   return store;
 }
 
+/** The rows as they were copied are taken for all there is. */
+function withoutComparing({ store, repair: { antiEntropy } }: AssembledStore): Store {
+  const pass = antiEntropy.pass.bind(antiEntropy);
+  antiEntropy.pass = (keyspace, how) =>
+    pass(keyspace, how.onlyMoving && keyspace.tenant === 't' ? { ...how, from: Infinity } : how);
+  return store;
+}
+
+/** Each step of a round goes to where the key lies by then, with what the steps before have got elsewhere. */
+function followingTheKey({ store, cluster }: AssembledStore): Store {
+  const place = cluster.placeKey.bind(cluster);
+  cluster.placeKey = (keyspace, key, most) =>
+    keyspace.tenant === 't'
+      ? new Proxy(place(keyspace, key, most), {
+          get: (_, name): unknown => Reflect.get(place(keyspace, key, most), name),
+        })
+      : place(keyspace, key, most);
+  return store;
+}
+
+/** Deletions are forgotten during a move, once the old place of their keys agrees on them. */
+function reapingTheOldPlace({ store, deps, repair }: AssembledStore, world: World): Store {
+  const graceMs = world.options.tombstoneGraceMs;
+  const reaper = new TombstoneReaper({
+    ...deps,
+    graceMs,
+    isWhole: () => true,
+    hasHint: async () => false,
+  });
+  const reap = repair.reaper.reap.bind(repair.reaper);
+  repair.reaper.reap = async (keyspace) => {
+    const primariesOf = (partition: number) =>
+      keyspace
+        .primariesOf(partition)
+        .filter((one) => !keyspace.newcomersTo(partition).includes(one));
+    const partitions = Array.from({ length: keyspace.partitions }, (_, partition) => partition);
+    const isMoving = partitions.some((partition) => keyspace.newcomersTo(partition).length > 0);
+    return isMoving ? reaper.reap({ ...keyspace, primariesOf }) : reap(keyspace);
+  };
+  return store;
+}
+
 const atOnceIn = (scenario: string, caughtBy: number): Control => ({
   name: 'requests go to the new place of a key before its data',
   scenario,
@@ -48,7 +113,7 @@ export const movingControls: readonly Control[] = [
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 12,
+    caughtBy: 24,
     defects: () => ({ link: (link) => new OpenLink(link) }),
   },
   {
@@ -60,18 +125,60 @@ export const movingControls: readonly Control[] = [
   },
   {
     name: 'a row that was emptied goes on under its old name',
-    scenario: 'single-moving',
+    scenario: 'outages-moving',
     within: 100,
-    caughtBy: 65,
+    caughtBy: 6,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'an old member that is there is left out of the copy',
     scenario: 'single-moving',
     within: 40,
-    caughtBy: 1,
+    caughtBy: 2,
     defects: () => ({ operator: leavingOneOut }),
   },
-  atOnceIn('linearizable-moving', 22),
+  {
+    name: 'what was written while the new replicas were filled is not brought to them',
+    scenario: 'quorum-moving',
+    within: 200,
+    caughtBy: 62,
+    defects: () => ({ store: withoutComparing }),
+  },
+  {
+    name: 'closing a replica does not wait for the writes under way',
+    scenario: 'stalls-moving',
+    within: 150,
+    caughtBy: 37,
+    defects: () => ({ closesAtOnce: true }),
+  },
+  {
+    name: 'a round takes its promises along into a later topology',
+    scenario: 'stalls-moving',
+    within: 150,
+    caughtBy: 1,
+    defects: () => ({ store: followingTheKey }),
+  },
+  {
+    name: 'a mover that comes late empties a row that has come back',
+    scenario: 'stalls-moving',
+    within: 150,
+    caughtBy: 13,
+    defects: () => ({ link: (link) => new LateLink(link) }),
+  },
+  {
+    name: 'the old place keeps its rows',
+    scenario: 'repair-moving',
+    within: 150,
+    caughtBy: 1,
+    defects: () => ({ link: (link) => new KeepingLink(link) }),
+  },
+  {
+    name: 'deletions are forgotten by the old place alone',
+    scenario: 'repair-moving',
+    within: 150,
+    caughtBy: 73,
+    defects: () => ({ store: reapingTheOldPlace }),
+  },
+  atOnceIn('linearizable-moving', 24),
   atOnceIn('range-moving', 3),
 ];

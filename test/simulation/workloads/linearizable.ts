@@ -5,7 +5,6 @@ import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';
 
 const keyspace = 'locks';
-const keys = ['k1'];
 
 /** LINEARIZABLE: duelling proposers, lost accepts, gateways killed in the middle, repair that never rests. */
 export const linearizable: Scenario = {
@@ -39,11 +38,15 @@ export const linearizable: Scenario = {
   check: (world) => checkLinearizable(world.history.operations),
 };
 
-/** One client of one key: reads, writes, compares and sets, and deletes. */
+/** One client: reads, writes, compares and sets, and deletes. */
 export async function contend(
   world: World,
   thinkMs: number,
-  { places, count = 16 }: { places?: readonly number[]; count?: number } = {},
+  {
+    places,
+    count = 16,
+    keys = ['k1'],
+  }: { places?: readonly number[]; count?: number; keys?: readonly string[] } = {},
 ): Promise<void> {
   const client = new Client(world, {
     keyspace,

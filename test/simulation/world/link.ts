@@ -280,7 +280,7 @@ export class Link implements Replica {
     const server = this.#server;
     const act = async (to: Replica, options: CallOptions): Promise<void> => {
       await to.closeBefore(epoch, options);
-      await server.idle();
+      if (!this.#deps.options.defects.closesAtOnce) await server.idle();
     };
     // Over the connection of the register, which is there before it is known who answers.
     const call = { name: 'closeBefore', key: '', writes: false, lane: this.#lane, act };

@@ -10,6 +10,8 @@ import { TransactionLog } from './transaction-log.ts';
 export interface OpenTransactions {
   readonly share: number;
   readonly maxMs: number;
+  /** A key whose transactions commit at once. */
+  readonly spares?: string;
 }
 
 interface Transaction {
@@ -175,8 +177,9 @@ export class Server {
 
   #hold(transaction: Transaction): void {
     const seq = this.log.draw();
-    const { share, maxMs } = this.open;
-    if (share === 0 || this.#random.next() >= share) return this.#commit(transaction, seq);
+    const { share, maxMs, spares } = this.open;
+    if (share === 0 || transaction.key === spares || this.#random.next() >= share)
+      return this.#commit(transaction, seq);
     this.#schedule.after(this.#random.next() * maxMs, () =>
       this.arrive(() => this.#commit(transaction, seq)),
     );

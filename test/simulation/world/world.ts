@@ -19,6 +19,7 @@ import { Process } from './process.ts';
 import { Rounds } from './rounds.ts';
 import { Schedule } from './schedule.ts';
 import { Server, type OpenTransactions } from './server.ts';
+import { StalledLink, type Stalls } from './stalled-link.ts';
 import { createTrace, type Trace } from './trace.ts';
 
 /** The cluster that a scenario runs on. */
@@ -48,6 +49,8 @@ export interface WorldOptions {
   readonly identity: NonNullable<StoreParts['identity']>;
   /** Transactions that commit late, and so out of order. */
   readonly open: OpenTransactions;
+  /** Left out: gateways never stand still. */
+  readonly stalls?: Stalls;
   /** The change feed of each gateway. */
   readonly feed: (world: World, gateway: string) => FeedOptions;
   /** No operation after this many: how a failing run is made shorter. */
@@ -206,8 +209,18 @@ export class World {
 
   /** A link from any process, with what the control breaks about it. */
   link(process: Process, server: Server): Replica {
-    const link = new Link(this, process, server);
-    return this.options.defects.link?.(link, { process, world: this }) ?? link;
+    const { stalls, defects } = this.options;
+    const plain = new Link(this, process, server);
+    const link = stalls ? new StalledLink(plain, this.#stalling(process, server, stalls)) : plain;
+    return defects.link?.(link, { process, world: this }) ?? link;
+  }
+
+  #stalling(process: Process, server: Server, { share, maxMs }: Stalls): () => Promise<void> {
+    const random = this.chance(`stalls of ${process.name} at ${server.id}`);
+    return async () => {
+      if (this.network.weather !== calm && random.next() < share)
+        await process.clock.sleep(random.next() * maxMs);
+    };
   }
 
   #startServer(index: number): Server {
