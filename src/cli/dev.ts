@@ -72,7 +72,9 @@ interface Run {
 async function runGateway(run: Run): Promise<number> {
   const { config, log, lifetime, cluster, options, around } = run;
   const { workers: count, chosen } = options;
-  const start = { config, log, mode: 'dev', founders: chosen.founders } as const;
+  const { founders } = chosen;
+  const followed = founders && { dataDirectory: options.directory };
+  const start = { config, log, mode: 'dev', founders, followed } as const;
   const gateway = await startOneOrMore(start, { count, around });
   let moving = Promise.resolve();
   try {
@@ -82,7 +84,7 @@ async function runGateway(run: Run): Promise<number> {
       const { replicas } = cluster;
       const { colour } = around;
       around.print(banner({ url, replicas, dataDirectory, replicationFactor, colour }));
-      if (chosen.founders) moving = moveData(run, url);
+      if (founders) moving = moveData(run, url);
     }
     return await lifetime.ending;
   } finally {

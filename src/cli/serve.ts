@@ -14,7 +14,7 @@ export async function serveCommand(given: GivenOptions, around: Surroundings): P
   const log = createLog(config.logLevel);
   const lifetime = beginLifetime(log, around);
   const gateway = await startOneOrMore(
-    { config, log, mode: 'serve', followed: given },
+    { config, log, mode: 'serve', followed: { given } },
     { count, around },
   );
   if (!lifetime.hasEnded())

@@ -1,5 +1,5 @@
 import type { Config } from '../config/config.ts';
-import type { GivenOptions } from './command-line.ts';
+import type { Followed } from './followed.ts';
 import type { RunningGateway } from './gateway.ts';
 
 /** What a gateway says when it has started. */
@@ -11,8 +11,8 @@ export interface WorkerOrder {
   readonly mode: 'dev' | 'serve';
   /** See `TopologyOptions`. */
   readonly founders?: readonly string[] | undefined;
-  /** Which file says where the databases are, for as long as it runs. Left out: those of `config` are all. */
-  readonly followed?: GivenOptions | undefined;
+  /** Left out: the databases of `config` are all. */
+  readonly followed?: Followed | undefined;
 }
 
 /** From the program that was started to its workers. */

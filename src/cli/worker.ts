@@ -1,7 +1,7 @@
 import cluster from 'node:cluster';
 import { createLog, type Log } from '../runtime/log.ts';
 import type { Metrics } from '../runtime/metrics.ts';
-import { replicasAsRead } from './config-file.ts';
+import { readerOf } from './followed.ts';
 import { startGateway } from './gateway.ts';
 import { beginLifetime, drainWithin } from './lifetime.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -18,7 +18,7 @@ export async function workerCommand(around: Surroundings): Promise<number> {
   const lifetime = beginLifetime(log, around);
   try {
     const figures = createFigures(around, log);
-    const readReplicas = followed && replicasAsRead(followed, around.env);
+    const readReplicas = followed && readerOf(followed, config, around);
     const start = { config, log, ...order, readReplicas };
     const gateway = await startGateway({ ...start, metricsText: figures.text });
     figures.of(gateway.metrics);

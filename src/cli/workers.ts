@@ -3,7 +3,7 @@ import { freePorts } from '../local-cluster/free-port.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { numberOf, type GivenOptions } from './command-line.ts';
-import { replicasAsRead } from './config-file.ts';
+import { readerOf } from './followed.ts';
 import { startGateway, type RunningGateway } from './gateway.ts';
 import type { Surroundings } from './surroundings.ts';
 import type { FromWorker, Started, ToWorker, WorkerOrder } from './worker-messages.ts';
@@ -27,7 +27,7 @@ export function startOneOrMore(
   const { followed, ...order } = start;
   return startGateway({
     ...order,
-    readReplicas: followed && replicasAsRead(followed, around.env),
+    readReplicas: followed && readerOf(followed, order.config, around),
   });
 }
 

@@ -146,6 +146,11 @@ describe('quorate dev on one data directory', () => {
       expect(await ask(url, get)).toEqual(seven);
       await program.says(/\nDone: .*\n/, 60_000);
       expect(program.output()).toContain(said);
+      // The gateway lets go of a database that was removed, and does not show it as DOWN.
+      await eventually(async () => {
+        const { data } = await ask(url, '{ cluster { replicas { id } } }');
+        expect(data.cluster.replicas).toHaveLength(Number(count));
+      });
       expect(await ask(url, get)).toEqual(seven);
       program.child.kill('SIGTERM');
       expect(await program.ended).toBe(0);
