@@ -33,6 +33,7 @@ const [from, to, keys, rounds] = [given.from, given.to, given.keys, given.rounds
 ];
 const stretchMs = 10_000;
 const calmMs = 1_000 * Number(given.seconds);
+const asDeployed = { NODE_OPTIONS: '--max-semi-space-size=16' };
 const random = seededRandom(1);
 
 interface Asked {
@@ -65,11 +66,14 @@ let isOver = false;
 
 try {
   for (const nth of [1, 2]) {
-    const program = quorate.run(['serve', '--config', configure(nth, from)]);
+    const program = quorate.run(['serve', '--config', configure(nth, from)], asDeployed);
     const [, port] = await program.says(/ready at http:\/\/[^:]+:(\d+)/, 120_000);
     gateways.push({ port: Number(port) });
   }
   await fill({ origin: originOf(0), keyspaces: ['carts'], keys, tenants: 1 });
+  // What the filling has left for Postgres to do would make the calm look worse than it is.
+  for (const id of ids)
+    for (const sql of ['vacuum analyze', 'checkpoint']) await cluster.query(id, sql);
   for (const nth of [1, 2]) configure(nth, to);
   const clients = Promise.all([
     stream('get', Number(given.reads)),
@@ -111,18 +115,25 @@ async function move(act: string, which: readonly string[]): Promise<number> {
   await ask('mutation ($id: ID!) { commitTopology(plan: $id) { plan } }', { id });
   let shownMs = beganMs;
   let copied = 0;
+  let bytes = 0;
   for (;;) {
     const { topologyChange } = await ask<{
-      topologyChange: { stage: string; keysCopied: number | null } | null;
-    }>('{ topologyChange { stage keysCopied } }', {});
+      topologyChange: {
+        stage: string;
+        keysCopied: number | null;
+        bytesCopied: number | null;
+      } | null;
+    }>('{ topologyChange { stage keysCopied bytesCopied } }', {});
     if (!topologyChange) break;
     copied = topologyChange.keysCopied ?? copied;
+    bytes = topologyChange.bytesCopied ?? bytes;
     if (performance.now() - shownMs > stretchMs) {
       show(topologyChange.stage.toLowerCase(), shownMs, copied);
       shownMs = performance.now();
     }
-    await sleep(200);
+    await sleep(1_000); // as `quorate topology watch` does
   }
+  console.log(`${copied} copies were made, ${(bytes / 1_048_576).toFixed(1)} MiB`);
   return show(`${act}: all of it`, beganMs, copied);
 }
 

@@ -1462,6 +1462,8 @@ export type Tenant = Node & {
 /** A change of the replicas that is under way. Requests are answered throughout. */
 export type TopologyChange = {
   readonly __typename?: 'TopologyChange';
+  /** The bytes of the versions in those copies; null while it is not known. */
+  readonly bytesCopied?: Maybe<Scalars['Float']['output']>;
   /** Whether it goes back to where the data was. */
   readonly cancelled: Scalars['Boolean']['output'];
   /** The part of the present stage that is done, 0 to 1; null while it is not known. */
@@ -2285,6 +2287,7 @@ export type TenantResolvers<ContextType = RequestContext, ParentType extends Res
 };
 
 export type TopologyChangeResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['TopologyChange'] = ResolversParentTypes['TopologyChange']> = {
+  bytesCopied?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   cancelled?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   done?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   epoch?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;

@@ -41,6 +41,7 @@ export const topologyResolvers: Pick<
     done: ({ done }) => done ?? null,
     minutesLeft: ({ minutesLeft }) => minutesLeft ?? null,
     keysCopied: ({ progress }) => progress?.copiedKeys ?? null,
+    bytesCopied: ({ progress }) => progress?.copiedBytes ?? null,
     waitsFor: ({ progress }) => progress?.waitsFor || null,
     gateway: ({ progress }) => progress?.gateway ?? null,
     toldAt: ({ progress }) => (progress ? new Date(progress.atMs).toISOString() : null),
