@@ -54,15 +54,16 @@ export class Cluster {
     return this.#topology;
   }
 
-  /** From now on keys lie where this topology has them; an older one changes nothing. */
+  /** From now on keys lie where this topology has them; an older one changes nothing. One of the present epoch corrects it. */
   adopt(topology: Topology): void {
-    if (topology.epoch <= this.#topology.epoch) return;
+    if (topology.epoch < this.#topology.epoch) return;
     const { move } = this.#topology;
     // Data may have moved in epochs that this gateway has not heard of.
     const hasMoved =
       (move !== undefined && move.stage !== 'FILL') || topology.epoch > this.#topology.epoch + 1;
     this.#topology = topology;
     this.#placements = placementsOf(topology);
+    this.#recorders = undefined;
     if (hasMoved) this.#moved();
   }
 

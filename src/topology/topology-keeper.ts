@@ -198,12 +198,13 @@ export class TopologyKeeper {
   }
 
   /**
-   * Without a majority a gateway must still serve ONE. It can go by the end of a change, which places keys as the
-   * step before does, and by a step that a replica has been closed to.
+   * Without a majority a gateway must still serve ONE. It can go by a record without a change: whichever was chosen
+   * for that epoch sends requests to the same replicas. Not by a step of a change, even where replicas are closed to
+   * its epoch: another step may have been chosen under the same number, such as a cancel.
    */
   #usable(found: TopologyRecord): Promise<TopologyRecord> {
     return this.#confirmed(found).catch((error: unknown) => {
-      if (found.change && this.#closedTo < found.epoch) throw error;
+      if (found.change) throw error;
       return found;
     });
   }
@@ -248,15 +249,21 @@ export class TopologyKeeper {
     // A read that began before an election may end after it.
     if (record.epoch === this.#known?.epoch && leaders.version < this.leaders.version) return;
     if (leaders.elections !== this.leaders.elections) this.#cluster.leads.adopt(leaders);
+    const before = this.#known;
     this.#known = record;
     const { epoch } = this.#cluster.topology;
-    if (record.epoch <= epoch) return;
+    if (record.epoch < epoch || (record.epoch === epoch && isSamePlace(record, before))) return;
     this.#cluster.adopt(topologyOf(record));
     this.#deps.log.info(
       { epoch: record.epoch, stage: record.change?.stage },
       'keys are placed by a new topology',
     );
   }
+}
+
+/** Two of one epoch differ where a gateway went by one that was not chosen: see `#usable`. */
+function isSamePlace(record: TopologyRecord, before: TopologyRecord | undefined): boolean {
+  return !before || isDeepStrictEqual(topologyOf(record), topologyOf(before));
 }
 
 /**

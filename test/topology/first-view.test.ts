@@ -4,7 +4,7 @@ import { ballotOf } from '../../src/causality/cell.ts';
 import { policies } from '../../src/consistency/policies.ts';
 import { planRound } from '../../src/paxos/proposer.ts';
 import { joinInto } from '../../src/repair/join-into.ts';
-import { begun } from '../../src/topology/record.ts';
+import { begun, paused, recut } from '../../src/topology/record.ts';
 import { Bench, me, refusal } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);
@@ -21,6 +21,37 @@ async function world() {
 }
 
 const read = (gateway, key) => gateway.store.get(me, { keyspace: 'cells', key }, {});
+
+const inTime = { deadlineMs: Infinity };
+const adding = (number) => (known) => {
+  const to = idsOf(1, 2, 3, number).map((id) => ({ id }));
+  return paused(begun(known, { plan: `add ${number}`, to, lost: [] }), true);
+};
+
+/** A new gateway. The replica that it asks first has accepted one record, and the two others a later one. */
+async function outvoted(lost, chosen) {
+  const bench = await world();
+  const { keeper, loops } = bench.gateway.topology;
+  for (const loop of loops) loop.stop();
+  const ref = { tenant: '$system', storageName: 'topology', key: 'current' };
+  const { cell } = await bench.run(bench.replica('replica-1').inner.read(ref, inTime));
+  const accept = (id, ms, record) => {
+    const version = { writeId: `write ${ms}`, writtenAtUs: ms, value: JSON.stringify(record) };
+    const decide = () => ({ kind: 'write', answer: true, draft: { version } });
+    const ballot = laterBy(ballotOf(cell), ms);
+    const { next } = planRound([{ decide }], { cells: [cell], ballot, mustAccept: true });
+    const request = { ref, cell: next, convergence: policies.SIBLINGS };
+    return bench.run(joinInto(bench.replica(id).inner, request, inTime));
+  };
+  const gateway = bench.addGateway();
+  const [keyspace] = gateway.cluster.systemKeyspaces.filter(({ name }) => name === 'topology');
+  const { targets } = gateway.cluster.placeKey(keyspace, ref.key);
+  const [first, ...others] = targets.map(({ replica }) => replica.id);
+  await accept(first, 10, lost(keeper.known));
+  for (const id of others) await accept(id, 20, chosen(keeper.known));
+  const hideMajority = (fate) => others.forEach((id) => bench.replica(id).only('read', fate));
+  return { bench, gateway, hideMajority };
+}
 
 describe('a gateway that has just started', () => {
   test('answers nothing before it knows which of its replicas hold the data', async () => {
@@ -40,27 +71,31 @@ describe('a gateway that has just started', () => {
   });
 
   test('does not go by a change that one replica has accepted, and the others have passed over', async () => {
-    const bench = await world();
-    const ref = { tenant: '$system', storageName: 'topology', key: 'current' };
-    const options = { deadlineMs: Infinity };
-    const { cell } = await bench.run(bench.replica('replica-1').inner.read(ref, options));
-    const accept = (id, ms, record) => {
-      const version = { writeId: `write ${ms}`, writtenAtUs: ms, value: JSON.stringify(record) };
-      const decide = () => ({ kind: 'write', answer: true, draft: { version } });
-      const ballot = laterBy(ballotOf(cell), ms);
-      const { next } = planRound([{ decide }], { cells: [cell], ballot, mustAccept: true });
-      const request = { ref, cell: next, convergence: policies.SIBLINGS };
-      return bench.run(joinInto(bench.replica(id).inner, request, options));
-    };
-    const { known } = bench.gateway.topology.keeper;
-    const gateway = bench.addGateway();
-    const [keyspace] = gateway.cluster.systemKeyspaces.filter(({ name }) => name === 'topology');
-    const [first, ...others] = gateway.cluster.placeKey(keyspace, ref.key).targets;
-    const to = idsOf(1, 2, 3, 4).map((id) => ({ id }));
-    await accept(first.replica.id, 10, begun(known, { plan: 'p', to, lost: [] }));
-    for (const { replica } of others) await accept(replica.id, 20, known);
+    const { bench, gateway } = await outvoted(adding(4), (known) => known);
     await bench.run(gateway.topology.keeper.begin());
     expect(gateway.cluster.topology.epoch).toBe(1);
+  });
+
+  test('nor where a change with the same epoch was chosen, and replicas are closed to that', async () => {
+    const { bench, gateway, hideMajority } = await outvoted(adding(4), adding(5));
+    for (const { inner } of bench.replicas) await inner.closeBefore(2);
+    for (const replica of gateway.cluster.replicas) await bench.run(replica.ping(inTime));
+    hideMajority('down');
+    await refusal(bench.run(gateway.topology.keeper.begin()));
+    expect(gateway.cluster.topology.epoch).toBe(0);
+    hideMajority(undefined);
+    await bench.clock.advance(3_000);
+    expect(gateway.cluster.members.map(({ id }) => id)).toEqual(idsOf(1, 2, 3, 5));
+  });
+
+  test('that went by a split which was not chosen takes the change that was', async () => {
+    const { bench, gateway, hideMajority } = await outvoted((known) => recut(known, {}), adding(5));
+    hideMajority('down');
+    await refusal(bench.run(gateway.topology.keeper.begin()));
+    expect(gateway.cluster.topology).toMatchObject({ epoch: 2, ranges: {} });
+    hideMajority(undefined);
+    await bench.clock.advance(3_000);
+    expect(gateway.cluster.topology).toMatchObject({ epoch: 2, move: { stage: 'FILL' } });
   });
 
   test('serves ONE although no majority can confirm the topology', async () => {
