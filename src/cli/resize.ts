@@ -90,6 +90,9 @@ async function takeBackIfOther(options: Resizing, change: ChangeAnswer): Promise
   const isWanted = isSame(change.members, options.members);
   if (isWanted || change.cancelled || change.stage !== 'COPYING') return;
   await ask(options, 'mutation { cancelTopology { plan } }');
+  options.print(
+    `The move to ${change.members.join(', ')} was not finished, and is cancelled: this start is for ${options.members.join(', ')}.\n`,
+  );
 }
 
 async function begin(options: Resizing, present: readonly string[]): Promise<void> {

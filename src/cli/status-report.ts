@@ -1,8 +1,8 @@
-import { createTopology, type Topology } from '../placement/membership.ts';
+import { createTopology } from '../placement/membership.ts';
 import { createPlacement, ownedPartitions } from '../placement/preference-list.ts';
 import { inspect, type ReplicaReport } from '../replica/postgres/inspect.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { topologyOf } from '../topology/record.ts';
+import { topologyOf, type TopologyRecord } from '../topology/record.ts';
 import { parseRecord } from '../topology/record-codec.ts';
 import { askGateway, type GatewayAddress } from './graphql-client.ts';
 import { rangeFields, type RangeAnswer } from './topology-ranges.ts';
@@ -29,6 +29,8 @@ export interface StatusReport {
   readonly replicas: readonly StatusLine[];
   /** Of keyspaces that are cut by keys; none when no gateway was asked, or it could not tell. */
   readonly ranges: readonly RangeAnswer[];
+  /** The change of the topology that is under way; null when there is none, or it could not be told. */
+  readonly change: { readonly plan: string; readonly paused: boolean } | null;
 }
 
 /** What is asked directly, and how the keys lie there. */
@@ -50,12 +52,13 @@ const question = `query status { cluster { epoch partitions replicas {
  * error when it does not answer in time.
  */
 export async function reportOfGateway(gateway: GatewayAddress): Promise<StatusReport> {
-  type Told = { readonly cluster: Omit<StatusReport, 'source' | 'ranges'> };
-  const [{ cluster }, ranges] = await Promise.all([
+  type Told = { readonly cluster: Omit<StatusReport, 'source' | 'ranges' | 'change'> };
+  const [{ cluster }, ranges, change] = await Promise.all([
     askGateway<Told>(gateway, question, {}),
     rangesAt(gateway),
+    changeAt(gateway),
   ]);
-  return { source: 'gateway', ...cluster, ranges };
+  return { source: 'gateway', ...cluster, ranges, change };
 }
 
 /** Asked apart: they are read from the replicas, and those may be what is broken. */
@@ -64,6 +67,14 @@ async function rangesAt(gateway: GatewayAddress): Promise<readonly RangeAnswer[]
   const query = `query ranges { cluster { ranges { ${rangeFields} } } }`;
   const told = await askGateway<Told>(gateway, query, {}).catch(() => undefined);
   return told?.cluster.ranges ?? [];
+}
+
+/** Likewise. */
+async function changeAt(gateway: GatewayAddress): Promise<StatusReport['change']> {
+  type Told = { readonly topologyChange: StatusReport['change'] };
+  const query = 'query change { topologyChange { plan paused } }';
+  const told = await askGateway<Told>(gateway, query, {}).catch(() => undefined);
+  return told?.topologyChange ?? null;
 }
 
 /** Every replica asked directly. Hints for one are found at the others. */
@@ -75,8 +86,10 @@ export async function reportOfReplicas(
   const reports = await Promise.all(
     replicas.map(({ url }) => inspect(url, { timeoutMs, monotonicMs })),
   );
-  const topology =
-    newestTopology(reports) ?? createTopology({ epoch: 1, members: replicas, partitions });
+  const record = newestRecord(reports);
+  const topology = record
+    ? topologyOf(record)
+    : createTopology({ epoch: 1, members: replicas, partitions });
   const factor = Math.min(replicationFactor, topology.members.length);
   const rules = { partitioner: 'CONSISTENT_HASH', replicationFactor: factor } as const;
   const owned = ownedPartitions(createPlacement(topology, rules));
@@ -97,7 +110,10 @@ export async function reportOfReplicas(
       reason: hasLost ? 'it is empty, and its cluster is not' : (report?.reason ?? null),
     };
   });
-  return { source: 'replicas', epoch: null, partitions, replicas: lines, ranges: [] };
+  const change = record?.change
+    ? { plan: record.change.plan, paused: record.change.isPaused }
+    : null;
+  return { source: 'replicas', epoch: null, partitions, replicas: lines, ranges: [], change };
 }
 
 function isNew(report: ReplicaReport | undefined): boolean {
@@ -105,10 +121,9 @@ function isNew(report: ReplicaReport | undefined): boolean {
 }
 
 /** Which replicas hold the data, by the latest that any of them knows. */
-function newestTopology(reports: readonly ReplicaReport[]): Topology | undefined {
+function newestRecord(reports: readonly ReplicaReport[]): TopologyRecord | undefined {
   const told = reports.flatMap((report) => ('topologies' in report ? report.topologies : []));
-  const [newest] = told.map(parseRecord).toSorted((a, b) => b.epoch - a.epoch);
-  return newest && topologyOf(newest);
+  return told.map(parseRecord).toSorted((a, b) => b.epoch - a.epoch)[0];
 }
 
 /** Not known when no replica that might keep some could be asked. */

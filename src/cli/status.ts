@@ -48,7 +48,7 @@ export async function statusCommand(given: GivenOptions, around: Surroundings): 
         }
       : await fromGateway(url, { given, around, timeoutMs });
   if (given['json'] === true) around.print(`${JSON.stringify(report, undefined, 2)}\n`);
-  else around.print(`${note}${drawn(report, around.colour)}`);
+  else around.print(`${note}${statusText(report, around.colour)}`);
   return report.replicas.every((line) => line.state === 'UP' || holdsNothing(line)) ? 0 : 1;
 }
 
@@ -84,8 +84,9 @@ function replicasToAsk(given: GivenOptions, { env }: Surroundings): Asked {
   return { replicas, partitions: devPartitions, replicationFactor };
 }
 
-function drawn(report: StatusReport, colour: boolean): string {
-  const { replicas, partitions, epoch, source, ranges } = report;
+/** The report as a table, and what stands out in it. */
+export function statusText(report: StatusReport, colour: boolean): string {
+  const { replicas, partitions, epoch, source, ranges, change } = report;
   const reasons = replicas
     .filter(({ reason }) => reason)
     .map(({ id, reason }) => `${id}: ${reason}`);
@@ -98,9 +99,11 @@ function drawn(report: StatusReport, colour: boolean): string {
   const painted = (cell: string, column: number): string =>
     colour && column === stateColumn ? inColour(cell) : cell;
   const drawing = table(columns, replicas.map(rowOf), painted);
-  const spare = replicas.filter(holdsNothing).map((line) => `${line.id}: ${spareText(line)}`);
+  const away = replicas.find((line) => line.state === 'DOWN' && !holdsNothing(line));
+  const spare = replicas.filter(holdsNothing).map((line) => `${line.id}: ${spareText(line, away)}`);
+  const moving = change ? [changeText(change)] : [];
   const cut = ranges.length === 0 ? '' : `\n${rangeTable(ranges, rangesShown)}`;
-  return `${drawing}\n${[about, ...reasons, ...spare].join('\n')}\n${cut}`;
+  return `${drawing}\n${[about, ...reasons, ...spare, ...moving].join('\n')}\n${cut}`;
 }
 
 /** It is in the configuration, and no member: not yet, or not any more. */
@@ -108,9 +111,17 @@ function holdsNothing({ ownedPartitions }: StatusLine): boolean {
   return ownedPartitions === 0;
 }
 
-function spareText({ id, state }: StatusLine): string {
-  const add = `"quorate topology plan --add ${id}" shows what it could take over`;
-  return state === 'UP' ? `it holds no data; ${add}` : 'it holds no data, and is not missed';
+function spareText({ id, state }: StatusLine, away: StatusLine | undefined): string {
+  if (state !== 'UP') return 'it holds no data, and is not missed';
+  return away
+    ? `it holds no data; if ${away.id} is lost for good: "quorate topology plan --replace ${away.id}=${id} --accept-loss"`
+    : `it holds no data; "quorate topology plan --add ${id}" shows what it could take over`;
+}
+
+function changeText({ plan, paused }: NonNullable<StatusReport['change']>): string {
+  return paused
+    ? `A change of the replicas (plan ${plan}) is PAUSED: "quorate topology resume" goes on`
+    : `A change of the replicas (plan ${plan}) is under way: "quorate topology watch" shows it`;
 }
 
 function rowOf(line: StatusLine): readonly string[] {

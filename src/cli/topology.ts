@@ -97,7 +97,8 @@ async function watch(given: GivenOptions, around: Surroundings): Promise<number>
       const present = cluster.replicas.filter(({ isMember }) => isMember).map(({ id }) => id);
       // What a gateway has just ended it may not show yet.
       const members = seen?.members ?? present;
-      const head = seen ? 'Done' : 'No change of the replicas is under way';
+      const ended = seen?.cancelled ? 'Cancelled' : 'Done';
+      const head = seen ? ended : 'No change of the replicas is under way';
       print(
         `${colour && last !== '' ? clearLine : ''}${head}. The data is on ${members.join(', ')}.\n`,
       );

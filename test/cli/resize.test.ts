@@ -81,7 +81,8 @@ test('data is moved to others', async () => {
 
 test('what a former start had begun for other replicas is taken back first', async () => {
   const gateway = await gatewayOver(['a'], { change: ['a', 'b', 'c'] });
-  expect(await resized(gateway, ['a', 'b'])).toEqual(['moved', ['cancel', 'ab'], ['begun']]);
+  const said = 'The move to a, b, c was not finished, and is cancelled: this start is for a, b.\n';
+  expect(await resized(gateway, ['a', 'b'])).toEqual(['moved', ['cancel', 'ab'], ['begun', said]]);
 });
 
 test('a refusal that will not change is told once, and ends it', async () => {

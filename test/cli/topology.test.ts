@@ -123,6 +123,7 @@ test('a change is begun, and watched until it is over', async () => {
     notes,
     done: 0.25,
     minutesLeft: 2,
+    waitsFor: progress.waitsFor,
     progress: { ...progress, gateway: 'host 1' },
   };
   changes = [copying, copying, { ...change, isPaused: true }, { ...change, stage: 'CLEARING' }];
@@ -136,6 +137,11 @@ test('a change is begun, and watched until it is over', async () => {
     expect.stringMatching(/^Done\. The data is on /),
     '',
   ]);
+});
+
+test('a change that was cancelled does not end as done', async () => {
+  changes = [{ ...change, stage: 'CLEARING', isCancelled: true, members: ['a'] }];
+  expect((await run('watch'))[1]).toMatch(/\nCancelled\. The data is on a\.\n$/);
 });
 
 test('ranges are shown, split, merged and moved', async () => {
