@@ -1474,7 +1474,7 @@ export type TopologyChange = {
   readonly gateway?: Maybe<Scalars['String']['output']>;
   /** Those of them that held none. */
   readonly joining: ReadonlyArray<Scalars['ID']['output']>;
-  /** Copies of keys that the gateway has made which moves the data; null while it is not known. */
+  /** Copies of keys that the change has made so far; null while it is not known. */
   readonly keysCopied?: Maybe<Scalars['Float']['output']>;
   /** Replicas that will hold none. */
   readonly leaving: ReadonlyArray<Scalars['ID']['output']>;

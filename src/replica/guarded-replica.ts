@@ -290,7 +290,9 @@ export class GuardedReplica implements Replica {
   #shut(): Promise<never> | undefined {
     if (this.#health.state !== 'DOWN') return undefined;
     const reason = `the replica is down: ${this.#lastReason}`;
-    return Promise.reject(new ReplicaError('DOWN', reason, false));
+    return Promise.reject(
+      Object.assign(new ReplicaError('DOWN', reason, false), { replica: this.id }),
+    );
   }
 
   /** Of our own making: it tells nothing about the replica, and its detector does not hear of it. */
@@ -325,6 +327,7 @@ export class GuardedReplica implements Replica {
       const atMs = clock.monotonicMs();
       if (load) this.#traffic.failed(load, { error, atMs, latencyMs: atMs - startedMs });
       metrics.replicaFaults.inc({ replica: this.id, fault });
+      if (error instanceof ReplicaError) error.replica = this.id;
       if (error instanceof ReadOnly) this.#takesWrites = false;
       this.#learnFrom(error, { fault, atMs, startedMs });
       throw error;

@@ -252,6 +252,8 @@ export class ReplicaError extends Error {
   readonly fault: ReplicaFault;
   /** Whether the statement may still have taken, or may yet take, effect. */
   readonly maybeApplied: boolean;
+  /** The id of the replica, once the failure has left it. */
+  replica: string | undefined;
 
   constructor(fault: ReplicaFault, reason: string, maybeApplied: boolean) {
     super(reason);

@@ -158,7 +158,7 @@ export class TopologyAdministration {
       const next = { copies: { ...all, [id]: copies }, plan, lost: [] };
       return begun({ ...found, copies: all }, next);
     });
-    if (now.change?.plan !== plan) throw new StoreError('CONTENDED', underWay(now.change?.plan));
+    if (now.change?.plan !== plan) throw new StoreError('CONTENDED', underWay(now.change));
   }
 
   /** What is under way; undefined when nothing is. */

@@ -6,6 +6,7 @@ import {
 } from '../placement/membership.ts';
 import { createPlacement } from '../placement/preference-list.ts';
 import { unreachedBy, type RolledGateway } from './gateway-roll.ts';
+import { progressOf } from './move-progress.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 import type { ProgressRecord } from './topology-notes.ts';
 
@@ -26,7 +27,9 @@ export interface ChangeView {
   readonly done: number | undefined;
   /** At the speed so far; undefined while that is not known. */
   readonly minutesLeft: number | undefined;
-  /** What the gateway that moves the data has told of this stage; undefined before it has. */
+  /** What it cannot go on without; undefined while it goes on, or is paused. */
+  readonly waitsFor: string | undefined;
+  /** What was last told of it by a gateway that moved the data; undefined before that. */
   readonly progress: ProgressRecord | undefined;
   /** What does not hold it up, and should be mended, in sentences. */
   readonly notes: readonly string[];
@@ -56,7 +59,10 @@ export function changeView(
   const { epoch, members, change } = record;
   if (!change) throw new Error('no change is under way');
   const { plan, stage, isPaused, isCancelled, lost } = change;
-  const told = progress?.epoch === epoch ? progress : undefined;
+  const told = progressOf(record, progress);
+  const done = partDone(stage, told?.epoch === epoch ? told : undefined, expectedKeys);
+  const waitsFor = isPaused || !told ? undefined : hindranceOf(told, gateways);
+  const isTimed = stage !== 'NEW' && !isPaused && waitsFor === undefined;
   const needed = everyMember(topologyOf(record)).map(({ id }) => id);
   return {
     ...{ plan, epoch, stage: stages[stage].name, isPaused, isCancelled, lost },
@@ -64,9 +70,8 @@ export function changeView(
     joining: without(change.members, members),
     leaving: without(members, change.members),
     partitionsMoving: movingOf(record, change.members, factor),
-    done: partDone(stage, told, expectedKeys),
-    progress: told,
-    minutesLeft: told && stage === 'FILL' ? minutesLeft(told, expectedKeys) : undefined,
+    ...{ done, waitsFor, progress: told },
+    minutesLeft: isTimed ? minutesLeft(told?.workedMs, done) : undefined,
     notes: unreachedBy(gateways, needed),
   };
 }
@@ -87,12 +92,19 @@ function partDone(
   return Math.min(nearlyAll, from + (to - from) * Math.min(1, part));
 }
 
-function minutesLeft(
-  { copiedKeys, keysPerMinute }: ProgressRecord,
-  expectedKeys: number | undefined,
-): number | undefined {
-  if (!keysPerMinute || expectedKeys === undefined) return undefined;
-  return Math.max(0, expectedKeys - copiedKeys) / keysPerMinute;
+/** Less says nothing about the rest. */
+const timedFrom = 0.05;
+
+function minutesLeft(workedMs = 0, done = 0): number | undefined {
+  return workedMs > 0 && done >= timedFrom ? (workedMs * (1 - done)) / done / 60_000 : undefined;
+}
+
+function hindranceOf(
+  { gateway, waitsFor }: ProgressRecord,
+  gateways: readonly RolledGateway[],
+): string | undefined {
+  if (gateways.some((one) => one.gateway === gateway)) return waitsFor || undefined;
+  return `gateway "${gateway}", which moved the data, is gone; another one takes over within half a minute`;
 }
 
 function without(all: readonly Member[], others: readonly Member[]): readonly string[] {

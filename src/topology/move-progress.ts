@@ -1,4 +1,5 @@
 import type { Records } from '../consistency/keyspaces/system-records.ts';
+import { moveStages } from '../placement/membership.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
@@ -18,46 +19,80 @@ export interface MoveProgressDeps {
 const tellEveryMs = 2_000;
 const measuredKeys = 1_000;
 
+/** What the mover of a gateway has to tell. */
+export interface Report extends Omit<ProgressRecord, 'workedMs' | 'keysPerMinute'> {
+  /** Like the copies: since its last report. */
+  readonly workedMs: number;
+}
+
+/** The progress, if it is that of the change under way: a change takes one epoch for each stage. */
+export function progressOf(
+  { epoch, change }: TopologyRecord,
+  told: ProgressRecord | undefined,
+): ProgressRecord | undefined {
+  const firstEpoch = change ? epoch - moveStages.indexOf(change.stage) : Infinity;
+  return told && told.epoch >= firstEpoch ? told : undefined;
+}
+
+/** Adds a report to what was told of the change, so that nothing goes back when another gateway takes over. */
+export function progressAfter(
+  record: TopologyRecord,
+  before: ProgressRecord | undefined,
+  report: Report,
+): ProgressRecord {
+  const own = progressOf(record, before);
+  const copiedKeys = (own?.copiedKeys ?? 0) + report.copiedKeys;
+  const workedMs = (own?.workedMs ?? 0) + report.workedMs;
+  const { done, of } = own?.epoch === report.epoch && own.done > report.done ? own : report;
+  // Little says nothing about the rest.
+  const isMeasured = copiedKeys >= measuredKeys && workedMs > 0 && !record.change?.isCancelled;
+  const keysPerMinute = isMeasured ? (copiedKeys * 60_000) / workedMs : before?.keysPerMinute;
+  return {
+    ...{ ...report, done, of, copiedKeys, workedMs },
+    copiedBytes: (own?.copiedBytes ?? 0) + report.copiedBytes,
+    ...(keysPerMinute === undefined ? {} : { keysPerMinute }),
+  };
+}
+
+type Moving = Pick<Mover, 'leads' | 'keepLead' | 'waitsFor' | 'copied' | 'steps'>;
+
 /** Writes down every two seconds how far this gateway's mover is, for all gateways to show. */
 export class MoveProgress {
   readonly #deps: MoveProgressDeps;
+  /** The mover's counts as they were last told. */
+  #told = { keys: 0, bytes: 0 };
 
   constructor(deps: MoveProgressDeps) {
     this.#deps = deps;
   }
 
   /** Tells it from now on, while this gateway is the one that moves the data. */
-  start(
-    mover: Pick<Mover, 'leads' | 'keepLead' | 'waitsFor' | 'copied' | 'steps'>,
-    keeper: Pick<TopologyKeeper, 'known'>,
-  ): Loop {
+  start(mover: Moving, keeper: Pick<TopologyKeeper, 'known'>): Loop {
     const { clock, log } = this.#deps;
+    let lookedMs = clock.monotonicMs();
     return repeat({ clock, log, name: 'move-progress', everyMs: tellEveryMs }, async () => {
+      const sinceMs = clock.monotonicMs() - lookedMs;
+      lookedMs += sinceMs;
       await mover.keepLead();
       const { known } = keeper;
-      if (!known?.change || !mover.leads) return;
-      await this.#tell(known, mover);
+      if (!known?.change) this.#told = { ...mover.copied };
+      else if (mover.leads) await this.#tell(known, mover, sinceMs);
     });
   }
 
-  async #tell(
-    { epoch, change }: TopologyRecord,
-    { waitsFor, copied, steps }: Pick<Mover, 'waitsFor' | 'copied' | 'steps'>,
-  ): Promise<void> {
+  async #tell(record: TopologyRecord, mover: Moving, sinceMs: number): Promise<void> {
     const { clock, gateway, records } = this.#deps;
-    const isCurrent = epoch === steps.epoch;
-    // Little says nothing about the rest; and in the last stage nothing is copied.
-    const isMeasured = change?.stage !== 'NEW' && copied.keys >= measuredKeys;
-    const measured = (copied.keys * 60_000) / (clock.monotonicMs() - copied.sinceMs);
-    const record = {
+    const { epoch } = record;
+    const { waitsFor, steps } = mover;
+    const copied = { ...mover.copied };
+    const report = {
       ...{ epoch, gateway, waitsFor, atMs: clock.nowMs() },
-      ...(isCurrent ? { done: steps.done, of: steps.of } : { done: 0, of: 0 }),
-      copiedKeys: copied.keys,
-      copiedBytes: copied.bytes,
+      ...(epoch === steps.epoch ? { done: steps.done, of: steps.of } : { done: 0, of: 0 }),
+      copiedKeys: copied.keys - this.#told.keys,
+      copiedBytes: copied.bytes - this.#told.bytes,
+      workedMs: waitsFor === '' ? sinceMs : 0,
     };
-    await records.change(progressKey, (before) => {
-      const keysPerMinute = isMeasured ? measured : before?.keysPerMinute;
-      return { ...record, ...(keysPerMinute === undefined ? {} : { keysPerMinute }) };
-    });
+    await records.change(progressKey, (before) => progressAfter(record, before, report));
+    this.#told = copied;
   }
 }

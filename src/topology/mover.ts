@@ -7,6 +7,7 @@ import { copyRows } from '../repair/hand-over/copy-rows.ts';
 import { handOver } from '../repair/hand-over/hand-over.ts';
 import type { WalkOptions } from '../repair/hand-over/walk.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
+import { ReplicaError } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
@@ -66,11 +67,13 @@ export class Mover {
   readonly #deps: MoverDeps;
   /** What it cannot go on without, for operators; empty while it does. */
   waitsFor = '';
-  /** What it has brought to its new place since it has heard of the present change, and when that was. */
-  readonly copied = { keys: 0, bytes: 0, sinceMs: 0 };
+  /** What it has brought to new places, in all changes. */
+  readonly copied = { keys: 0, bytes: 0 };
   /** How many steps of the ring it has gone in the stage of that epoch, over all keyspaces. */
   readonly steps = { epoch: 0, done: 0, of: 0 };
   #plan = '';
+  /** The last of them that is in the log. */
+  #logged = '';
   readonly #copied = (keys: number, bytes: number): void => {
     this.copied.keys += keys;
     this.copied.bytes += bytes;
@@ -107,7 +110,7 @@ export class Mover {
     try {
       this.#wait(await this.#whatIsMissing(record, stage));
     } catch (error) {
-      this.#wait(error instanceof Superseded ? '' : reasonOf(error));
+      this.#wait(error instanceof Superseded ? '' : hindrance(error));
       return;
     }
     if (this.waitsFor !== '') return;
@@ -116,10 +119,8 @@ export class Mover {
   }
 
   #begin(plan: string): void {
-    const { clock, copyPace } = this.#deps;
     this.#plan = plan;
-    Object.assign(this.copied, { keys: 0, bytes: 0, sinceMs: clock.monotonicMs() });
-    copyPace.begin();
+    this.#deps.copyPace.begin();
   }
 
   /** One whose configuration does not name a member can neither close it nor empty it: another gateway can. */
@@ -161,10 +162,11 @@ export class Mover {
         ids.add(member.id);
       }),
     );
+    const advice = this.#deps.keeper.known?.change?.stage === 'NEW' ? '' : ', or cancel';
     const open = members.flatMap(({ id }, at) => {
       const outcome = closed[at];
       if (outcome?.status !== 'rejected') return [];
-      return [`${id} cannot be closed to the topology before: ${reasonOf(outcome.reason)}`];
+      return [`${id} does not answer (${reasonOf(outcome.reason)}): bring it back${advice}`];
     });
     return open.join('; ');
   }
@@ -173,6 +175,7 @@ export class Mover {
   async *#keyspaces(epoch: number): AsyncGenerator<[RepairKeyspace, Required<WalkOptions>]> {
     const { clock, keyspaces, keeper, copyPace } = this.#deps;
     const rest = async (workedMs: number, rows: number): Promise<void> => {
+      this.waitsFor = '';
       await copyPace.rest(workedMs, rows);
       if (!this.leads || !runsIn(epoch, keeper.known)) throw new Superseded();
     };
@@ -270,8 +273,9 @@ export class Mover {
   }
 
   #wait(reason: string): void {
-    if (reason !== '' && reason !== this.waitsFor)
+    if (reason !== '' && reason !== this.#logged)
       this.#deps.log.warn({ reason }, 'the change of the topology waits; requests go on');
+    this.#logged = reason;
     this.waitsFor = reason;
   }
 }
@@ -285,6 +289,11 @@ function without(lost: readonly string[], keyspace: RepairKeyspace): RepairKeysp
 /** Whether a change is in the stage of this epoch, and not paused. */
 function runsIn(epoch: number, record: TopologyRecord | undefined): boolean {
   return record?.epoch === epoch && record.change?.isPaused === false;
+}
+
+function hindrance(error: unknown): string {
+  const replica = error instanceof ReplicaError ? error.replica : undefined;
+  return replica === undefined ? reasonOf(error) : `${replica}: ${reasonOf(error)}`;
 }
 
 function reasonOf(error: unknown): string {

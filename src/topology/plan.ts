@@ -69,8 +69,11 @@ function hashOf(named: unknown): string {
 }
 
 /** Why a change must wait. */
-export function underWay(plan = ''): string {
-  return `Another change of the replicas is under way (plan ${plan}): wait for its end, or cancel it`;
+export function underWay(change: TopologyRecord['change']): string {
+  const what = `Another change of the replicas is under way (plan ${change?.plan ?? ''})`;
+  return change?.isPaused
+    ? `${what}, and paused: resume it, or cancel it`
+    : `${what}: wait for its end, or cancel it`;
 }
 
 /** Who holds the data afterwards. The request is one that `refusalsOf` has nothing against. */
@@ -115,7 +118,7 @@ export function lostBy(
 export function refusalsOf(request: TopologyRequest, situation: Situation): readonly Refusal[] {
   const { change } = situation.record;
   if (change) {
-    return [{ code: 'CONTENDED', message: underWay(change.plan) }];
+    return [{ code: 'CONTENDED', message: underWay(change) }];
   }
   const named = namingFaults(request, situation);
   if (named.length > 0) return named.map((message) => ({ code: 'BAD_USER_INPUT', message }));
@@ -170,7 +173,9 @@ function factorFaults(request: TopologyRequest, { record, keyspaces }: Situation
   });
   const more = tooMany.length > namesMax ? `, and ${tooMany.length - namesMax} more keyspaces` : '';
   const left = count === 1 ? '1 replica would be left' : `${count} replicas would be left`;
-  return [`Only ${left}, and keyspace ${shown.join(', keyspace ')}${more}`];
+  return [
+    `Only ${left}, and keyspace ${shown.join(', keyspace ')}${more}: add replicas in the same plan, or lower "replicationFactor" first`,
+  ];
 }
 
 /** What a database held before it came could bring back what was deleted since. */

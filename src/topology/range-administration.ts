@@ -155,7 +155,7 @@ export class RangeAdministration {
     const { cluster, keeper } = this.#deps;
     const keyspace = await this.#require(name);
     await keeper.change((found) => {
-      if (found.change) throw new StoreError('CONTENDED', underWay(found.change.plan));
+      if (found.change) throw new StoreError('CONTENDED', underWay(found.change));
       const next = withRanges(found, keyspace, modify(rangesIn(found, keyspace), keyspace, found));
       if (next.change) this.#refuseIfAway();
       return next;

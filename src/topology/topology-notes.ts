@@ -24,10 +24,12 @@ const progressSchema = z.object({
   /** Steps of the present stage. */
   done: z.number(),
   of: z.number(),
-  /** Copies that were made since the change began, or since this gateway has taken it over. */
+  /** Copies that were made since the change began, by whichever gateway. */
   copiedKeys: z.number(),
   copiedBytes: z.number(),
-  /** As fast as it copies; or, until that is known, as the last change did. */
+  /** For how long the change was worked on: without its pauses, and without the time in which it waited. */
+  workedMs: z.number().optional(),
+  /** Copies for each minute of that; or, until that is known, those of the last change. */
   keysPerMinute: z.number().optional(),
   /** What it cannot go on without; '' while it goes on. */
   waitsFor: z.string(),

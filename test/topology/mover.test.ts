@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { ReplicaError } from '../../src/replica/replica.ts';
 import { begun, paused } from '../../src/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
@@ -73,11 +74,15 @@ test('progress counts a copy for each new replica of a key, and the steps of use
   expect(mover.steps).toEqual({ epoch: 4, done: partitions, of: partitions });
 });
 
-test('the operator is told why the copying fails', async () => {
-  const { mover, pages, until } = await moving();
-  pages.mockRejectedValue(new Error('No space left on device'));
+test('the operator is told why the copying fails, and where, for as long as it does', async () => {
+  const { keeper, mover, pages, until } = await moving();
+  const working = pages.getMockImplementation();
+  pages.mockRejectedValue(new ReplicaError('REFUSED', 'No space left on device', false));
   await until(() => mover.waitsFor !== '');
-  expect(mover.waitsFor).toContain('No space left on device');
+  expect(mover.waitsFor).toBe('replica-4: No space left on device');
+  pages.mockImplementation(working);
+  await until(() => mover.waitsFor === '');
+  expect(keeper.known.change.stage).toBe('FILL');
 });
 
 test('a partition that stays does not make the comparison take the rest of the ring at once', async () => {

@@ -44,6 +44,7 @@ describe('what stands against a change', () => {
       {},
       'gateway "host, process 2" does not name replica "d"',
     ],
+    ['a paused change', { add: ['d'] }, { change: { plan: '7c1e', isPaused: true } }, 'resume it'],
     ['another change', { add: ['d'] }, { change: { plan: '7c1e' } }, 'under way (plan 7c1e)'],
   ])('%s', (_what, request, about, sentence) => {
     const [refusal] = refusalsOf(asked(request), situation(about));

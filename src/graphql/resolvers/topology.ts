@@ -42,7 +42,7 @@ export const topologyResolvers: Pick<
     minutesLeft: ({ minutesLeft }) => minutesLeft ?? null,
     keysCopied: ({ progress }) => progress?.copiedKeys ?? null,
     bytesCopied: ({ progress }) => progress?.copiedBytes ?? null,
-    waitsFor: ({ progress }) => progress?.waitsFor || null,
+    waitsFor: ({ waitsFor }) => waitsFor ?? null,
     gateway: ({ progress }) => progress?.gateway ?? null,
     toldAt: ({ progress }) => (progress ? new Date(progress.atMs).toISOString() : null),
   },
