@@ -174,6 +174,8 @@ async function runRound(
 ): Promise<SoakResult> {
   const { options, hooks, cluster, gateways, kinds, archive, smallDisk } = stage;
   const { round, mostMs, mostOperations } = what;
+  // The paths to the replicas run in this process: while it checked the round before, gateways took them for down.
+  await whole(stage);
   const startMs = stage.nowMs();
   const untilMs = performance.now() + mostMs;
   const faults: Fault[] = [];
