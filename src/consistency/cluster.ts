@@ -54,7 +54,7 @@ export class Cluster {
     return this.#topology;
   }
 
-  /** From now on keys lie where this topology has them; an older one changes nothing. One of the present epoch corrects it. */
+  /** From now on keys lie where this topology has them, also if it corrects the present epoch; an older one changes nothing. */
   adopt(topology: Topology): void {
     if (topology.epoch < this.#topology.epoch) return;
     const { move } = this.#topology;

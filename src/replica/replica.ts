@@ -252,7 +252,7 @@ export class ReplicaError extends Error {
   readonly fault: ReplicaFault;
   /** Whether the statement may still have taken, or may yet take, effect. */
   readonly maybeApplied: boolean;
-  /** The id of the replica, once the failure has left it. */
+  /** The id of the replica; `GuardedReplica` fills it in. */
   replica: string | undefined;
 
   constructor(fault: ReplicaFault, reason: string, maybeApplied: boolean) {

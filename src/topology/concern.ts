@@ -24,6 +24,13 @@ export function concerned(
   });
 }
 
+/** The keyspace without members that are given up: they are neither asked nor waited for. */
+export function withoutLost(keyspace: RepairKeyspace, lost: readonly string[]): RepairKeyspace {
+  const primariesOf = (partition: number) =>
+    keyspace.primariesOf(partition).filter(({ id }) => !lost.includes(id));
+  return { ...keyspace, primariesOf };
+}
+
 /** From the first key to the last that looks for its replicas elsewhere; undefined where none does. */
 export function stretchOf(
   old: readonly KeyRange[],

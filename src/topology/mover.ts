@@ -11,6 +11,7 @@ import { ReplicaError } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
+import { withoutLost } from './concern.ts';
 import type { MovePace } from './move-pace.ts';
 import { advanced, type TopologyRecord } from './record.ts';
 import { adoptedWithinMs, type TopologyKeeper } from './topology-keeper.ts';
@@ -72,7 +73,7 @@ export class Mover {
   /** How many steps of the ring it has gone in the stage of that epoch, over all keyspaces. */
   readonly steps = { epoch: 0, done: 0, of: 0 };
   #plan = '';
-  /** The last of them that is in the log. */
+  /** What it waited for at its last attempt: the log tells each reason once. */
   #logged = '';
   readonly #copied = (keys: number, bytes: number): void => {
     this.copied.keys += keys;
@@ -197,7 +198,7 @@ export class Mover {
   /** Brings to the new place what one member of the old one holds. */
   async #fill(epoch: number, lost: readonly string[]): Promise<string> {
     for await (const [keyspace, options] of this.#keyspaces(epoch))
-      await copyRows(without(lost, keyspace), { ...options, onCopied: this.#copied });
+      await copyRows(withoutLost(keyspace, lost), { ...options, onCopied: this.#copied });
     return '';
   }
 
@@ -213,7 +214,7 @@ export class Mover {
         return true;
       };
       const how = { onlyMoving: true, stretchRows: comparedRows, onStretch } as const;
-      const found = await this.#deps.antiEntropy.pass(without(lost, keyspace), how);
+      const found = await this.#deps.antiEntropy.pass(withoutLost(keyspace, lost), how);
       for (const [replica, reason] of found.faults) missing.add(`${replica}: ${reason}`);
       if (found.failed + found.refused > 0) missing.add(`keys of "${keyspace.name}" are busy`);
     }
@@ -280,17 +281,12 @@ export class Mover {
   }
 }
 
-function without(lost: readonly string[], keyspace: RepairKeyspace): RepairKeyspace {
-  const primariesOf = (partition: number) =>
-    keyspace.primariesOf(partition).filter(({ id }) => !lost.includes(id));
-  return { ...keyspace, primariesOf };
-}
-
 /** Whether a change is in the stage of this epoch, and not paused. */
 function runsIn(epoch: number, record: TopologyRecord | undefined): boolean {
   return record?.epoch === epoch && record.change?.isPaused === false;
 }
 
+/** The reason, with the replica that gave it. */
 function hindrance(error: unknown): string {
   const replica = error instanceof ReplicaError ? error.replica : undefined;
   return replica === undefined ? reasonOf(error) : `${replica}: ${reasonOf(error)}`;
