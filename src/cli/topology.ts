@@ -94,14 +94,7 @@ async function watch(given: GivenOptions, around: Surroundings): Promise<number>
     answeredMs = clock.monotonicMs();
     const { topologyChange: change, cluster } = state;
     if (!change) {
-      const present = cluster.replicas.filter(({ isMember }) => isMember).map(({ id }) => id);
-      // What a gateway has just ended it may not show yet.
-      const members = seen?.members ?? present;
-      const ended = seen?.cancelled ? 'Cancelled' : 'Done';
-      const head = seen ? ended : 'No change of the replicas is under way';
-      print(
-        `${colour && last !== '' ? clearLine : ''}${head}. The data is on ${members.join(', ')}.\n`,
-      );
+      print(`${colour && last !== '' ? clearLine : ''}${endText(seen, cluster)}\n`);
       return 0;
     }
     seen = change;
@@ -116,6 +109,14 @@ async function watch(given: GivenOptions, around: Surroundings): Promise<number>
     last = line;
     await clock.sleep(lookEveryMs);
   }
+}
+
+function endText(seen: ChangeAnswer | undefined, { replicas }: WatchAnswer['cluster']): string {
+  // What a gateway has just ended it may not show yet.
+  const members = seen?.members ?? replicas.filter(({ isMember }) => isMember).map(({ id }) => id);
+  const ended = seen?.cancelled ? 'Cancelled' : 'Done';
+  const head = seen ? ended : 'No change of the replicas is under way';
+  return `${head}. The data is on ${members.join(', ')}.`;
 }
 
 const clearLine = '\r\u001b[K';

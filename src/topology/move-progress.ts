@@ -34,22 +34,24 @@ export function progressOf(
   return told && told.epoch >= firstEpoch ? told : undefined;
 }
 
+const nothingYet = { epoch: 0, done: 0, of: 0, copiedKeys: 0, copiedBytes: 0, workedMs: 0 };
+
 /** Adds a report to what was told of the change, so that nothing goes back when another gateway takes over. */
 export function progressAfter(
   record: TopologyRecord,
   before: ProgressRecord | undefined,
   report: Report,
 ): ProgressRecord {
-  const own = progressOf(record, before);
-  const copiedKeys = (own?.copiedKeys ?? 0) + report.copiedKeys;
-  const workedMs = (own?.workedMs ?? 0) + report.workedMs;
-  const { done, of } = own?.epoch === report.epoch && own.done > report.done ? own : report;
+  const own = progressOf(record, before) ?? nothingYet;
+  const copiedKeys = own.copiedKeys + report.copiedKeys;
+  const workedMs = (own.workedMs ?? 0) + report.workedMs;
+  const { done, of } = own.epoch === report.epoch && own.done > report.done ? own : report;
   // Little says nothing about the rest.
   const isMeasured = copiedKeys >= measuredKeys && workedMs > 0 && !record.change?.isCancelled;
   const keysPerMinute = isMeasured ? (copiedKeys * 60_000) / workedMs : before?.keysPerMinute;
   return {
     ...{ ...report, done, of, copiedKeys, workedMs },
-    copiedBytes: (own?.copiedBytes ?? 0) + report.copiedBytes,
+    copiedBytes: own.copiedBytes + report.copiedBytes,
     ...(keysPerMinute === undefined ? {} : { keysPerMinute }),
   };
 }
