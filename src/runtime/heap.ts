@@ -10,11 +10,11 @@ export function heapLimitBytes(): number {
 
 /** The heap of a process, as far as it is given back. */
 export interface Heap {
-  /** What it has taken from the system, garbage and free pages with it. */
+  /** What the process has taken from the system. V8's own figure leaves out the free pages that it keeps. */
   bytes(): number;
   /** Processor time for each unit of time since the last call. */
   busy(): number;
-  /** Collects garbage; everything else waits meanwhile. */
+  /** Collects garbage and returns the free pages to the system; everything else waits meanwhile. */
   collect(): void;
 }
 
@@ -39,33 +39,21 @@ const lookEveryMs = 5_000;
 const overAfterMs = 60_000;
 /** Requests, and not the work that goes on in the background. */
 const busyFrom = 0.05;
-/** Less is not worth a collection, which takes about a tenth of a second. */
+/** Less is not worth a collection, which takes about a quarter of a second. */
 const worthBytes = 64 * 1_048_576;
-/**
- * The first collection frees what was kept. By the next one V8 has seen that little is allocated, and gives up the
- * room for new objects; the system has it back some seconds later.
- */
-const collections = 2;
 
 /**
- * Gives memory back when a load is over. V8 collects when something is allocated: a gateway that has become
- * idle would keep some hundred megabytes of garbage and of room for it, however long it is idle. One look does one
- * collection: V8 can give all back at once, and then the process stands still for five to ten times as long.
+ * Gives memory back when a load is over. V8 collects when something is allocated, and keeps the pages that it frees:
+ * a gateway that has become idle would hold what its greatest load took, however long it is idle.
  *
  * For the whole life of the process.
  */
-export function giveBackWhenIdle(
-  clock: Clock,
-  { heap = ownHeap(), afterMs = overAfterMs } = {},
-): void {
+export function giveBackWhenIdle(clock: Clock, heap = ownHeap()): void {
   let keptBytes = heap.bytes();
-  let left = 0;
   let idleMs = 0;
   const look = (): void => {
     idleMs = heap.busy() < busyFrom ? idleMs + lookEveryMs : 0;
-    if (heap.bytes() > keptBytes + worthBytes) left = collections;
-    if (idleMs >= afterMs && left > 0) {
-      left -= 1;
+    if (idleMs >= overAfterMs && heap.bytes() > keptBytes + worthBytes) {
       heap.collect();
       keptBytes = heap.bytes();
       heap.busy(); // the collection itself is no load
@@ -76,23 +64,24 @@ export function giveBackWhenIdle(
 }
 
 /** With V8's own function for it, which nothing else in the process gets to see. */
-function ownHeap(): Heap {
+export function ownHeap(): Heap {
   // Its own collection after a pause of eight seconds would drop the optimised code. Not every V8 knows the flag.
   if (process.versions.v8.startsWith('13.6.'))
     setFlagsFromString('--no-memory-reducer-favors-memory');
   setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
+  const gc = runInNewContext('gc') as NodeJS.GCFunction;
   setFlagsFromString('--no-expose-gc');
   let last = spent();
   return {
-    bytes: () => getHeapStatistics().total_heap_size,
+    bytes: () => process.memoryUsage.rss(),
     busy() {
       const now = spent();
       const share = (now.workedMs - last.workedMs) / Math.max(1, now.atMs - last.atMs);
       last = now;
       return share;
     },
-    collect,
+    // No other kind of collection that a program can ask for returns pages.
+    collect: () => gc({ type: 'major', execution: 'sync', flavor: 'last-resort' }),
   };
 }
 

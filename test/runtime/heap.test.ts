@@ -5,7 +5,7 @@ import { runProgram } from '../support/process.ts';
 
 const megabyte = 1_048_576;
 
-test('memory is given back in two steps when a load is over, and never under load or in a pause of it', async () => {
+test('memory is given back once when a load is over, and never under load or in a pause of it', async () => {
   const clock = new HandClock();
   const now = { bytes: 60 * megabyte, busy: 0, collected: 0 };
   const heap: Heap = {
@@ -16,7 +16,7 @@ test('memory is given back in two steps when a load is over, and never under loa
       now.bytes = 80 * megabyte;
     },
   };
-  giveBackWhenIdle(clock, { heap });
+  giveBackWhenIdle(clock, heap);
   Object.assign(now, { bytes: 300 * megabyte, busy: 0.4 });
   await clock.advance(60_000);
   expect(now.collected).toBe(0);
@@ -27,16 +27,22 @@ test('memory is given back in two steps when a load is over, and never under loa
   expect(now.collected).toBe(0);
   await clock.advance(5_000);
   expect(now.collected).toBe(1);
-  await clock.advance(60_000);
-  expect(now.collected).toBe(2);
   now.bytes = 120 * megabyte; // what an idle gateway comes to
-  await clock.advance(60_000);
-  expect(now.collected).toBe(2);
+  await clock.advance(120_000);
+  expect(now.collected).toBe(1);
 });
 
-test('a real process is smaller then by what it has not kept', async () => {
-  const program = runProgram('test/runtime/become-idle.ts', []);
+async function returnedMegabytes(...args: string[]): Promise<number> {
+  const program = runProgram('test/runtime/become-idle.ts', args);
   const [, before, after] = await program.says(/(\d+) MB, then (\d+) MB/);
   expect(await program.ended).toBe(0);
-  expect(Number(before) - Number(after)).toBeGreaterThan(64);
+  return Number(before) - Number(after);
+}
+
+test('a real process then has less resident memory, by what it has not kept', async () => {
+  expect(await returnedMegabytes()).toBeGreaterThan(100);
+});
+
+test('control: an ordinary collection leaves the freed pages resident', async () => {
+  expect(await returnedMegabytes('ordinary')).toBeLessThan(100);
 });
