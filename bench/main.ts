@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { NotHere, type Contender, type Running } from './harness/contender.ts';
 import { rewrite } from './harness/fill.ts';
@@ -24,6 +25,7 @@ import { postgraphile } from './peers/postgraphile.ts';
  * Usage: npm run bench -- [--quick] [--rounds 5] [--seconds 5] [--keys 100000] [--connections 64]
  *   [--seed 1] [--only put,get] [--contenders quorate,etcd] [--json] [--profile] [--scale]
  *   [--others-rounds 5] [--others-seconds 5]: of the workloads that no aim is about.
+ *   [--before DIRECTORY]: another checkout of Quorate, installed, as the contender `before`.
  * With `--scale`, `--only` names curves: replicas, keys, subscribers, tenants, workers.
  */
 const { values: given } = parseArgs({
@@ -38,6 +40,7 @@ const { values: given } = parseArgs({
     seed: { type: 'string', default: '1' },
     only: { type: 'string' },
     contenders: { type: 'string' },
+    before: { type: 'string' },
     'data-dir': { type: 'string', default: tmpdir() },
     json: { type: 'boolean', default: false },
     profile: { type: 'boolean', default: false },
@@ -65,6 +68,7 @@ const everybody: readonly Contender[] = [
     env: { QUORATE_FAST_LANE: 'off' },
     onlyAims: true,
   }),
+  ...(given.before === undefined ? [] : [await productIn(given.before)]),
   floor,
   postgraphile,
   mercurius,
@@ -106,6 +110,13 @@ try {
   for (const { running } of started) await running.stop();
   if (given.profile) showProfiles();
   rmSync(place, { recursive: true, force: true });
+}
+
+/** Started by its own harness, which knows the settings of that version. */
+async function productIn(checkout: string): Promise<Contender> {
+  const harness = pathToFileURL(join(checkout, 'bench/harness/product.ts')).href;
+  const other = (await import(harness)) as { product: typeof product };
+  return other.product({ name: 'before' });
 }
 
 async function compareAll(): Promise<void> {

@@ -14,7 +14,8 @@ export interface Filling {
 }
 
 const itemsMax = 200;
-const atOnce = 16;
+/** With more under way, the filling and not the workload would decide how much memory the gateway has. */
+const atOnce = 3;
 const attempts = 4;
 /** Of parts: so that a large filling shows its progress, and a small one does not. */
 const reportEvery = 500;

@@ -44,7 +44,7 @@ export interface EmbeddedOptions {
 /**
  * Postgres on a developer's machine: durable, small, reachable from this machine only. What is not here
  * is left as Postgres has it: `commit_delay` (0; the gateway's batches are the group commit, and a lone
- * write must not wait), `wal_buffers` (2 MB of these 64, many batches), and the costs of the planner,
+ * write must not wait), `wal_buffers` (1 MB of these 32, many batches), and the costs of the planner,
  * of which the data path asks nothing (`replica/postgres/connection`).
  */
 const smallMachine: Readonly<Record<string, string>> = {
@@ -55,7 +55,7 @@ const smallMachine: Readonly<Record<string, string>> = {
   synchronous_commit: 'on',
   full_page_writes: 'on',
   max_connections: '100', // eight, or nine, a gateway
-  shared_buffers: '64MB', // three replicas share a laptop with everything else
+  shared_buffers: '32MB', // three replicas share a laptop; its file cache holds what these do not
   // A quarter of Postgres's own: three replicas fill a disk three times; checkpoints come sooner.
   max_wal_size: '256MB',
   min_wal_size: '32MB',
