@@ -62,7 +62,7 @@ export class ReplicaFollower {
     const coming = this.#named.filter(({ id }) => !cluster.replica(id));
     for (const one of coming) {
       this.#connect(one);
-      log.info({ replica: one.id }, 'the configuration names another database: connected to it');
+      log.info({ replica: one.id }, 'the configuration names another database: connecting to it');
     }
     if (coming.length > 0) onChanged();
     // Which ones hold data is not known yet.

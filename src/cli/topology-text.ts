@@ -56,7 +56,7 @@ export function planText(plan: PlanAnswer): string {
   ]);
   const { keys, keysMoving, keysMovingIdeal, bytesMoving, minutes, minutesMost, notes, id } = plan;
   const lines = [
-    `About ${count(keysMoving)} of ${count(keys)} copies of keys move (${size(bytesMoving)}); ${count(keysMovingIdeal)} would be the least.`,
+    `About ${count(keysMoving)} of ${count(keys)} copies of keys move (${size(bytesMoving)}); with an even spread it would be ${count(keysMovingIdeal)}.`,
     `It takes about ${duration(minutes * 60_000)}, and hardly more than ${duration(minutesMost * 60_000)}. Requests go on meanwhile.`,
     ...notes.map((note) => `! ${note}.`),
   ];
@@ -64,7 +64,8 @@ export function planText(plan: PlanAnswer): string {
 }
 
 /** What has begun. */
-export function changeText({ joining, leaving, partitionsMoving }: ChangeAnswer): string {
+export function changeText({ joining, leaving, partitionsMoving, paused }: ChangeAnswer): string {
+  if (paused) return 'It was begun before, and is PAUSED: "quorate topology resume" goes on.\n';
   const parts = [
     ...(joining.length > 0 ? [`data moves to ${joining.join(', ')}`] : []),
     ...(leaving.length > 0 ? [`data moves away from ${leaving.join(', ')}`] : []),

@@ -10,6 +10,7 @@ import { unknownStream, type AuditPage } from '../audit/audit-log.ts';
 import { within } from '../consistency/arguments.ts';
 import { StoreError } from '../errors.ts';
 import type { Principal } from '../tenancy/principal.ts';
+import type { ChangeView } from '../topology/change-view.ts';
 import { given } from './resolvers/arguments.ts';
 import type { DocumentAdmission } from './documents/document-admission.ts';
 import type { FieldRule } from './field-rules.ts';
@@ -28,7 +29,7 @@ export async function recordAct(
   act: { field: string; args: Readonly<Record<string, unknown>>; outcome: string; answer: unknown },
 ): Promise<void> {
   const { field, args, outcome, answer } = act;
-  const target = { ...namesIn(args), ...madeKey(answer) };
+  const target = { ...namesIn(args), ...madeKey(answer), ...changeIn(answer) };
   const touched = await touchedTenant(tenants, field, args);
   await audit.act(principal, { action: `Mutation.${field}`, target, outcome }, touched);
 }
@@ -105,6 +106,13 @@ function madeKey(answer: unknown): Record<string, string> {
   const made = answer as { apiKey?: { prefix?: unknown } } | null | undefined;
   const prefix = made?.apiKey?.prefix;
   return typeof prefix === 'string' ? { prefix } : {};
+}
+
+/** Of a change of the replicas: its plan, and those that come, go, and are given up. */
+function changeIn(answer: unknown): Record<string, string> {
+  const { plan, joining, leaving, lost } = (answer ?? {}) as Partial<ChangeView>;
+  const named = Object.entries({ plan, joining, leaving, lost }).filter(([, one]) => one?.length);
+  return namesIn(Object.fromEntries(named));
 }
 
 /** Whose the thing is that was acted on, as it is filed; undefined when it is the caller's own. */

@@ -74,7 +74,8 @@ export class TopologyAdministration {
     const { clock, cluster, directory, plans, progress, share } = this.#deps;
     const situation = await this.#judged(request);
     const { record, candidates } = situation;
-    const holdings = await holdingsOf({ clock, cluster }, await directory.all());
+    const keyspaces = await directory.all();
+    const holdings = await holdingsOf({ clock, cluster }, keyspaces);
     const { keysPerMinute } = (await progress.find(progressKey).catch(() => undefined)) ?? {};
     const before = createTopology(record);
     const members = membersAfter(record.members, request, zonesOf(candidates));
@@ -100,7 +101,11 @@ export class TopologyAdministration {
     const lost = lostBy(request, candidates);
     return {
       ...figures,
-      notes: [...figures.notes, ...lost.map(lossNote)],
+      notes: [
+        ...figures.notes,
+        ...uncountedNotes(keyspaces.length - holdings.length),
+        ...lost.map(lossNote),
+      ],
       ...{ id, epoch: record.epoch, expiresAtMs: createdAtMs + planLifeMs, lost },
     };
   }
@@ -249,6 +254,14 @@ export type TopologyDesk = Pick<TopologyAdministration, keyof TopologyAdministra
 
 function zonesOf(candidates: readonly Candidate[]): (id: string) => string | undefined {
   return (id) => candidates.find((one) => one.id === id)?.zone;
+}
+
+function uncountedNotes(keyspaces: number): readonly string[] {
+  return keyspaces === 0
+    ? []
+    : [
+        `The figures are too low: a replica did not answer, and ${keyspaces} of the keyspaces could not be counted. Plan again`,
+      ];
 }
 
 function lossNote(id: string): string {

@@ -3,6 +3,7 @@ import type { Keyspace } from '../consistency/keyspaces/keyspace.ts';
 import { bucketsOf, type RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import { wholeRing, type TokenRange } from '../replica/buckets.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
+import type { Replica } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Holding } from './plan-figures.ts';
 import { holdsTheRecord } from './topology-keeper.ts';
@@ -49,7 +50,7 @@ export async function strayKeys(
   return counts.flat().reduce((sum, count) => sum + count, 0);
 }
 
-/** The same of one. Errors: those of a replica that cannot be asked. */
+/** About how much one keyspace holds. Errors: those of a replica that cannot be asked. */
 export async function holdingOf(
   { clock, cluster }: HoldingDeps,
   keyspace: Keyspace,
@@ -77,7 +78,7 @@ export async function holdingOf(
   const id = `${tenant}/${keyspace.storageName}`;
   const rules = { id, partitioner, splitKeys, replicationFactor, mayHaveFewer };
   const keys = isEnough ? sample : await count(1);
-  return { tenant, name, rules, keys, bytesPerKey: await weight(clock, view) };
+  return { tenant, name, rules, keys, bytesPerKey: await weight({ clock, cluster }, view) };
 }
 
 /** By ranges where the keyspace has some, else in one number. */
@@ -94,10 +95,25 @@ async function counted(
   return Array.from({ length: parts }, (_, at) => buckets.get(at)?.count ?? 0);
 }
 
-/** What a key weighs, by the first hundred from `from` on, at the first replica that holds them. */
-export async function weight(clock: Clock, keyspace: RepairKeyspace, from = ''): Promise<number> {
+/** The first replica that holds this key and is UP; where none is, the first one. */
+export function holderOf(
+  cluster: Cluster,
+  keyspace: RepairKeyspace,
+  key: string,
+): Replica | undefined {
+  const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
+  const up = cluster.members.filter(({ state }) => state === 'UP');
+  return primaries.find(({ id }) => up.some((member) => member.id === id)) ?? primaries[0];
+}
+
+/** What a key weighs, by the first hundred from `from` on. */
+export async function weight(
+  { clock, cluster }: HoldingDeps,
+  keyspace: RepairKeyspace,
+  from = '',
+): Promise<number> {
   const { tenant, storageName } = keyspace;
-  const [holder] = keyspace.primariesOf(keyspace.partitionOf(from));
+  const holder = holderOf(cluster, keyspace, from);
   const page = { reverse: false, limit: weighedKeys, bytes: weighedBytes };
   const request = { tenant, storageName, from, ...page };
   const { cells = [] } = (await holder?.scan(request, inTime(clock))) ?? {};

@@ -52,8 +52,6 @@ const keysPerMinute = 120_000;
 const bytesPerMinute = 1_200_000_000;
 /** The time may be so many times longer: where the speed is that of a former change, and where it is only assumed. */
 const doubt = { measured: 2, assumed: 5 } as const;
-/** Where so many times more of a keyspace moves than would have to, it is said. */
-const muchTimes = 1.5;
 
 /** What a change comes to, by the present sizes. */
 export function figuresOf(
@@ -74,8 +72,7 @@ export function figuresOf(
   const notes: string[] = [];
   for (const holding of holdings) {
     const [copies, moving] = tallies.add(holding, before, after);
-    if (holding.rules.partitioner !== 'MODULO_HASH' || moving <= muchTimes * least * copies)
-      continue;
+    if (holding.rules.partitioner !== 'MODULO_HASH' || moving === 0) continue;
     const [percent, ideal] = [moving / copies, least].map((part) => `${Math.round(100 * part)} %`);
     notes.push(
       `Keyspace "${holding.tenant}/${holding.name}" is dealt by MODULO_HASH: ${percent} of it moves, and ${ideal} would have to`,

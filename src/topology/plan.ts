@@ -171,7 +171,7 @@ function factorFaults(request: TopologyRequest, { record, keyspaces }: Situation
   const shown = tooMany.slice(0, namesMax).map((one) => {
     return `"${one.tenant}/${one.name}" keeps ${one.replicationFactor} copies of each key`;
   });
-  const more = tooMany.length > namesMax ? `, and ${tooMany.length - namesMax} more keyspaces` : '';
+  const more = tooMany.length > namesMax ? `, and ${tooMany.length - namesMax} more` : '';
   const left = count === 1 ? '1 replica would be left' : `${count} replicas would be left`;
   return [
     `Only ${left}, and keyspace ${shown.join(', keyspace ')}${more}: add replicas in the same plan, or lower "replicationFactor" first`,
@@ -207,17 +207,20 @@ function stateFaults(request: TopologyRequest, { record, candidates }: Situation
         return [`Replica "${id}" holds data, and the configuration of this gateway lacks it`];
       if (isFit(found)) return [];
       const why = found.reason === undefined ? '' : ` (${found.reason})`;
-      return [`Replica "${id}" is ${found.state}${why}: ${adviceFor(found, leaving.includes(id))}`];
+      const part = coming.includes(id) ? 'comes' : leaving.includes(id) ? 'leaves' : 'stays';
+      const todo = advice[found.state === 'REPAIRING' ? 'repairs' : part];
+      return [`Replica "${id}" is ${found.state}${why}: ${todo}`];
     });
 }
 
-function adviceFor({ state }: Candidate, isLeaving: boolean): string {
-  if (state === 'REPAIRING') return 'it will be ready by itself, try again then';
-  const wait = 'bring it back first';
-  return isLeaving
-    ? `${wait}, or, if it is gone for good, plan again with --accept-loss (in GraphQL "acceptLoss")`
-    : wait;
-}
+/** What an operator can do about a replica that is not UP. */
+const advice = {
+  repairs: 'it will be ready by itself, try again then',
+  comes: 'its URL must name an empty database that answers',
+  stays: 'bring it back first',
+  leaves:
+    'bring it back first, or, if it is gone for good, plan again with --accept-loss (in GraphQL "acceptLoss")',
+} as const;
 
 function isFit({ state }: Candidate): boolean {
   return state === 'UP';

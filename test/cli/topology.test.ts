@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { leadingWords, readOptions, UsageError } from '../../src/cli/command-line.ts';
+import { askGateway } from '../../src/cli/graphql-client.ts';
 import { commandHelp, commands } from '../../src/cli/help.ts';
 import { topologyCommand } from '../../src/cli/topology.ts';
 import { StoreError } from '../../src/errors.ts';
@@ -39,7 +40,7 @@ const topology = {
     if (request.add.includes('x')) throw new StoreError('BAD_USER_INPUT', 'There is no "x"');
     return plan;
   },
-  commit: async (id) => ({ ...change, plan: id }),
+  commit: async (id) => ({ ...change, plan: id, isPaused: id === 'paused' }),
   change: async () => changes.shift(),
   pause: async () => changes.shift(),
   cancel: async () => changes.shift(),
@@ -107,6 +108,32 @@ test('a plan shows what moves, warns, and says how it is begun', async () => {
 
 test('a refusal is one sentence', async () => {
   await expect(run('plan --add x')).rejects.toThrow('There is no "x" (BAD_USER_INPUT)');
+});
+
+test('the audit log names the plan that was paused, and the replicas that it is about', async () => {
+  changes = [{ ...change, leaving: ['c', 'd'], lost: ['c'] }];
+  await run('pause');
+  const query = '{ auditLog(first: 1) { nodes { action target { name value } } } }';
+  const { auditLog } = await askGateway(
+    { url: edge.origin, timeoutMs: 10_000, clock: systemClock },
+    query,
+    {},
+  );
+  const [{ action, target }] = auditLog.nodes;
+  expect(action).toBe('Mutation.pauseTopology');
+  expect(Object.fromEntries(target.map(({ name, value }) => [name, value]))).toEqual({
+    plan: '7c1e5a20',
+    joining: 'b',
+    leaving: 'c,d',
+    lost: 'c',
+  });
+});
+
+test('a commit of a plan that is paused does not say that data moves', async () => {
+  expect(await run('commit paused')).toEqual([
+    0,
+    expect.stringMatching(/^It was begun before, and is PAUSED/),
+  ]);
 });
 
 test('a change is begun, and watched until it is over', async () => {

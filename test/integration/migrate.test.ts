@@ -71,6 +71,16 @@ test('a migration that was changed after it was applied is refused by name', asy
   );
 });
 
+test('a database with the migrations of another program is refused, and left as it is', async () => {
+  await queryOnce(url, 'create table migrations (id int, name text)');
+  await expect(migrate(url, options())).rejects.toThrow('"migrations" of another program');
+  const tables = await queryOnce(
+    url,
+    "select tablename from pg_tables where schemaname = 'public'",
+  );
+  expect(tables).toEqual([{ tablename: 'migrations' }]);
+});
+
 test('line endings are not a change', async () => {
   writeFileSync(join(directory, '9000_lines.sql'), 'create table a (b int);\n\n');
   await migrate(url, options());

@@ -88,6 +88,30 @@ test('a replica that is gone for good is replaced by an empty database', async (
   expect(entry.live.map(({ value }) => value)).toEqual(['7']);
 }, 60_000);
 
+test.each([1, 2, 3])('a plan counts all keyspaces while replica %d is lost', async (nth) => {
+  const { bench, ask } = await world();
+  await bench.keyspace('log', { partitioner: 'RANGE' });
+  for (const keyspace of ['carts', 'log'])
+    for (let key = 0; key < 20; key += 1)
+      await bench.run(
+        bench.store.put(me, { keyspace, key: `k${key}`, value: '1' }, { level: 'ALL' }),
+      );
+  const request = { ...nothing, replace: [{ old: name(nth), new: name(4) }], acceptLoss: true };
+  bench.replica(name(nth)).all('down');
+  await bench.clock.advance(5_000);
+  // Some more are the system's own.
+  expect((await ask(0, 'plan', request)).keysMoving).toBeGreaterThanOrEqual(40);
+  const ranges = await bench.run(bench.gateway.topology.administration.ranges.list());
+  expect(ranges).toMatchObject([{ keyspace: 'log', bytes: expect.any(Number) }]);
+});
+
+test('a plan says that it could not count', async () => {
+  const { bench, ask } = await world();
+  bench.replica(name(1)).only('digests', 'down');
+  const { notes } = await ask(0, 'plan', { ...nothing, add: [name(4)] });
+  expect(notes).toEqual([expect.stringMatching(/^The figures are too low/)]);
+});
+
 test('a plan outlives a range that is cut, and not another change of the replicas', async () => {
   const world1 = await world();
   const { bench, ask, refused } = world1;

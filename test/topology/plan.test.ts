@@ -35,7 +35,7 @@ describe('what stands against a change', () => {
     ['too few replicas', { remove: ['a'] }, {}, 'Only 2 replicas would be left, and keyspace "sho'],
     ['none left', { remove: ['a', 'b', 'c'] }, { keyspaces: [] }, 'No replica would be left'],
     ['rows of before', { add: ['d'] }, { held: { d: 9 } }, 'holds 9 keys that may be old'],
-    ['a new one that is down', { add: ['d'] }, { down: ['d'] }, '"d" is DOWN (no route): bring it'],
+    ['a new one that is down', { add: ['d'] }, { down: ['d'] }, '"d" is DOWN (no route): its URL'],
     ['any member that is down', { add: ['d'] }, { down: ['c'] }, '"c" is DOWN (no route): bring'],
     ['a lost one', { replace }, { down: ['b'] }, 'gone for good, plan again with --accept-loss'],
     [
@@ -136,6 +136,14 @@ describe('the numbers of a plan', () => {
       expect.stringMatching(/"shop\/carts" is dealt by MODULO_HASH: \d+ % .* 25 % would/),
     ]);
     expect(plan.keysMoving).toBeGreaterThan(2_999);
+  });
+
+  test('say what MODULO_HASH costs also where that is no more than the least', () => {
+    const plan = planned(
+      ['a', 'b', 'c', 'd'],
+      [holding('MODULO_HASH', [3_000], { replicationFactor: 3 })],
+    );
+    expect(plan.notes).toEqual([expect.stringContaining('25 % of it moves, and 25 % would')]);
   });
 
   test('know ranges, which are not alike', () => {

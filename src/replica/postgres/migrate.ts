@@ -75,6 +75,7 @@ export async function migrate(url: string, options: MigrateOptions): Promise<rea
       next.on('error', () => undefined); // the statement that was running rejects
     });
     await lock(client, options);
+    await refuseOthersLedger(client, options);
     const applied = await applyMissing(client, migrations, options);
     await client.end(); // ends the lock, too
     return applied;
@@ -99,6 +100,18 @@ async function lock(client: pg.Client, { replica, timeoutMs }: MigrateOptions): 
     }
     await systemClock.sleep(lockEveryMs);
   }
+}
+
+/** Many programs keep a table of this name. */
+async function refuseOthersLedger(client: pg.Client, { replica }: MigrateOptions): Promise<void> {
+  const { rowCount } = await client.query(
+    `select from pg_attribute where attrelid = to_regclass('migrations')
+     having count(*) > 0 and count(*) filter (where attname in ('name', 'checksum', 'applied_at')) < 3`,
+  );
+  if (rowCount === 0) return;
+  throw new MigrationError(
+    `The database of ${replica} has a table "migrations" of another program: check its URL, and give Quorate a database of its own.`,
+  );
 }
 
 const ledger = (record: Migration['record']): string => `

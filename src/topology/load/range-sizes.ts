@@ -3,7 +3,7 @@ import type { Keyspace } from '../../consistency/keyspaces/keyspace.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { wholeRing } from '../../replica/buckets.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { holdingOf, inGroups, weight } from '../holdings.ts';
+import { holderOf, holdingOf, inGroups, weight } from '../holdings.ts';
 import { separatorOf } from './judge-ranges.ts';
 
 /** About how much a range has. */
@@ -56,7 +56,7 @@ export class RangeSizes {
     const { clock, cluster } = this.#parts;
     const { tenant, storageName } = keyspace;
     const view = cluster.repairView(keyspace);
-    const [holder] = view.primariesOf(view.partitionOf(range.from));
+    const holder = holderOf(cluster, view, range.from);
     const part = Math.max(1, Math.floor((2 * range.keys) / keysMax));
     const found = await holder?.keyDigests(
       {
@@ -73,12 +73,11 @@ export class RangeSizes {
   }
 
   async #measure(keyspace: Keyspace): Promise<Sizes> {
-    const { clock, cluster } = this.#parts;
-    const view = cluster.repairView(keyspace);
+    const view = this.#parts.cluster.repairView(keyspace);
     const { keys } = await holdingOf(this.#parts, keyspace);
     const measured = await inGroups(['', ...view.splitKeys], async (from) => {
       const count = Math.round(keys[view.partitionOf(from)] ?? 0);
-      const bytes = count === 0 ? 0 : Math.round(count * (await weight(clock, view, from)));
+      const bytes = count === 0 ? 0 : Math.round(count * (await weight(this.#parts, view, from)));
       return [from, { keys: count, bytes }] as const;
     });
     return new Map(measured);
