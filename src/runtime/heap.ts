@@ -1,3 +1,4 @@
+import { executionAsyncResource } from 'node:async_hooks';
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -63,6 +64,12 @@ export function giveBackWhenIdle(clock: Clock, heap = ownHeap()): void {
   clock.after(lookEveryMs, look);
 }
 
+/**
+ * One object of `process.nextTick`, kept for its shape. Once that is collected V8 makes each of them five times as
+ * slowly, for the rest of the process, and every request makes several.
+ */
+const ticks: object[] = [];
+
 /** With V8's own function for it, which nothing else in the process gets to see. */
 export function ownHeap(): Heap {
   // Its own collection after a pause of eight seconds would drop the optimised code. Not every V8 knows the flag.
@@ -71,6 +78,7 @@ export function ownHeap(): Heap {
   setFlagsFromString('--expose-gc');
   const gc = runInNewContext('gc') as NodeJS.GCFunction;
   setFlagsFromString('--no-expose-gc');
+  process.nextTick(() => ticks.push(executionAsyncResource()));
   let last = spent();
   return {
     bytes: () => process.memoryUsage.rss(),
