@@ -100,7 +100,10 @@ async function live(scenario: Scenario, world: World): Promise<void> {
 /** The gateways' own anti-entropy, which most scenarios switch off, finds such rows; hints then take them away. */
 async function leadRestoredStrays(world: World): Promise<void> {
   if (!world.keyspaces.some((keyspace) => hasRestoredStrays(world, keyspace))) return;
-  const { repair } = world.gateways[0]!.assembled;
+  const { repair, cluster } = world.gateways[0]!.assembled;
+  // Only a replica that votes is searched, and a killed gateway keeps its lease on the readmission for a minute.
+  for (let second = 0; second < 120 && !cluster.members.every(({ votes }) => votes); second += 1)
+    await world.sleep(1_000);
   for (const keyspace of await repair.keyspaces()) await repair.antiEntropy.pass(keyspace, {});
   await world.sleep(30_000);
 }
