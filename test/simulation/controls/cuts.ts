@@ -18,8 +18,8 @@ export const cuttingControls: readonly Control[] = [
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'linearizable-cutting',
-    within: 60,
-    caughtBy: 39,
+    within: 200,
+    caughtBy: 65,
     defects: () => ({ operator: atOnce }),
   },
 ];

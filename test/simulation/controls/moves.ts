@@ -127,7 +127,7 @@ export const movingControls: readonly Control[] = [
     name: 'a row that was emptied goes on under its old name',
     scenario: 'outages-moving',
     within: 100,
-    caughtBy: 6,
+    caughtBy: 4,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
@@ -141,7 +141,7 @@ export const movingControls: readonly Control[] = [
     name: 'what was written while the new replicas were filled is not brought to them',
     scenario: 'quorum-moving',
     within: 200,
-    caughtBy: 62,
+    caughtBy: 20,
     defects: () => ({ store: withoutComparing }),
   },
   {
@@ -176,7 +176,7 @@ export const movingControls: readonly Control[] = [
     name: 'deletions are forgotten by the old place alone',
     scenario: 'repair-moving',
     within: 150,
-    caughtBy: 73,
+    caughtBy: 82,
     defects: () => ({ store: reapingTheOldPlace }),
   },
   atOnceIn('linearizable-moving', 24),
