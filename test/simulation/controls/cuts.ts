@@ -18,7 +18,7 @@ export const cuttingControls: readonly Control[] = [
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'linearizable-cutting',
-    within: 200,
+    within: 60,
     caughtBy: 65,
     defects: () => ({ operator: atOnce }),
   },
