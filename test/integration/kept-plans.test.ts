@@ -117,3 +117,25 @@ describe.each([
     expect(await rowsRead(lanes.read, joined, [[ref.key]])).toBeGreaterThanOrEqual(grownTo);
   });
 });
+
+describe('the first put of a key that was imported', () => {
+  /** How many of twenty such rows, each of another page, leave their page. */
+  async function moved() {
+    await sql(`truncate cells;
+      insert into cells (tenant, keyspace, key, siblings, context, digest, token)
+      select 't', 'k', 'key-' || n, repeat('x', 350), '{}', 1, n from generate_series(1, 2000) n`);
+    const pages = `select (ctid::text::point)[0] as page from cells where token % 100 = 50 order by token`;
+    const before = await sql(pages);
+    await sql(`update cells set digest = 2 where token % 100 = 50`);
+    return (await sql(pages)).filter(({ page }, nth) => page !== before[nth].page).length;
+  }
+
+  test('stays in its page, so that no index is written', async () => {
+    expect(await moved()).toBe(0);
+  });
+
+  test('control: in full pages it does not', async () => {
+    await sql('alter table cells reset (fillfactor)');
+    expect(await moved()).toBe(20);
+  });
+});
