@@ -57,6 +57,10 @@ describe.each(['killed', 'frozen'] as const)('with one replica %s', (how) => {
     await Promise.all(keys.map((key) => put(key, '"before"', { level: 'ALL' })));
     if (how === 'killed') await cluster.kill(victim);
     else await cluster.freeze(victim);
+    // An answer that was on its way vouches for it for 5 ms: a write in those is one that was under way as it froze.
+    await eventually(async () =>
+      expect(gateway.cluster.replica(victim).hasAnsweredWithin(10)).toBe(false),
+    );
   });
 
   test('QUORUM writes and reads go on within the timeout, from the first one', async () => {
