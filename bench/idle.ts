@@ -1,8 +1,10 @@
 // Memory and processor time of a gateway and its three Postgres, at rest and under load: `npm run bench:idle`.
+// With `-- floor`, of the bare sketch.
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { floor } from './floor/floor.ts';
 import type { Running } from './harness/contender.ts';
 import { usageOf } from './harness/machine.ts';
 import { measure } from './harness/measure.ts';
@@ -15,10 +17,11 @@ const load = { connections: 64, seconds: 10, seed: 1, keys };
 const restMs = 130_000;
 const idleMs = 30_000;
 
+const contender = process.argv[2] === 'floor' ? floor : product({ onlyNewest: true });
 const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
 chmodSync(directory, 0o755); // under root, Postgres runs as another user
 try {
-  const running = await product({ onlyNewest: true }).start({ directory, keys });
+  const running = await contender.start({ directory, keys });
   await stages(running).finally(() => running.stop());
 } finally {
   rmSync(directory, { recursive: true, force: true });
@@ -26,7 +29,7 @@ try {
 
 async function stages(running: Running): Promise<void> {
   for (const workload of workloads.filter(({ name }) => ['put', 'get'].includes(name))) {
-    const what = { contender: 'quorate', workload, round: 1 };
+    const what = { contender: contender.name, workload, round: 1 };
     await tell(running, workload.name, () => measure(running, what, { ...load, directory }));
   }
   await sleep(restMs);

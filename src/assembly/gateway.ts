@@ -14,11 +14,12 @@ import { createGatewayServer } from '../gateway/http.ts';
 import { documentPolicy } from './trusted-documents.ts';
 import { isAway, logOutages } from '../replica/outages.ts';
 import { WrongDatabase } from '../replica/wrong-database.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock, type Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
 import { collectProcessMetrics, createMetrics, type Metrics } from '../runtime/metrics.ts';
 import type { Tracing } from '../runtime/tracing.ts';
 import { systemRandom } from '../runtime/random.ts';
+import { Rest, type RestTimes } from '../runtime/rest.ts';
 import type { TopologyAdministration } from '../topology/administration.ts';
 
 export interface GatewayOptions {
@@ -29,6 +30,8 @@ export interface GatewayOptions {
   readonly founders?: readonly string[] | undefined;
   /** Left out: the databases of `config` are all there ever will be. */
   readonly readReplicas?: ReadReplicas | undefined;
+  /** Left out: `restTimes`. */
+  readonly rest?: RestTimes;
   /** What `/metrics` says, where this is one process of several; undefined: its own. */
   readonly metricsText?: (() => Promise<string | undefined>) | undefined;
 }
@@ -49,7 +52,6 @@ export interface ReplicaAway {
   readonly reason: string;
 }
 
-const clock = systemClock;
 const random = systemRandom;
 /** A start does not wait longer for a replica that is silent; it is used when it comes. */
 const reachMs = 5_000;
@@ -67,7 +69,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const spans = await openTracing(config.tracing);
   const { tracing } = spans;
   const metrics = collectProcessMetrics(createMetrics());
-  const parts = openParts({ ...options, metrics, tracing });
+  const rest = new Rest(systemClock, options.rest);
+  const { clock } = rest;
+  const parts = openParts({ ...options, metrics, tracing }, rest);
   const { assembled, services, following } = parts;
   const close = async (): Promise<void> => {
     await parts.close();
@@ -115,16 +119,18 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
 }
 
 /** All that stands behind the edge. */
-function openParts(options: GatewayOptions & { metrics: Metrics; tracing: Tracing }) {
+function openParts(options: GatewayOptions & { metrics: Metrics; tracing: Tracing }, rest: Rest) {
+  const { clock } = rest;
   const { config, log, mode, metrics, readReplicas: read } = options;
   const weights: Weights = { of: () => 1 };
   const connections = new Connections({ config, clock, log, metrics, weights });
-  const assembled = openStore({ ...options, connections });
+  const assembled = openStore({ ...options, clock, connections });
+  rest.notWhile(() => isUnsettled(assembled));
   const changes = openFeed({ clock, random, config, log, metrics, assembled, connections });
   const tenancy = openTenancy({ config, mode, assembled });
   const { tenants, authenticator, audit } = tenancy;
   const boards = () => connections.boards;
-  const quotas = openQuotas({ config, assembled, tenants, weights, boards });
+  const quotas = openQuotas({ config, assembled, tenants, weights, boards, rest });
   const outages = logOutages(() => assembled.cluster.members, { clock, log });
   const onChanged = (): void => changes.sourcesChanged();
   const around = { clock, log, read, connections, assembled, onChanged };
@@ -150,6 +156,7 @@ function openParts(options: GatewayOptions & { metrics: Metrics; tracing: Tracin
 }
 
 function openStore(parts: {
+  clock: Clock;
   config: Config;
   log: Log;
   metrics: Metrics;
@@ -157,7 +164,7 @@ function openStore(parts: {
   connections: Connections;
   founders?: readonly string[] | undefined;
 }): AssembledStore {
-  const { config, log, metrics, tracing, connections, founders } = parts;
+  const { clock, config, log, metrics, tracing, connections, founders } = parts;
   return assembleStore({
     clock,
     random,
@@ -235,7 +242,7 @@ function backgroundOf({
  * two names of one, one of another cluster, swapped ones. An acknowledgement there would be of no use.
  */
 async function reachReplicas({ cluster }: AssembledStore): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + reachMs;
+  const deadlineMs = systemClock.monotonicMs() + reachMs;
   const meetings = await Promise.allSettled(
     cluster.replicas.map((replica) => replica.ping({ deadlineMs })),
   );
@@ -252,6 +259,13 @@ function reachedMajority({ cluster }: AssembledStore): boolean {
     ({ votes, takesWrites, incarnation }) => votes && takesWrites && incarnation !== undefined,
   );
   return reached.length > members.length / 2;
+}
+
+/** Whether the background has something to find out, to bring or to move. */
+function isUnsettled({ cluster, handoff }: AssembledStore): boolean {
+  const { members, topology } = cluster;
+  const isWell = members.every(({ state, takesWrites }) => state === 'UP' && takesWrites);
+  return !isWell || topology.epoch === 0 || topology.move !== undefined || handoff.hasWork;
 }
 
 function shownHost(host: string): string {

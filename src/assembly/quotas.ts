@@ -10,6 +10,7 @@ import { StoredSizes } from '../quotas/stored-sizes.ts';
 import { UsageReport } from '../quotas/usage.ts';
 import type { TenantBoard } from '../replica/tenant-board.ts';
 import { heapLimitBytes } from '../runtime/heap.ts';
+import type { Rest } from '../runtime/rest.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
 
 /** What tenants may use, and what they do. */
@@ -37,10 +38,11 @@ export function openQuotas(parts: {
   readonly assembled: AssembledStore;
   readonly tenants: TenantAdministration;
   readonly weights: Weights;
+  readonly rest: Rest;
   /** One a replica, in an order that is the same at every gateway. */
   readonly boards: () => readonly TenantBoard[];
 }): Quotas {
-  const { assembled, tenants, config, weights, boards } = parts;
+  const { assembled, tenants, config, weights, boards, rest } = parts;
   weights.of = (tenant) => tenants.tenants.quotaOf(tenant)?.weight ?? 1;
   const { clock, log, gatewayId } = assembled.deps;
   const { operationsAtOnce, bodyBytes, answerBytes } = config.limits;
@@ -51,7 +53,9 @@ export function openQuotas(parts: {
     clock,
     budget,
     quotaOf: (tenant) => tenants.tenants.quotaOf(tenant),
+    onAsked: rest.asked,
   });
+  rest.notWhile(() => admission.standing > 0);
   const exchange = new DemandExchange({
     clock,
     log,

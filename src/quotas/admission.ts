@@ -13,6 +13,8 @@ interface Parts {
   readonly quotaOf: (tenant: string) => Quota | undefined;
   /** Left out: one of the usual size. */
   readonly budget?: GatewayBudget;
+  /** Called whenever a tenant asks for something. */
+  readonly onAsked?: () => void;
   /** Left out: 20,000. */
   readonly accountsMax?: number;
 }
@@ -32,6 +34,8 @@ export class Admission {
   readonly budget: GatewayBudget;
   /** How many gateways there are, as far as is known. */
   gateways = 1;
+  /** Sockets and subscriptions that are open here, of all tenants. */
+  standing = 0;
   /** Tells the other gateways of a tenant, and then hears from them; undefined where none are. */
   look: ((account: Account) => Promise<void>) | undefined;
 
@@ -42,7 +46,8 @@ export class Admission {
 
   /** The account of a tenant, as filed, with what it may use now. */
   of(tenant: string): Account {
-    const { clock, quotaOf } = this.#parts;
+    const { clock, quotaOf, onAsked } = this.#parts;
+    onAsked?.();
     const account = this.#accounts.get(tenant) ?? this.#open(tenant);
     const quota = quotaOf(tenant);
     // A tenant of which nothing is remembered has what it had.
@@ -107,9 +112,12 @@ export class Admission {
     const refusal = account.open(name, this.#parts.clock.monotonicMs());
     if (refusal) throw limitExceeded(refusal);
     let isOpen = true;
+    this.standing += 1;
     return () => {
-      if (isOpen) account.close(name);
+      if (!isOpen) return;
       isOpen = false;
+      account.close(name);
+      this.standing -= 1;
     };
   }
 

@@ -17,6 +17,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Runs `task` once after `delayMs`; the returned function cancels it. */
   after(delayMs: number, task: () => void): Cancel;
+  /** As `after`, for the pause of a background loop, which may be longer or cut short: see `Rest`. */
+  routine?(delayMs: number, task: () => void): Cancel;
   /** Resolves after `delayMs`. Its timer keeps the process alive until then, or until `over` has settled. */
   sleep(delayMs: number, over?: Promise<unknown>): Promise<void>;
   /** Runs `task` when this turn of the event loop is over: the moment at which a batch is cut. */

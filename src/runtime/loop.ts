@@ -18,7 +18,7 @@ const toldEveryMs = 60_000;
 
 /**
  * Runs `task` again and again, `everyMs` after it last ended; a failed run is logged and the loop
- * goes on. Never two at once.
+ * goes on. Never two at once. Less often in a gateway at `Rest`.
  */
 export function repeat(
   { clock, log, name, everyMs }: LoopOptions,
@@ -34,7 +34,9 @@ export function repeat(
     log.warn({ error, loop: name }, 'a background task failed; it will be tried again');
   };
   const plan = (): void => {
-    if (!stopped) cancel = clock.after(everyMs, () => void run());
+    if (stopped) return;
+    const next = (): void => void run();
+    cancel = clock.routine?.(everyMs, next) ?? clock.after(everyMs, next);
   };
   const run = async (): Promise<void> => {
     try {

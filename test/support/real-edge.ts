@@ -1,4 +1,4 @@
-import { startGateway } from '../../src/assembly/gateway.ts';
+import { startGateway, type GatewayOptions } from '../../src/assembly/gateway.ts';
 import { checkConfig, type ConfigInput } from '../../src/config/config.ts';
 import { silentLog } from '../../src/runtime/log.ts';
 import { startTestCluster, type TestCluster } from './cluster.ts';
@@ -12,7 +12,10 @@ export interface RealEdge extends Edge {
 }
 
 /** Three Postgres and one gateway as `dev` has them: tenant `demo`, keyspaces `demo` and `profiles`. */
-export async function startRealEdge(changes: Partial<ConfigInput> = {}): Promise<RealEdge> {
+export async function startRealEdge(
+  changes: Partial<ConfigInput> = {},
+  options: Pick<GatewayOptions, 'rest'> = {},
+): Promise<RealEdge> {
   const cluster = await startTestCluster();
   const gateways: Edge[] = [];
   const another = async (): Promise<Edge> => {
@@ -20,6 +23,7 @@ export async function startRealEdge(changes: Partial<ConfigInput> = {}): Promise
       config: configFor(cluster, changes),
       log: silentLog,
       mode: 'dev',
+      ...options,
     });
     const edge = { ...addresses(gateway.port), close: () => gateway.drain() };
     gateways.push(edge);

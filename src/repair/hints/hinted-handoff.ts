@@ -60,6 +60,11 @@ export class HintedHandoff {
     );
   }
 
+  /** Whether hints are known to be kept. */
+  get hasWork(): boolean {
+    return this.#parts.ledger.open().size > 0;
+  }
+
   /** Takes no more, and resolves when what was taken is delivered or has failed. */
   async stop(): Promise<void> {
     this.#stopped = true;
