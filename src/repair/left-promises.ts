@@ -55,7 +55,7 @@ export class LeftPromises {
         if (outcome.promised !== promised) return false;
       }
       await settle(promised);
-      const outcome = await again();
+      const outcome = await this.#afterRound(again);
       this.#metrics.repairs.inc({ kind: 'settled', result: outcome?.status ?? 'failed' });
       return outcome?.status === 'joined';
     } catch {
@@ -65,5 +65,13 @@ export class LeftPromises {
     } finally {
       this.#watched.delete(name);
     }
+  }
+
+  /** A round ends with its majority: the accept may still be on its way to this replica. */
+  async #afterRound(again: Refused['again']): Promise<JoinOutcome | undefined> {
+    const outcome = await again();
+    if (outcome?.status !== 'refused') return outcome;
+    await this.#clock.sleep(lookEveryMs);
+    return again();
   }
 }

@@ -1,0 +1,26 @@
+import { expect, test } from '@jest/globals';
+import { LeftPromises } from '../../src/repair/left-promises.ts';
+import { createMetrics } from '../../src/runtime/metrics.ts';
+import { HandClock } from '../support/hand-clock.ts';
+
+/** Watches a replica that takes the accept of the settling round so long after the majority has. */
+function watched(lateMs: number): Promise<boolean> {
+  const clock = new HandClock();
+  let acceptsMs = Infinity;
+  const watching = new LeftPromises({ clock, metrics: createMetrics() }).watch({
+    name: 'key',
+    promised: 7,
+    settle: async () => void (acceptsMs = clock.monotonicMs() + lateMs),
+    again: async () =>
+      clock.monotonicMs() >= acceptsMs ? { status: 'joined' } : { status: 'refused', promised: 7 },
+  });
+  return clock.settled(watching);
+}
+
+test.each([0, 100])('a replica that accepts %d ms after the majority is repaired', async (ms) => {
+  expect(await watched(ms)).toBe(true);
+});
+
+test('one that never does is not', async () => {
+  expect(await watched(Infinity)).toBe(false);
+});
