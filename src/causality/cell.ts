@@ -1,3 +1,4 @@
+import { withoutReplacedAttempts } from './attempts.ts';
 import { ballotTimeUs } from './ballot.ts';
 import { compareDots, dotName, PI, type Dot } from './dot.ts';
 import {
@@ -245,7 +246,8 @@ export function registerOf({ siblings }: Pick<Cell, 'siblings'>): Sibling | unde
  * ballot they come back.
  */
 export function shown(cell: Cell): readonly Sibling[] {
-  return withoutStoodFor(withoutReplacedEarlier(withoutFenced(cell), cell));
+  const standing = withoutStoodFor(withoutReplacedEarlier(withoutFenced(cell), cell));
+  return withoutReplacedAttempts(standing, cell.outcomes);
 }
 
 /** What stands beside the register, and the register unless a write has replaced it. */

@@ -36,6 +36,8 @@ export interface OutcomeRecord {
    * stays.
    */
   readonly ballot?: number;
+  /** When each attempt was minted, in ascending order; of puts, where versions are kept side by side. See `attempts`. */
+  readonly minted?: readonly number[];
   /** The same key came with other arguments elsewhere: neither caller is told that it was its own. */
   readonly disputed?: true;
   /** Of `settlementId`: the record says this, and nothing about a retry. */
@@ -179,7 +181,12 @@ function joinedRecord(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
   if (isSame(a, b)) return a;
   const kept = first(a, b);
   const differ = a.fingerprint !== b.fingerprint || a.disputed || b.disputed;
-  return differ && !kept.disputed ? { ...kept, disputed: true } : kept;
+  const minted = [...new Set([...(a.minted ?? []), ...(b.minted ?? [])])].sort((x, y) => x - y);
+  if (minted.length === (kept.minted?.length ?? 0))
+    return differ && !kept.disputed ? { ...kept, disputed: true } : kept;
+  // One of them is of an ordinary write, and so is the first. In this order: the text is part of the digest.
+  const { fingerprint, applied, atUs } = kept;
+  return { fingerprint, applied, atUs, minted, ...(differ && { disputed: true }) };
 }
 
 /** Whether they say the same; of records that say more than what became of a write, they may all the same. */
@@ -187,7 +194,11 @@ function isSame(a: OutcomeRecord, b: OutcomeRecord): boolean {
   if (a === b) return true;
   const isPlain = isRetry(a) && isRetry(b) && a.disputed === b.disputed;
   const isOne = a.fingerprint === b.fingerprint && a.applied === b.applied && a.atUs === b.atUs;
-  return isPlain && isOne && a.ballot === b.ballot;
+  return isPlain && isOne && a.ballot === b.ballot && isSameTimes(a.minted, b.minted);
+}
+
+function isSameTimes(a: readonly number[] = [], b: readonly number[] = []): boolean {
+  return a.length === b.length && a.every((atUs, nth) => atUs === b[nth]);
 }
 
 /**

@@ -41,6 +41,11 @@ export function retryableId(name: string): string {
   return `${retryablePrefix}${name}`;
 }
 
+/** Under which id the outcome of such a write is recorded: its name without the hash of its arguments. */
+export function recordIdOf(writeId: string): string {
+  return writeId.slice(0, writeId.lastIndexOf('-'));
+}
+
 /** What a failure calls a write that it cannot tell the outcome of. */
 export function uncertainName(
   writeId: string,

@@ -1,3 +1,4 @@
+import { withoutReplacedAttempts } from '../causality/attempts.ts';
 import { emptyCell, type Cell } from '../causality/cell.ts';
 import { goneAt } from '../causality/gone.ts';
 import { covers, includes } from '../causality/version-vector.ts';
@@ -261,7 +262,11 @@ export class SeenKeys {
 
   /** Whether a client that was sent `a` learns nothing from `b`. */
   #knows(a: Cell, b: Cell): boolean {
-    return includes(a.context, b.context) || this.#rules.join(a, b) === a;
+    if (!includes(a.context, b.context)) return this.#rules.join(a, b) === a;
+    // It may learn that a version was the other attempt of a write which has been replaced.
+    if (!b.outcomes || a.siblings.length < 2) return true;
+    const standing = ({ outcomes }: Cell) => withoutReplacedAttempts(a.siblings, outcomes).length;
+    return standing(this.#rules.join(a, b)) >= standing(a);
   }
 
   #change<T>(key: string, record: Record, work: () => T): T {

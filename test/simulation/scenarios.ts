@@ -24,6 +24,7 @@ import { quorum } from './workloads/quorum.ts';
 import { range } from './workloads/range.ts';
 import { repair } from './workloads/repair.ts';
 import { resolve, resolveLinearizable, resolveNewest } from './workloads/resolve.ts';
+import { retried } from './workloads/retried.ts';
 import { session } from './workloads/session.ts';
 import { sessionBulk } from './workloads/session-bulk.ts';
 import { sessionNewest } from './workloads/session-newest.ts';
@@ -35,6 +36,7 @@ export const scenarios: readonly Scenario[] = [
   oneLww,
   repair,
   quorum,
+  retried,
   quorumDisks,
   quorumStandbys,
   handoff,

@@ -43,11 +43,16 @@ export interface Change {
   readonly siblingsMax: number;
 }
 
-/** The cell with the outcome of an idempotent write; any other write leaves no record. */
-export function recorded(cell: Cell, { retryable }: Change, atUs: number): Cell {
+/** The cell with the outcome of an idempotent write; any other write leaves no record. `minted`: see `OutcomeRecord`. */
+export function recorded(
+  cell: Cell,
+  { retryable }: Change,
+  atUs: number,
+  minted?: readonly number[],
+): Cell {
   if (!retryable) return cell;
   const { id, fingerprint } = retryable;
-  return withOutcome(cell, id, { fingerprint, applied: true, atUs });
+  return withOutcome(cell, id, { fingerprint, applied: true, atUs, ...(minted && { minted }) });
 }
 
 /** Whether the idempotency key of this change came with other arguments too. */

@@ -60,6 +60,7 @@ import {
   withStaleReads,
   withWholeTokens,
 } from './stores.ts';
+import { attemptControls } from './attempts.ts';
 import { leaderControls } from './leaders.ts';
 
 /** A product that is broken on purpose, and the scenario whose checker must notice. */
@@ -543,6 +544,7 @@ export const controls: readonly Control[] = [
   ...leaderControls,
   ...movingControls,
   ...documentControls,
+  ...attemptControls,
   ...cuttingControls,
 ];
 

@@ -1,6 +1,6 @@
 import { address } from './batch-input.ts';
 import { lockedCalls } from './locked-calls.ts';
-import { closedBefore, type Statement } from './statements.ts';
+import { closedBefore, loggedOutcomes, type Statement } from './statements.ts';
 
 /** The SQL of cells that ranges pass over. */
 
@@ -37,7 +37,7 @@ export const retireCells: Statement = {
     logged as (
       insert into changes (tenant, keyspace, key, token, siblings, context, outcomes, expired)
       select tenant, keyspace, key, token, siblings, context,
-        case when position('"stage":"fenced"' in outcomes) > 0 then outcomes else '' end, true
+        ${loggedOutcomes}, true
       from retired where has_expired order by n
     )
     select n, is_retired, in_time, case when is_retired then pg_current_xact_id()::text when in_time is null then ${closedBefore} end

@@ -1,7 +1,7 @@
 import { courtesyMs } from '../../../paxos/acceptor.ts';
 import { address, after, batchOf, itsCell, type Columns } from './batch-input.ts';
 import { lockedCalls } from './locked-calls.ts';
-import { closedBefore, unlessClosed, type Statement } from './statements.ts';
+import { closedBefore, loggedOutcomes, unlessClosed, type Statement } from './statements.ts';
 
 /** What every written cell has. */
 const cell: Columns = {
@@ -72,7 +72,7 @@ export const swapCells: Statement = {
       where place is null and expected = 0 and in_time and ${sameIncarnation} and (pi = 0 or ${floor} <= pi) and coalesce(emptied, 0) = 0
       on conflict do nothing returning ${forLog}
     ),
-    ${loggedWith(`case when position('"stage":"fenced"' in outcomes) > 0 then outcomes else '' end`)}
+    ${loggedWith(loggedOutcomes)}
     select i.n, i.is_applied, i.in_time, ${sameIncarnation}, c.siblings, c.context, c.digest,
       greatest(c.promised, ${floor}), c.outcomes, c.emptied, ${clockAndTransaction}
     from answered i left join lateral (select * from cells c where not i.is_applied and ${itsCell} for update) c on true`,

@@ -1,0 +1,84 @@
+import { expect, test } from '@jest/globals';
+import { digestOf } from '../../src/causality/cell-codec.ts';
+import {
+  emptyCell,
+  join,
+  seenNothing,
+  seenOf,
+  visible,
+  withOutcome,
+} from '../../src/causality/cell.ts';
+import { goneAt } from '../../src/causality/gone.ts';
+import { settlementId } from '../../src/causality/outcomes.ts';
+import { compose } from '../../src/coordinator/write/compose.ts';
+import { HybridClock } from '../../src/runtime/hybrid-clock.ts';
+import { HandClock } from '../support/hand-clock.ts';
+
+const clock = new HandClock();
+const hybridClock = new HybridClock(clock);
+let writes = 0;
+
+function minted(incarnation, cell, own) {
+  clock.pass(1);
+  const change = { writeId: `w${++writes}`, seen: seenNothing, siblingsMax: 9, ...own };
+  return compose({ cell }, [{ change }], { incarnation, clock, hybridClock }).cell;
+}
+
+const attempt = (at, fingerprint = 'f', value = '"sent"') =>
+  minted(at, emptyCell, {
+    value,
+    writeId: `retryable-1-${fingerprint}`,
+    retryable: { id: 'retryable-1', fingerprint },
+  });
+const replaced = (cell, value) => minted('d', cell, { value, seen: seenOf(cell) });
+const values = (cell) => visible(cell).map(({ value }) => value);
+const [first, second, third] = ['a', 'b', 'c'].map((at) => attempt(at));
+const disputing = attempt('e', 'g', '"other"');
+const next = replaced(second, '"next"');
+
+test('attempts of one write are one version', () => {
+  expect(values([first, second, third].reduce(join))).toEqual(['"sent"']);
+});
+
+test.each([
+  ['first', first, second],
+  ['second', second, first],
+])('once the %s was replaced or deleted, the other does not come back', (_, seen, other) => {
+  expect(values(join(replaced(seen, '"next"'), other))).toEqual(['"next"']);
+  const deleted = join(other, replaced(seen, null));
+  expect(values(deleted)).toEqual([null]);
+  expect(goneAt(deleted)).toBeDefined();
+});
+
+test('a writer that has seen no attempt replaces none', () => {
+  const beside = minted('d', second, { value: '"blind"' });
+  expect(values(join(beside, first))).toEqual(['"blind"', '"sent"']);
+});
+
+test('nor does it come back when the record is forgotten', () => {
+  const cell = join(replaced(second, null), first);
+  clock.pass(3_600_000);
+  const later = minted('d', cell, { value: '"anew"', retryable: { id: 'x', fingerprint: 'f' } });
+  expect([...later.outcomes.keys()]).toEqual(['x']);
+  expect(values(later)).toEqual(['"anew"']);
+});
+
+test('in a key where a write was settled, and of disputed attempts, nothing is hidden', () => {
+  const fence = { atUs: 1, settlement: { stage: 'fenced' } };
+  expect(values(withOutcome(join(next, first), settlementId('w'), fence))).toContain('"sent"');
+  expect(values(join(next, disputing))).toContain('"other"');
+});
+
+test('the order of joins does not change the digest', () => {
+  const { fingerprint, applied, atUs } = first.outcomes.get('retryable-1');
+  const plain = { fingerprint, applied, atUs };
+  const ofEarlierVersion = { ...first, outcomes: new Map([['retryable-1', plain]]) };
+  const cells = [ofEarlierVersion, second, third, disputing, next];
+  const digests = orders(cells).map((order) => digestOf(order.reduce(join)));
+  expect(new Set(digests).size).toBe(1);
+});
+
+function orders(items) {
+  if (items.length < 2) return [items];
+  return items.flatMap((one, at) => orders(items.toSpliced(at, 1)).map((rest) => [one, ...rest]));
+}

@@ -1,0 +1,62 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { createClient } from 'graphql-ws';
+import { WebSocket } from 'ws';
+import { send } from '../support/edge.ts';
+import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
+import { eventually } from '../support/store.ts';
+
+let edge: RealEdge;
+beforeAll(async () => void (edge = await startRealEdge()));
+afterAll(() => edge.close());
+
+const at = 'keyspace: "demo", key: "k", consistency: ALL';
+const entry = 'entry { current { value context } }';
+
+async function current(operation: string, field: string, through = edge) {
+  const { data, errors } = await send(through, `${operation} { it: ${field} { ${entry} } }`);
+  expect(errors).toBeUndefined();
+  return data.it.entry.current;
+}
+
+test('a first attempt that turns up after its retry was deleted is not read, and not the last word of a feed', async () => {
+  const { cluster } = edge;
+  const put = `put(${at}, value: 1, idempotencyKey: "once")`;
+  await current('mutation', put, await edge.another());
+  // As if another replica had minted it, and were away with it.
+  await cluster.query(
+    'replica-1',
+    `create table away as select * from cells where key = 'k';
+     update away set siblings = replace(siblings, '"dot":["', '"dot":["x'), context = replace(context, '{"', '{"x')`,
+  );
+  for (const { id } of cluster.replicas)
+    await cluster.query(id, `delete from cells where key = 'k'`);
+
+  const told = [];
+  const client = createClient({ url: edge.socketUrl, webSocketImpl: WebSocket });
+  const query = `subscription { changes(keyspace: "demo", key: "k") { __typename ... on EntryChanged { ${entry} } } }`;
+  const fail = (error) => told.push(error);
+  client.subscribe(
+    { query },
+    { next: ({ data }) => told.push(data.changes), error: fail, complete() {} },
+  );
+  const lastTold = (value) =>
+    eventually(async () => expect(told.at(-1).entry.current.value).toBe(value));
+  try {
+    await eventually(async () => expect(told).toHaveLength(1));
+    const { context } = await current('mutation', put);
+    await current('mutation', `delete(${at}, context: "${context}")`);
+    await lastTold(null);
+
+    await cluster.query(
+      'replica-1',
+      `delete from cells where key = 'k';
+       insert into cells select * from away;
+       insert into changes (tenant, keyspace, key, siblings, context) select tenant, keyspace, key, siblings, context from away`,
+    );
+    await lastTold(1);
+    expect((await current('query', `get(${at})`)).value).toBe(null);
+    await lastTold(null);
+  } finally {
+    await client.dispose();
+  }
+});
