@@ -1,34 +1,40 @@
-import { fencesOf, type Outcomes } from './outcomes.ts';
-import { recordIdOf } from './write-id.ts';
+import { isUnsettled, type Outcomes } from './outcomes.ts';
+import { covers, type VersionVector } from './version-vector.ts';
+import { partsOfRetryable } from './write-id.ts';
 
 /**
- * A write that is sent again with its idempotency key is minted twice where the retry does not meet the first attempt.
- * A writer that is shown one of the two versions replaces only that dot. The write's record says when each attempt was
- * minted: where one of them is gone the write was replaced, and the other is not shown either.
+ * A put that is sent again with its idempotency key is minted twice where the retry does not meet the first attempt.
+ * A writer that is shown one of the two versions replaces only that dot. The put's record lists the dots of all
+ * attempts: a version whose writer had seen one of them hides the others.
+ *
+ * It hides, and never removes: the version that does so may yet be fenced. Nor is a dot that is gone taken for
+ * replaced: a retry whose record was forgotten removes the first attempt, too.
  */
 
-interface Attempt {
+interface Version {
   readonly writeId: string;
-  readonly writtenAtUs: number;
+  readonly past?: VersionVector;
 }
 
-/**
- * These versions, without those of a write that has an attempt which is not among them.
- *
- * All of them in a key where a write has been settled: a fenced write has removed versions that no write replaced, and
- * only one attempt of each is renewed (coordinator/in-doubt/renew).
- */
-export function withoutReplacedAttempts<Version extends Attempt>(
-  versions: readonly Version[],
+/** These versions, without those of a put of which the writer of another one had seen an attempt. */
+export function withoutReplacedAttempts<One extends Version>(
+  versions: readonly One[],
   outcomes: Outcomes | undefined,
-): readonly Version[] {
-  if (!outcomes) return versions;
-  const isReplaced = ({ writeId }: Attempt): boolean => {
-    const { minted = [], disputed } = outcomes.get(recordIdOf(writeId)) ?? {};
-    const isHere = (atUs: number): boolean =>
-      versions.some((one) => one.writeId === writeId && one.writtenAtUs === atUs);
-    return minted.length > 1 && !disputed && !minted.every(isHere);
+): readonly One[] {
+  if (!outcomes || versions.length < 2) return versions;
+  const isReplaced = ({ writeId }: Version): boolean => {
+    const { id, fingerprint } = partsOfRetryable(writeId);
+    const record = outcomes.get(id);
+    if (!record?.minted || record.minted.length < 2) return false;
+    if (record.disputed || record.fingerprint !== fingerprint) return false;
+    const dots = record.minted.map(([actor, counter]) => ({ actor, counter }));
+    return versions.some(
+      ({ writeId: by, past }) =>
+        by !== writeId &&
+        past !== undefined &&
+        !isUnsettled({ outcomes }, by) &&
+        dots.some((dot) => covers(past, dot)),
+    );
   };
-  if (!versions.some(isReplaced) || fencesOf(outcomes) > 0) return versions;
   return versions.filter((one) => !isReplaced(one));
 }

@@ -23,6 +23,8 @@ export interface SettlementTrace {
   readonly line: readonly number[];
 }
 
+export type Attempts = readonly (readonly [actor: string, counter: number])[];
+
 /** What became of one write that carried an idempotency key; a retry is answered from it. */
 export interface OutcomeRecord {
   /** Hash of the arguments: the same key with other arguments is a mistake, not a retry. */
@@ -36,8 +38,8 @@ export interface OutcomeRecord {
    * stays.
    */
   readonly ballot?: number;
-  /** When each attempt was minted, in ascending order; of puts, where versions are kept side by side. See `attempts`. */
-  readonly minted?: readonly number[];
+  /** The dots of its attempts, sorted; of puts, where versions are kept side by side. See `attempts`. */
+  readonly minted?: Attempts;
   /** The same key came with other arguments elsewhere: neither caller is told that it was its own. */
   readonly disputed?: true;
   /** Of `settlementId`: the record says this, and nothing about a retry. */
@@ -181,7 +183,7 @@ function joinedRecord(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
   if (isSame(a, b)) return a;
   const kept = first(a, b);
   const differ = a.fingerprint !== b.fingerprint || a.disputed || b.disputed;
-  const minted = [...new Set([...(a.minted ?? []), ...(b.minted ?? [])])].sort((x, y) => x - y);
+  const minted = joinedAttempts(a.minted, b.minted);
   if (minted.length === (kept.minted?.length ?? 0))
     return differ && !kept.disputed ? { ...kept, disputed: true } : kept;
   // One of them is of an ordinary write, and so is the first. In this order: the text is part of the digest.
@@ -194,11 +196,20 @@ function isSame(a: OutcomeRecord, b: OutcomeRecord): boolean {
   if (a === b) return true;
   const isPlain = isRetry(a) && isRetry(b) && a.disputed === b.disputed;
   const isOne = a.fingerprint === b.fingerprint && a.applied === b.applied && a.atUs === b.atUs;
-  return isPlain && isOne && a.ballot === b.ballot && isSameTimes(a.minted, b.minted);
+  return isPlain && isOne && a.ballot === b.ballot && areSame(a.minted, b.minted);
 }
 
-function isSameTimes(a: readonly number[] = [], b: readonly number[] = []): boolean {
-  return a.length === b.length && a.every((atUs, nth) => atUs === b[nth]);
+function areSame(a: Attempts = [], b: Attempts = []): boolean {
+  return a.length === b.length && a.every((dot) => isAmong(dot, b));
+}
+
+function joinedAttempts(a: Attempts = [], b: Attempts = []): Attempts {
+  const all = [...a, ...b.filter((dot) => !isAmong(dot, a))];
+  return all.sort(([one, x], [other, y]) => x - y || (one < other ? -1 : 1));
+}
+
+function isAmong([actor, counter]: Attempts[number], dots: Attempts): boolean {
+  return dots.some((dot) => dot[0] === actor && dot[1] === counter);
 }
 
 /**

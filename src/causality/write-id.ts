@@ -41,9 +41,10 @@ export function retryableId(name: string): string {
   return `${retryablePrefix}${name}`;
 }
 
-/** Under which id the outcome of such a write is recorded: its name without the hash of its arguments. */
-export function recordIdOf(writeId: string): string {
-  return writeId.slice(0, writeId.lastIndexOf('-'));
+/** The name of such a write is the id of its record, and the hash of its arguments. */
+export function partsOfRetryable(writeId: string): { id: string; fingerprint: string } {
+  const at = writeId.lastIndexOf('-');
+  return { id: writeId.slice(0, at), fingerprint: writeId.slice(at + 1) };
 }
 
 /** What a failure calls a write that it cannot tell the outcome of. */

@@ -24,8 +24,8 @@ function minted(incarnation, cell, own) {
   return compose({ cell }, [{ change }], { incarnation, clock, hybridClock }).cell;
 }
 
-const attempt = (at, fingerprint = 'f', value = '"sent"') =>
-  minted(at, emptyCell, {
+const attempt = (at, fingerprint = 'f', value = '"sent"', cell = emptyCell) =>
+  minted(at, cell, {
     value,
     writeId: `retryable-1-${fingerprint}`,
     retryable: { id: 'retryable-1', fingerprint },
@@ -55,17 +55,26 @@ test('a writer that has seen no attempt replaces none', () => {
   expect(values(join(beside, first))).toEqual(['"blind"', '"sent"']);
 });
 
-test('nor does it come back when the record is forgotten', () => {
-  const cell = join(replaced(second, null), first);
-  clock.pass(3_600_000);
-  const later = minted('d', cell, { value: '"anew"', retryable: { id: 'x', fingerprint: 'f' } });
-  expect([...later.outcomes.keys()]).toEqual(['x']);
-  expect(values(later)).toEqual(['"anew"']);
+test('a retry whose record was forgotten takes the place of the first attempt, and stays when the record returns', () => {
+  const { siblings, context } = first;
+  const again = attempt('b', 'f', '"sent"', { siblings, context });
+  expect(again.siblings).toHaveLength(1);
+  const beside = minted('d', again, { value: '"blind"' });
+  expect(values(join(beside, first))).toEqual(['"blind"', '"sent"']);
 });
 
-test('in a key where a write was settled, and of disputed attempts, nothing is hidden', () => {
-  const fence = { atUs: 1, settlement: { stage: 'fenced' } };
-  expect(values(withOutcome(join(next, first), settlementId('w'), fence))).toContain('"sent"');
+test.each(['doubted', 'fenced'])(
+  'a write that is %s hides nothing, whatever was written meanwhile',
+  (stage) => {
+    const cell = minted('d', join(next, first), { value: '"blind"' });
+    const record = { atUs: clock.nowMs() * 1_000, settlement: { stage } };
+    expect(values(cell)).not.toContain('"sent"');
+    const settled = withOutcome(cell, settlementId(next.siblings[0].writeId), record);
+    expect(values(settled)).toContain('"sent"');
+  },
+);
+
+test('an attempt with other arguments is another write', () => {
   expect(values(join(next, disputing))).toContain('"other"');
 });
 

@@ -26,7 +26,8 @@ test('a first attempt that turns up after its retry was deleted is not read, and
   await cluster.query(
     'replica-1',
     `create table away as select * from cells where key = 'k';
-     update away set siblings = replace(siblings, '"dot":["', '"dot":["x'), context = replace(context, '{"', '{"x')`,
+     update away set siblings = replace(siblings, '"dot":["', '"dot":["x'), context = replace(context, '{"', '{"x'),
+       outcomes = replace(outcomes, '[["', '[["x')`,
   );
   for (const { id } of cluster.replicas)
     await cluster.query(id, `delete from cells where key = 'k'`);

@@ -5,6 +5,7 @@ import {
   type Seen,
   type Sibling,
 } from '../../causality/cell.ts';
+import type { Attempts } from '../../causality/outcomes.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Basis } from '../../merging/put.ts';
 
@@ -44,12 +45,7 @@ export interface Change {
 }
 
 /** The cell with the outcome of an idempotent write; any other write leaves no record. `minted`: see `OutcomeRecord`. */
-export function recorded(
-  cell: Cell,
-  { retryable }: Change,
-  atUs: number,
-  minted?: readonly number[],
-): Cell {
+export function recorded(cell: Cell, { retryable }: Change, atUs: number, minted?: Attempts): Cell {
   if (!retryable) return cell;
   const { id, fingerprint } = retryable;
   return withOutcome(cell, id, { fingerprint, applied: true, atUs, ...(minted && { minted }) });

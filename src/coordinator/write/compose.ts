@@ -1,4 +1,3 @@
-import { withoutReplacedAttempts } from '../../causality/attempts.ts';
 import { visible, write, type Cell } from '../../causality/cell.ts';
 import { actorOf } from '../../causality/dot.ts';
 import { nextCounter, renewed, withoutGone } from '../../causality/minting.ts';
@@ -90,8 +89,9 @@ export function compose<One extends Composed>(
     else {
       placed.push(waiting);
       // Attempts that change a document, or delete, may each have met other versions: none stands for another.
-      const isOne = !change.merging && change.value !== null;
-      cell = recorded(next, change, nowUs, isOne ? [nowUs] : undefined);
+      const isPut = !change.merging && change.value !== null;
+      const dot = [actor, next.context.get(actor) ?? 0] as const;
+      cell = recorded(next, change, nowUs, isPut ? [dot] : undefined);
     }
   }
   return { cell, placed, refused };
@@ -105,9 +105,7 @@ function versionOrLimit(
 ): Cell | SiblingLimit {
   const counter = nextCounter(cell, change.seen, { actor, nowUs });
   // A key that is written and deleted, or expires, again and again does not fill up with the dead.
-  const alive = change.value === null ? cell : withoutGone(cell, nowMs - goneMs);
-  // The record that hides them is forgotten in time.
-  const before = { ...alive, siblings: withoutReplacedAttempts(alive.siblings, alive.outcomes) };
+  const before = change.value === null ? cell : withoutGone(cell, nowMs - goneMs);
   const next = write(before, change.seen, versionOf(change, { dot: { actor, counter }, nowUs }));
   // Deletions must stay possible on a full key: they are how it gets emptied.
   const isFull = change.value !== null && isTooMuch(cell, next, change);

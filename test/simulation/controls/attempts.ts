@@ -3,7 +3,7 @@ import type { CallOptions, CellRef, SwapRequest } from '../../../src/replica/rep
 import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 
-/** Stores the records of idempotent writes without the times of their attempts. */
+/** Stores the records of idempotent writes without the dots of their attempts. */
 class ForgettingAttempts extends PassingLink {
   override swap(ref: CellRef, request: SwapRequest, options: CallOptions) {
     return super.swap(ref, { ...request, next: withoutAttempts(request.next) }, options);
