@@ -1,22 +1,29 @@
 import { createHash } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { startTestCluster } from '../test/support/cluster.ts';
-import { Quorate } from '../test/support/quorate.ts';
+import { startTestCluster, type TestCluster } from '../test/support/cluster.ts';
 import { secretAt } from './harness/load.ts';
 import { post } from './harness/post.ts';
+import { startServer } from './harness/process.ts';
 
 /**
- * Many clients increment one counter by compare-and-set, over HTTP and through two gateways, with and without
- * leaders: in turn, on the same replicas, with `fsync` on. In the end the counter's leader is killed under them.
+ * Many clients increment one counter by compare-and-set, over HTTP and through several gateways, with and without
+ * leaders: in turn, with `fsync` on. In the end the counter's leader is killed under them.
  *
- * Usage: npm run bench:contention -- [--clients 64] [--rounds 3] [--seconds 5]
+ * Usage: npm run bench:contention -- [--clients 64] [--gateways 2] [--rounds 3] [--seconds 5]
+ *   [--before DIRECTORY]: another checkout of Quorate, installed, without leaders and on replicas of its own.
  */
 const { values: given } = parseArgs({
   options: {
     clients: { type: 'string', default: '64' },
+    gateways: { type: 'string', default: '2' },
     rounds: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '5' },
+    before: { type: 'string' },
   },
 });
 const [clients, rounds, seconds] = [
@@ -24,7 +31,12 @@ const [clients, rounds, seconds] = [
   Number(given.rounds),
   Number(given.seconds),
 ];
-const kinds = ['LEADERLESS', 'LEADER'] as const;
+
+/** The key "n" of a keyspace, and the gateways that serve it. */
+interface Counter {
+  readonly keyspace: string;
+  readonly origins: readonly string[];
+}
 
 interface Answer {
   readonly data?: { readonly it: Shown } | null;
@@ -32,64 +44,89 @@ interface Answer {
 interface Shown {
   readonly applied?: boolean;
   readonly entry: { readonly current: { readonly value: number } };
-  readonly receipt: { readonly leader: string };
+  readonly receipt?: { readonly leader: string };
 }
 
-const shown = 'entry { current { value } } receipt { leader }';
+const shown = 'entry { current { value } }';
 const queries = {
   begin: `mutation ($in: String!) { it: put(keyspace: $in, key: "n", value: 0) { ${shown} } }`,
   get: `query ($in: String!) { it: get(keyspace: $in, key: "n", consistency: LINEARIZABLE) { ${shown} } }`,
+  leader: `query ($in: String!) { it: get(keyspace: $in, key: "n") { receipt { leader } } }`,
   next: `mutation ($in: String!, $from: JSON!, $to: JSON!) { it: compareAndSet(keyspace: $in, key: "n", expect: { value: $from }, value: $to) { applied ${shown} } }`,
 };
 
-const cluster = await startTestCluster({ settings: { fsync: 'on', synchronous_commit: 'on' } });
-const quorate = new Quorate();
-const origins: string[] = [];
+const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
+const started: { stop(): Promise<void> }[] = [];
 try {
-  const secretHash = createHash('sha256').update(secretAt(0)).digest('hex');
-  const config = quorate.configure('gateway.json', {
-    replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
-    signingKeys: ['the key that both gateways of the bench share'],
-    listen: { port: 0, host: '127.0.0.1' },
-    auth: { apiKeys: [{ tenant: 'bench', secretHash, role: 'WRITER' }] },
-    keyspaces: kinds.map((name) => ({
-      tenant: 'bench',
-      name,
-      replication: name,
-      minimumWriteLevel: 'LINEARIZABLE',
-    })),
-    logLevel: 'error',
-  });
-  while (origins.length < 2) {
-    const [, port] = await quorate
-      .run(['serve', '--config', config])
-      .says(/ready at http:\/\/[^:]+:(\d+)/, 120_000);
-    origins.push(`http://127.0.0.1:${port}`);
-  }
-  for (const kind of kinds) await ask(0, queries.begin, { in: kind });
-  const ratios: number[] = [];
-  for (let round = 0; round <= rounds; round += 1) {
-    console.log(round === 0 ? 'to warm up' : `round ${round}`);
-    const without = await count('LEADERLESS');
-    const led = await count('LEADER');
-    if (round > 0) ratios.push(led / without);
-  }
-  const median = ratios.toSorted((a, b) => a - b)[ratios.length >> 1] ?? NaN;
-  console.log(
-    `${clients} clients, with leaders against without, median of ${rounds}: ${median.toFixed(1)} ×`,
-  );
-  const { leader } = (await present('LEADER')).receipt;
+  const here = fileURLToPath(new URL('..', import.meta.url));
+  const keyspaces = [{ name: 'leaderless' }, { name: 'leader', replication: 'LEADER' }];
+  const { cluster, origins } = await serve(here, keyspaces);
+  const led = { keyspace: 'leader', origins };
+  const others = [{ keyspace: 'leaderless', origins }];
+  if (given.before !== undefined)
+    others.push({ keyspace: 'before', ...(await serve(given.before, [{ name: 'before' }])) });
+  await compare(led, others);
+  const leader = (await ask(led, 0, queries.leader))?.receipt?.leader ?? '';
   console.log(`kill -9 of the leader, ${leader}, after a second`);
-  await Promise.all([count('LEADER'), sleep(1_000).then(() => cluster.kill(leader))]);
+  await Promise.all([count(led), sleep(1_000).then(() => cluster.kill(leader))]);
 } finally {
-  await quorate.close();
-  await cluster.stop();
+  for (const one of started.toReversed()) await one.stop();
+  rmSync(directory, { recursive: true, force: true });
 }
 process.exit(0);
 
+/** Three replicas, and the gateways of a checkout. */
+async function serve(
+  checkout: string,
+  keyspaces: readonly object[],
+): Promise<{ cluster: TestCluster; origins: string[] }> {
+  const settings = { fsync: 'on', synchronous_commit: 'on' };
+  const cluster = await startTestCluster({ settings, migrated: false });
+  started.push(cluster);
+  const secretHash = createHash('sha256').update(secretAt(0)).digest('hex');
+  const file = join(directory, `${started.length}.json`);
+  const config = {
+    replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
+    signingKeys: ['the key that all gateways of the bench share'],
+    listen: { port: 0, host: '127.0.0.1' },
+    auth: { apiKeys: [{ tenant: 'bench', secretHash, role: 'WRITER' }] },
+    keyspaces: keyspaces.map((own) => ({
+      tenant: 'bench',
+      minimumWriteLevel: 'LINEARIZABLE',
+      ...own,
+    })),
+    logLevel: 'error',
+  };
+  writeFileSync(file, JSON.stringify(config));
+  const origins: string[] = [];
+  while (origins.length < Number(given.gateways)) {
+    const main = join(checkout, 'src/main.ts');
+    const gateway = await startServer([process.execPath, main, 'serve', '--config', file], {
+      ready: /ready at (http:\/\/[^:]+:\d+)/,
+    });
+    started.push(gateway);
+    origins.push(gateway.said);
+  }
+  return { cluster, origins };
+}
+
+async function compare(led: Counter, others: readonly Counter[]): Promise<void> {
+  for (const counter of [led, ...others]) await ask(counter, 0, queries.begin);
+  const ratios = new Map(others.map((counter) => [counter, [] as number[]]));
+  for (let round = 0; round <= rounds; round += 1) {
+    console.log(round === 0 ? 'to warm up' : `round ${round}`);
+    const rate = await count(led);
+    for (const [counter, found] of ratios) found.push(rate / (await count(counter)));
+  }
+  for (const [{ keyspace }, [, ...found]] of ratios) {
+    const median = found.toSorted((a, b) => a - b)[found.length >> 1] ?? NaN;
+    console.log(`leader against ${keyspace}, median of ${rounds}: ${median.toFixed(1)} ×`);
+  }
+}
+
 /** Confirmed increments a second. Throws when the counter does not say what was confirmed. */
-async function count(keyspace: string): Promise<number> {
-  const before = (await present(keyspace)).entry.current.value;
+async function count(counter: Counter): Promise<number> {
+  const before = await valueOf(counter);
   const seen = { confirmed: 0, refused: 0, failed: 0, slowestMs: 0, pauseMs: 0 };
   const writers = new Set<number>();
   const startMs = performance.now();
@@ -97,7 +134,7 @@ async function count(keyspace: string): Promise<number> {
   const client = async (_: unknown, nth: number): Promise<void> => {
     for (let from = before; performance.now() < startMs + seconds * 1_000;) {
       const askedMs = performance.now();
-      const answer = await ask(nth, queries.next, { in: keyspace, from, to: from + 1 });
+      const answer = await ask(counter, nth, queries.next, { from, to: from + 1 });
       const nowMs = performance.now();
       seen[answer?.applied ? 'confirmed' : answer ? 'refused' : 'failed'] += 1;
       seen.slowestMs = Math.max(seen.slowestMs, nowMs - askedMs);
@@ -111,22 +148,28 @@ async function count(keyspace: string): Promise<number> {
   await Promise.all(Array.from({ length: clients }, client));
   const { confirmed, refused, failed, slowestMs, pauseMs } = seen;
   const rate = (1_000 * confirmed) / (performance.now() - startMs);
-  const grown = (await present(keyspace)).entry.current.value - before;
+  const grown = (await valueOf(counter)) - before;
   if (grown < confirmed || grown > confirmed + failed)
     throw new Error(`the counter grew by ${grown}, and ${confirmed} increments were confirmed`);
   console.log(
-    `  ${keyspace.padEnd(10)} ${rate.toFixed(0)}/s by ${writers.size} clients, ${refused} refused, ${failed} failed; slowest answer ${slowestMs.toFixed(0)} ms, longest pause ${pauseMs.toFixed(0)} ms`,
+    `  ${counter.keyspace.padEnd(10)} ${rate.toFixed(0)}/s by ${writers.size} clients, ${refused} refused, ${failed} failed; slowest answer ${slowestMs.toFixed(0)} ms, longest pause ${pauseMs.toFixed(0)} ms`,
   );
   return rate;
 }
 
-async function present(keyspace: string): Promise<Shown> {
-  const answer = await ask(0, queries.get, { in: keyspace });
+async function valueOf(counter: Counter): Promise<number> {
+  const answer = await ask(counter, 0, queries.get);
   if (!answer) throw new Error('the counter cannot be read');
-  return answer;
+  return answer.entry.current.value;
 }
 
-async function ask(nth: number, query: string, variables: object): Promise<Shown | undefined> {
+async function ask(
+  { keyspace, origins }: Counter,
+  nth: number,
+  query: string,
+  more: object = {},
+): Promise<Shown | undefined> {
+  const variables = { in: keyspace, ...more };
   const text = await post(origins[nth % origins.length] ?? '', { query, variables });
   return (JSON.parse(text) as Answer).data?.it;
 }
