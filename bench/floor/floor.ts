@@ -15,6 +15,10 @@ const put = make(
   'mutation Put($k: String!, $v: String!) { put(key: $k, value: $v) { key value } }',
   '{"k":"{{key}}","v":"{{value}}"}',
 );
+const putLeader = make(
+  'mutation Put($k: String!, $v: String!) { putLeader(key: $k, value: $v) { key value } }',
+  '{"k":"{{key}}","v":"{{value}}"}',
+);
 const many = Array.from({ length: 20 }, () => '"{{key}}"').join(',');
 const getMany = make(
   'query Many($k: [String!]!) { getMany(keys: $k) { key value } }',
@@ -25,7 +29,7 @@ const range = make(
   'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
   '{"k":"{{key}}"}',
 );
-const operations: Running['operations'] = { get, put, getMany, range };
+const operations: Running['operations'] = { get, put, putLeader, getMany, range };
 
 /**
  * The floor: the same statements on the same three Postgres, batched as the product batches them, two

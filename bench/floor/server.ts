@@ -10,7 +10,12 @@ import {
   scanCells,
   sumCells,
 } from '../../src/replica/postgres/statements/scan-statements.ts';
-import { keepNewestCells } from '../../src/replica/postgres/statements/write-statements.ts';
+import {
+  keepNewestCells,
+  swapCells,
+} from '../../src/replica/postgres/statements/write-statements.ts';
+import { mayLeave, type UnderWay } from '../../src/replica/postgres/batching/under-way.ts';
+import { PreparedStatements } from '../../src/replica/postgres/prepared.ts';
 import { migrate } from '../../src/replica/postgres/migrate.ts';
 import { fieldMark } from '../../src/replica/postgres/rows.ts';
 import { silentLog } from '../../src/runtime/log.ts';
@@ -44,13 +49,14 @@ const batchMax = 256;
 class Lane {
   #queue: Call[] = [];
   #planned = false;
-  readonly #free: pg.Client[];
+  readonly #free: PreparedStatements[];
+  readonly #underWay = new Set<UnderWay>();
   readonly #statement: Statement;
   /** What the statement takes once for a whole batch. */
   readonly #shared: readonly unknown[];
 
   constructor(clients: pg.Client[], statement: Statement, shared: readonly unknown[]) {
-    this.#free = clients;
+    this.#free = clients.map((client) => new PreparedStatements(client));
     this.#statement = statement;
     this.#shared = shared;
   }
@@ -58,17 +64,23 @@ class Lane {
   call(key: string, columns: readonly unknown[]): Promise<Reply> {
     return new Promise((resolve, reject) => {
       this.#queue.push({ key, columns, resolve, reject });
-      if (this.#planned) return;
-      this.#planned = true;
-      setImmediate(() => {
-        this.#planned = false;
-        this.#pump();
-      });
+      this.#pumpAtEndOfTurn();
+    });
+  }
+
+  #pumpAtEndOfTurn(): void {
+    if (this.#planned) return;
+    this.#planned = true;
+    setImmediate(() => {
+      this.#planned = false;
+      this.#pump();
     });
   }
 
   #pump(): void {
     while (this.#queue.length > 0) {
+      const waiting = { calls: this.#queue.length, batchMax, gathers: true };
+      if (!mayLeave([...this.#underWay], waiting, performance.now())) return;
       const client = this.#free.pop();
       if (!client) return;
       const keys = new Set<string>();
@@ -84,23 +96,22 @@ class Lane {
     }
   }
 
-  async #send(client: pg.Client, batch: readonly Call[]): Promise<void> {
+  async #send(client: PreparedStatements, batch: readonly Call[]): Promise<void> {
     const width = batch[0]?.columns.length ?? 0;
     const values = Array.from({ length: width }, (_, at) =>
       batch.map(({ columns }) => columns[at]),
     );
+    const sent = { calls: batch.length, sentMs: performance.now() };
+    this.#underWay.add(sent);
     try {
-      const { rows } = await client.query<unknown[]>({
-        ...this.#statement,
-        rowMode: 'array',
-        values: [...values, ...this.#shared],
-      });
+      const rows = await client.run(this.#statement, [...values, ...this.#shared]);
       for (const row of rows) batch[Number(row[0]) - 1]?.resolve(row);
     } catch (error) {
       for (const { reject } of batch) reject(error);
     }
+    this.#underWay.delete(sent);
     this.#free.push(client);
-    this.#pump();
+    this.#pumpAtEndOfTurn();
   }
 }
 
@@ -129,6 +140,7 @@ const upwards = { reverse: false, bounded: false };
 const pages = await Promise.all(urls.map((url) => lane(url, scanCells(upwards))));
 const sums = await Promise.all(urls.map((url) => lane(url, sumCells(upwards))));
 const writes = await Promise.all(urls.map((url) => lane(url, keepNewestCells, topologyEpoch)));
+const swaps = await Promise.all(urls.map((url) => lane(url, swapCells, topologyEpoch)));
 
 /** The first two answers. */
 function two(calls: readonly Promise<Reply>[]): Promise<readonly Reply[]> {
@@ -190,12 +202,37 @@ async function put({ key, value }: { key: string; value: string }): Promise<unkn
   return { key, value };
 }
 
+/** The last write of each key with a leader, on which the next one builds. */
+const led = new Map<string, { digest: number; written: Promise<unknown> }>();
+/** As long as what a version with a leader says beside its value, after some writes. */
+const header = filler(400);
+
+/** A swap at the key's leader, and then at the others, of which one is awaited. */
+async function putLeader({ key, value }: { key: string; value: string }): Promise<unknown> {
+  const before = led.get(key);
+  const digest = (last += 1);
+  const columns = [
+    'floor', 'led', key, JSON.stringify([header, value]), `{"pi":${digest}}`, digest, '', Date.now() + 2_000, tokenOf(key), null,
+    digest, '', '', before?.digest ?? 0, true, null, digest, false,
+  ]; // prettier-ignore
+  const swap = async (at: Lane | undefined): Promise<void> => {
+    if ((await at?.call(key, columns))?.[1] !== true) throw new Error('the row has changed');
+  };
+  const ordered = Promise.resolve(before?.written).then(() =>
+    swap(swaps[tokenOf(key) % swaps.length]),
+  );
+  const followed = twoOf(key, swaps).map((at) => ordered.then(() => swap(at)));
+  led.set(key, { digest, written: Promise.all(followed) });
+  await Promise.race(followed);
+  return { key, value };
+}
+
 const schema = buildSchema(`
   type Entry { key: String! value: String! }
   type Query { get(key: String!): Entry getMany(keys: [String!]!): [Entry!]! range(from: String!, first: Int!): [Entry!]! }
-  type Mutation { put(key: String!, value: String!): Entry! }
+  type Mutation { put(key: String!, value: String!): Entry! putLeader(key: String!, value: String!): Entry! }
 `);
-const resolvers = { Query: { get, getMany, range }, Mutation: { put } } as const;
+const resolvers = { Query: { get, getMany, range }, Mutation: { put, putLeader } } as const;
 for (const [type, fields] of Object.entries(resolvers)) {
   const found = (schema.getType(type) as graphql.GraphQLObjectType).getFields();
   for (const [name, resolve] of Object.entries(fields)) {
@@ -218,7 +255,8 @@ async function answer(text: string): Promise<string> {
 const keys = Number(process.argv[2] ?? 0);
 for (let from = 0; from < keys; from += 200) {
   const numbers = Array.from({ length: Math.min(200, keys - from) }, (_, at) => from + at);
-  await Promise.all(numbers.map((n) => put({ key: keyAt(n), value: keyAt(n) + filler(100) })));
+  const entries = numbers.map((n) => ({ key: keyAt(n), value: keyAt(n) + filler(100) }));
+  await Promise.all([...entries.map(put), ...entries.map(putLeader)]);
 }
 
 function bodyOf(request: IncomingMessage, done: (text: string) => void): void {
