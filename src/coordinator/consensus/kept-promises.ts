@@ -28,6 +28,8 @@ interface Entry {
   readonly epoch: number;
   readonly chars: number;
   readonly atMs: number;
+  /** It has served. The entry stays, for the reason in `CellMemory.forget`. */
+  isTaken: boolean;
 }
 
 const bounds = { keys: 16_384, chars: 16_000_000 } as const;
@@ -58,10 +60,9 @@ export class KeptPromises {
    * is too old, or no majority of those that vote now gave it.
    */
   take(key: PlacedKey): KeptPromise | undefined {
-    const name = refName(key.ref);
-    const entry = this.#entries.get(name);
-    if (!entry?.promise) return undefined;
-    if (this.#once) this.#entries.delete(name);
+    const entry = this.#entries.get(refName(key.ref));
+    if (!entry?.promise || entry.isTaken) return undefined;
+    entry.isTaken = this.#once;
     const { promise, atMs, epoch } = entry;
     const issuedMs = ballotTimeUs(promise.ballot) / 1_000;
     const ageMs = Math.max(this.#clock.monotonicMs() - atMs, this.#clock.nowMs() - issuedMs);
@@ -93,6 +94,6 @@ export class KeptPromises {
     const name = refName(key.ref);
     if (!this.#once && this.#entries.get(name)?.promise) return;
     const atMs = this.#clock.monotonicMs();
-    this.#entries.set(name, { ...what, epoch: key.epoch, atMs });
+    this.#entries.set(name, { ...what, epoch: key.epoch, atMs, isTaken: false });
   }
 }

@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import type { Cell } from '../../causality/cell.ts';
+import { emptyCell, type Cell } from '../../causality/cell.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 
 export type Known = Pick<StoredCell, 'cell' | 'digest' | 'emptied'>;
@@ -11,26 +11,28 @@ export type Known = Pick<StoredCell, 'cell' | 'digest' | 'emptied'>;
  * Bounded in bytes; the longest unused goes first.
  */
 export class CellMemory {
-  readonly #cells: LRUCache<string, Known>;
+  readonly #cells: LRUCache<string, { known: Known | undefined }>;
 
   constructor(bytesMax: number) {
     this.#cells = new LRUCache({
       maxSize: bytesMax,
-      sizeCalculation: ({ cell }) => weightOf(cell),
+      sizeCalculation: ({ known }) => weightOf(known?.cell ?? emptyCell),
     });
   }
 
   get(name: string): Known | undefined {
-    return this.#cells.peek(name);
+    return this.#cells.peek(name)?.known;
   }
 
   keep(name: string, known: Known): void {
     // A copy: the texts in which it was sent hang on the object, and are as large again.
-    this.#cells.set(name, { ...known, cell: { ...known.cell } });
+    this.#cells.set(name, { known: { ...known, cell: { ...known.cell } } });
   }
 
+  /** Its name stays: a `Map` from which one name is deleted again and again looks at each of those holes. */
   forget(name: string): void {
-    this.#cells.delete(name);
+    const entry = this.#cells.peek(name);
+    if (entry) entry.known = undefined;
   }
 }
 
