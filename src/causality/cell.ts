@@ -175,9 +175,15 @@ export const seenNothing: Seen = { context: nothingSeen, writeIds: [] };
 /** What a reader of this cell has seen. */
 export function seenOf(cell: Cell): Seen {
   const register = registerOf(cell);
-  const ids = new Set(register ? [register.writeId, ...(register.replaces ?? [])] : undefined);
-  for (const { replaces = [] } of shown(cell)) for (const id of replaces) ids.add(id);
-  return { context: pastOf(cell), writeIds: [...ids] };
+  let ids = register ? [register.writeId].concat(register.replaces ?? []) : [];
+  for (const one of shown(cell))
+    if (one !== register && one.replaces) ids = ids.concat(one.replaces);
+  return { context: pastOf(cell), writeIds: distinct(ids) };
+}
+
+/** Each write id once, in their order. Nearly always there are one or two, and a `Set` would cost more than the rest. */
+export function distinct(ids: readonly string[]): readonly string[] {
+  return ids.length < 2 || (ids.length === 2 && ids[0] !== ids[1]) ? ids : [...new Set(ids)];
 }
 
 /** Everything that this state stands for: its context, and what its versions say beyond that. */

@@ -11,11 +11,11 @@ import { latestUs, shown, type Cell } from './cell.ts';
 export function goneAt(cell: Cell): number | undefined {
   const { context } = cell;
   if (context.size === 0) return undefined;
-  let atMs = latestUs(context) / 1_000;
+  let atMs = 0;
   for (const { value, expiresAtMs, writtenAtUs } of shown(cell)) {
     if (value === null) atMs = Math.max(atMs, writtenAtUs / 1_000);
     else if (expiresAtMs === undefined) return undefined;
     else atMs = Math.max(atMs, expiresAtMs);
   }
-  return Math.ceil(atMs);
+  return Math.ceil(Math.max(atMs, latestUs(context) / 1_000));
 }

@@ -33,6 +33,7 @@ export function including(seen: VersionVector, dot: Dot): VersionVector {
 /** What has been seen of everybody but `actor`. */
 export function without(seen: VersionVector, actor: string): VersionVector {
   if (!seen.has(actor)) return seen;
+  if (seen.size === 1) return nothingSeen;
   const rest = new Map(seen);
   rest.delete(actor);
   return rest;

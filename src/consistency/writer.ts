@@ -49,14 +49,11 @@ export type OpenedExpectation = Exclude<Expectation, { context: string }> | { re
  * consensus.
  */
 export function writeVersion(deps: Deps, order: WriteOrder): Promise<Written> {
-  return named(order, writeByRoute(deps, order));
+  const write = order.level.route === 'consensus' ? runConsensus : writeOrdinary;
+  return named<Written>(order, write(deps, order));
 }
 
-async function writeByRoute(deps: Deps, order: WriteOrder): Promise<Written> {
-  if (order.level.route === 'consensus') {
-    const { cell, receipt } = await runConsensus(deps, order);
-    return { cell, receipt };
-  }
+async function writeOrdinary(deps: Deps, order: WriteOrder): Promise<Written> {
   const replayed = order.retryable && (await replay(deps, order));
   if (replayed) return replayed;
   const { key, keyspace } = order;
@@ -131,7 +128,7 @@ async function runConsensus(
   };
   // A refusal that may be asked for again is remembered, or the retry could be let through.
   const remember = retryable ? (applied: boolean) => outcomeOf(applied).outcome : undefined;
-  const operation = { decide, expects, ...(remember ? { remember } : {}) };
+  const operation = { decide, expects, remember };
   const agreed = await deps.consensus.run(key, { plan, operation, writeId: change.writeId });
   if (isDisputed(agreed.cell, change)) throw otherArguments('UNKNOWN');
   return agreed;

@@ -37,7 +37,7 @@ export class Hinting {
   readonly #free: Target[];
   #waiting: Attempt<unknown>[] | undefined = [];
   /** Hints that were left before it was known whether the target would take it. */
-  readonly #early = new Map<Target, ReturnType<HintKeeper['keep']>>();
+  #early: Map<Target, ReturnType<HintKeeper['keep']>> | undefined;
   /** What became of the fallbacks that were asked to stand in. */
   readonly lines: Attempt<unknown>[] = [];
 
@@ -82,7 +82,7 @@ export class Hinting {
   /** A target that says nothing for so long gets a hint, while its answer is still waited for. */
   async unlessSilent<T>(target: Target, call: Promise<T>, silentMs: number): Promise<T> {
     if (!this.#deps.hints.isEnabled || this.#request.countsUntilMs !== undefined) return call;
-    const leave = (): void => void this.#early.set(target, this.#keepFor(target));
+    const leave = (): void => void (this.#early ??= new Map()).set(target, this.#keepFor(target));
     return call.finally(this.#deps.clock.after(silentMs, leave));
   }
 
@@ -103,7 +103,7 @@ export class Hinting {
   #leave(attempt: Attempt<unknown>): void {
     if (this.#waiting) return void this.#waiting.push(attempt);
     const { target } = attempt;
-    const kept = this.#early.get(target) ?? this.#keepFor(target);
+    const kept = this.#early?.get(target) ?? this.#keepFor(target);
     this.#deps.hints.follow(kept.then((holder) => holder && noteHinted(attempt)));
   }
 

@@ -22,7 +22,7 @@ const lineageMax = { withVersion: 16, without: 8 };
  */
 export function lineOf(state: Cell): Line {
   const current = registerOf(state);
-  if (current) return [current.dot.counter, ...(current.lineage ?? [])];
+  if (current) return [current.dot.counter].concat(current.lineage ?? []);
   const record = state.outcomes?.get(lineId);
   const ballot = ballotOf(state);
   if (record?.ballot === ballot && record.lineage) return [-ballot, ...record.lineage];
@@ -53,6 +53,7 @@ export function lineageAfter(state: Cell, ballot: number): Line {
  * Invariant: no ballot of a version is missing between two that are there.
  */
 export function shortened(line: Line): Line {
+  if (line.every((ballot) => ballot >= 0)) return line.slice(0, lineageMax.withVersion);
   const left = { ...lineageMax };
   const kept: number[] = [];
   for (const ballot of line) {

@@ -1,6 +1,7 @@
 import { ballotTimeUs } from '../causality/ballot.ts';
 import {
   ballotOf,
+  distinct,
   emptyCell,
   join,
   pastOf,
@@ -17,7 +18,7 @@ import {
 import { compareDots, dotName, PI, type Dot } from '../causality/dot.ts';
 import { including, merge, without } from '../causality/version-vector.ts';
 import { isBefore } from './evidence.ts';
-import { lineageAfter, lineOf } from './lineage.ts';
+import { lineageAfter } from './lineage.ts';
 import {
   carrying,
   shownState,
@@ -53,9 +54,9 @@ export interface Operation<Answer> {
   /** Of a write with a condition: whether it holds. Only asked to choose which operations go first. */
   readonly expects?: ((state: Cell) => boolean) | undefined;
   /** A refusal to be remembered (idempotency keys) changes the cell without changing its value. */
-  readonly remember?: (answer: Answer) => Draft['outcome'] | undefined;
+  readonly remember?: ((answer: Answer) => Draft['outcome'] | undefined) | undefined;
   /** How far an answer settles a write whose outcome was unknown; recorded like a refusal. */
-  readonly settle?: (answer: Answer) => Settled | undefined;
+  readonly settle?: ((answer: Answer) => Settled | undefined) | undefined;
 }
 
 /** The switches of the negative controls; only the simulator ever turns one off. */
@@ -157,12 +158,11 @@ export function planRound<Answer>(
     state = step.state;
     after.push(shownState(state, ballot));
   }
-  const line = lineOf(found);
-  if (wrote.includes(true)) return { answers, wrote, after, next: carrying(state, line, ballot) };
+  if (wrote.includes(true)) return { answers, wrote, after, next: carrying(state, found, ballot) };
   const unsettled = rules.finishRefused && !agree(cells);
   const needed = unsettled || from.mustAccept || remembered;
   if (!needed) return { answers, wrote, after, next: undefined };
-  const next = carrying(rules.retag ? retagged(state, at) : state, line, ballot);
+  const next = carrying(rules.retag ? retagged(state, at) : state, found, ballot);
   return { answers, wrote, after: after.map(() => shownState(next, ballot)), next };
 }
 
@@ -236,20 +236,20 @@ function withVersion(
   // Several versions of one round follow the same base; only the last of them is ever seen.
   const known =
     before?.dot.counter === ballot ? (before.replaces ?? []) : stillToReplace(seenOf(state), base);
-  const replaces = new Set([...known, ...stillToReplace(seen, base)]);
+  const replaces = distinct(known.concat(stillToReplace(seen, base)));
   const overtaken = overtookIn(state, ballot);
   const register: Sibling = {
     ...version,
     dot,
     lineage: lineageAfter(state, ballot),
     ...(past.size === 0 ? {} : { past }),
-    ...(replaces.size === 0 ? {} : { replaces: [...replaces] }),
+    ...(replaces.length === 0 ? {} : { replaces }),
     ...(overtaken.length === 0 ? {} : { overtook: overtaken }),
     ...followed(base),
     ...(reserves && { reserves }),
   };
   const others = state.siblings.filter((one) => one.dot.actor !== PI);
-  const siblings = [...others, register].sort((a, b) => compareDots(a.dot, b.dot));
+  const siblings = others.concat(register).sort((a, b) => compareDots(a.dot, b.dot));
   return { ...state, siblings, context: including(state.context, dot) };
 }
 

@@ -7,7 +7,7 @@ import {
   type Outcomes,
   type Settlement,
 } from '../causality/outcomes.ts';
-import { isInLine, lineOf, reachesBack, shortened, type Line } from './lineage.ts';
+import { isInLine, lineOf, reachesBack, shortened } from './lineage.ts';
 
 /** A step in settling one write. */
 export interface Settled {
@@ -36,10 +36,11 @@ export function withKnownOutcomes(state: Cell): Cell {
 
 /**
  * The cell of a proposal: its records stand or fall with this ballot. Without a consensus version to
- * tell the line of the ballot, a record does.
+ * tell the line of the ballot, a record does. `found`: the state that the round began with.
  */
-export function carrying(cell: Cell, before: Line, ballot: number): Cell {
+export function carrying(cell: Cell, found: Cell, ballot: number): Cell {
   if (!cell.outcomes && registerOf(cell)) return cell;
+  const before = lineOf(found);
   const outcomes = new Map<string, OutcomeRecord>();
   for (const [id, record] of cell.outcomes ?? []) {
     const stands = record.ballot === ballot || isInLine(before, record.ballot ?? 0);

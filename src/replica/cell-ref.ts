@@ -1,3 +1,5 @@
+import { memoize } from '../runtime/memoize.ts';
+
 /** Where a cell lies. */
 export interface CellRef {
   readonly tenant: string;
@@ -12,9 +14,9 @@ export interface CellRef {
 }
 
 /** Tells cells apart; the tenant first. No name may hold a NUL. */
-export function refName({ tenant, storageName, key }: CellRef): string {
-  return `${tenant}\0${storageName}\0${key}`;
-}
+export const refName = memoize(
+  ({ tenant, storageName, key }: CellRef): string => `${tenant}\0${storageName}\0${key}`,
+);
 
 /** How every call of a replica is bounded. */
 export interface CallOptions {

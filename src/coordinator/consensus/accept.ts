@@ -52,6 +52,7 @@ export async function accept(
 ): Promise<Accepted> {
   const { cell, plan, promises, first } = what;
   const hinting = new Hinting(deps, key, { cell });
+  if (first) hinting.mayBeThere();
   const promised = new Map<string, string>();
   const deletion = deps.deletions.follow(key.ref, cell, { majority: majorityOf(key) });
   const convergence = joiningOnce(key.convergence, cell);
@@ -67,14 +68,13 @@ export async function accept(
       const vote = by === undefined ? undefined : { by, ballot: what.ballot, promises, exact };
       const request = { ref: key.ref, convergence, cell, guess: promiser?.stored, accept: vote };
       const taken = first?.target.replica === replica ? first.reply : undefined;
-      const sent = taken ? Promise.resolve(taken) : acceptAt(replica, request, plan);
-      const outcome = await hinting.watch(sent, ({ status }) => status === 'joined');
+      const outcome = taken ?? (await hinting.watch(acceptAt(replica, request, plan), isJoined));
       deletion?.joined(replica, outcome);
       if (promises !== undefined && by !== undefined && hasSwapped(outcome, cell))
         promised.set(replica.id, by);
       return outcome;
     },
-    accepts: ({ status }) => status === 'joined',
+    accepts: isJoined,
     missed: hinting.missed,
   });
   deps.hints.follow(round.settled);
@@ -83,20 +83,24 @@ export async function accept(
   return { round, promised };
 }
 
+export function isJoined({ status }: JoinOutcome): boolean {
+  return status === 'joined';
+}
+
 /** Only a swap takes a promise along, and only of what it has stored. */
 function hasSwapped(outcome: JoinOutcome, cell: Cell): boolean {
   return outcome.status === 'joined' && outcome.wrote && digestOf(outcome.cell) === digestOf(cell);
 }
 
 /** A replica without a vote gets the version like any other one; that is no accept. */
-async function acceptAt(
+function acceptAt(
   replica: Target['replica'],
   request: JoinRequest,
   options: Pick<Plan, 'deadlineMs'>,
 ): Promise<JoinOutcome> {
-  const outcome = await joinInto(replica, request, options);
-  if (request.accept) return outcome;
-  throw new ReplicaError('REFUSED', replica.reason, true);
+  const joining = joinInto(replica, request, options);
+  if (request.accept) return joining;
+  return joining.then(() => Promise.reject(new ReplicaError('REFUSED', replica.reason, true)));
 }
 
 /**
@@ -104,13 +108,12 @@ async function acceptAt(
  * texts and its digest hang on the object.
  */
 function joiningOnce(convergence: Convergence, proposed: Cell): Convergence {
-  const joined = new Map<Cell, Cell>();
+  let last: { readonly held: Cell; readonly joined: Cell } | undefined;
   const join = (held: Cell, cell: Cell): Cell => {
     // A replica that refuses what consensus says of it is brought the rest alone.
     if (cell !== proposed) return convergence.join(held, cell);
-    const known = joined.get(held) ?? convergence.join(held, cell);
-    joined.set(held, known);
-    return known;
+    if (last?.held !== held) last = { held, joined: convergence.join(held, cell) };
+    return last.joined;
   };
   return { ...convergence, join };
 }

@@ -121,17 +121,16 @@ export class PostgresReplica implements Replica {
 
   readDigests: Replica['readDigests'] = (refs, options) => this.#read(refs, options, true);
 
-  async swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {
+  swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {
     const { deadlineMs, actsUntilMs } = options;
     const { next, stamp = '' } = request;
     const call = { ref, request, next, stamp, deadlineMs, actsUntilMs };
-    try {
-      return await this.#writes.call(this.#kinds.swap, call, deadlineMs);
-    } catch (error) {
+    const swapping = this.#writes.call(this.#kinds.swap, call, deadlineMs);
+    if (request.mintedBy === undefined) return swapping;
+    return swapping.catch(async (error: unknown) => {
       // Perhaps it is another incarnation since, and the connection has lived through it: the next
       // dot must be minted in its new name.
       const mayBeAnother =
-        request.mintedBy !== undefined &&
         error instanceof ReplicaError &&
         error.fault === 'REFUSED' &&
         !(error instanceof StaleTopology);
@@ -141,7 +140,7 @@ export class PostgresReplica implements Replica {
           .catch(() => this.ping(options))
           .catch(() => undefined);
       throw error;
-    }
+    });
   }
 
   keepNewest: Replica['keepNewest'] = (ref, { cell: next, stamp }, { deadlineMs }) =>
