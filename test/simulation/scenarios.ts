@@ -10,6 +10,7 @@ import { linearizableAlone } from './workloads/alone.ts';
 import {
   followers,
   leader,
+  leaderCrowd,
   leaderDisks,
   leaderSwitched,
   resolveLeader,
@@ -51,6 +52,7 @@ export const scenarios: readonly Scenario[] = [
   linearizableDisks,
   linearizableAlone,
   leader,
+  leaderCrowd,
   leaderDisks,
   leaderSwitched,
   followers,

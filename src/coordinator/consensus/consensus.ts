@@ -1,4 +1,4 @@
-import { ballotOf, type Cell } from '../../causality/cell.ts';
+import type { Cell } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import { refName } from '../../replica/cell-ref.ts';
@@ -10,7 +10,7 @@ import { whereItLies } from '../where-it-lies.ts';
 import { CellMemory } from '../write/cell-memory.ts';
 import { runProposal } from './run-proposal.ts';
 import type { ConsensusDeps, RunDeps } from './run.ts';
-import { nextTurn } from './turns.ts';
+import { dueMs, isContested, Turns, type Pause } from './turns.ts';
 import { SlotMap } from '../../runtime/slots.ts';
 
 interface Line {
@@ -20,11 +20,11 @@ interface Line {
   /** How many have wanted the key at a time, of late. */
   crowd: number;
   /** Called when one more waits. */
-  joined: () => void;
+  joined: (one: Waiting) => void;
   /** What the last round has left. */
   latest: Cell | undefined;
-  /** See `nextTurn`: one in every other round while the key changes, and more with each round in which it does not. */
-  told: number;
+  /** While the key is contested, and has a leader. */
+  turns: Turns | undefined;
 }
 
 const groupMax = 64;
@@ -40,7 +40,7 @@ const returnMs = { least: 10, rounds: 2, most: 100 } as const;
  * Of several that expect the same value one writes, and the others are turned away. All are answered at the
  * same moment, so whichever client is quickest would be the only one to write, for ever. So after such a
  * round the next one waits a moment for the others, and takes them in any order. Where the key has a leader
- * they take turns instead (`nextTurn`).
+ * they take turns instead (`Turns`).
  *
  * Source: Rystsov, "CASPaxos", 2018; docs/design/consensus.md (consensus as one more actor of
  * the version vector, rules A and B).
@@ -75,7 +75,7 @@ export class ConsensusLines implements Consensus {
       crowd: 1,
       joined: () => undefined,
       latest: undefined,
-      told: 1,
+      turns: undefined,
     };
     if (key.epoch >= line.key.epoch) line.key = key;
     return new Promise((resolve, reject) => {
@@ -102,7 +102,7 @@ export class ConsensusLines implements Consensus {
       const leftMs = Math.max(0, what.plan.deadlineMs - clock.monotonicMs());
       waiting.cancel = clock.after(leftMs, () => giveUp(key, waiting));
       line.waiting.push(waiting);
-      if (open) return line.joined();
+      if (open) return line.joined(waiting);
       this.#lines.set(name, line);
       void this.#serve(name, line);
     });
@@ -115,10 +115,9 @@ export class ConsensusLines implements Consensus {
       if (group.length === 0) continue;
       for (const waiting of group) waiting.plan = byMajority(line.key, waiting.plan);
       const startMs = clock.monotonicMs();
-      const before = line.latest && ballotOf(line.latest);
-      const metRival = await runProposal(this.#deps, line.key, group);
-      const isContested = line.key.lead ? afterTurn(line, group, before) : afterRound(line, group);
-      if (isContested) await this.#gather(line, clock.monotonicMs() - startMs);
+      const metRival = await runProposal(this.#deps, line.key, group, line.turns !== undefined);
+      const pause = this.#pauseAfter(line, group, startMs);
+      if (pause) await this.#gather(line, pause);
       // Where another gateway proposes too, it gets its turn: without a pause the one that has just
       // won wins again, round after round.
       if (metRival && !line.key.lead) await clock.sleep(random.next() * yieldMs);
@@ -127,55 +126,54 @@ export class ConsensusLines implements Consensus {
   }
 
   #nextGroup(line: Line): readonly Waiting[] {
-    const { key, waiting, latest, told } = line;
-    if (!key.lead || !latest) return waiting.splice(0, groupMax);
+    const { key, waiting, turns } = line;
+    if (!key.lead || !turns) return waiting.splice(0, groupMax);
     const { clock, random } = this.#deps;
-    const at = { latest, told, nowMs: clock.monotonicMs(), dice: random.next() };
     // Of a long line only both ends are looked at: the longest waiting, and those that know the latest value.
     const ends =
       waiting.length > 2 * groupMax
         ? [...waiting.slice(0, groupMax), ...waiting.slice(-groupMax)]
         : waiting;
-    const group = nextTurn(ends, at);
+    const group = turns.next(ends, { nowMs: clock.monotonicMs(), dice: random.next() });
     const taken = new Set(group);
     line.waiting = waiting.filter((one) => !taken.has(one));
     return group;
   }
 
-  /** Waits until as many operations as before want the key, or for as long as that should take. */
-  async #gather(line: Line, roundMs: number): Promise<void> {
+  /** How the next round waits for the clients that this one has answered, if it does. */
+  #pauseAfter(line: Line, group: readonly Waiting[], startMs: number): Pause | undefined {
+    const { key, waiting, latest } = line;
+    const nowMs = this.#deps.clock.monotonicMs();
+    const ms = Math.min(returnMs.most, returnMs.least + returnMs.rounds * (nowMs - startMs));
+    if (!key.lead) {
+      line.crowd = Math.max(group.length + waiting.length, line.crowd - 1);
+      return line.crowd > 1 && group.some(isTurnedAway) ? { ms, crowd: line.crowd } : undefined;
+    }
+    const takeTurns = latest && isContested([...group, ...waiting]);
+    line.turns = takeTurns ? (line.turns ?? new Turns(latest)) : undefined;
+    return latest && line.turns?.after({ group, waiting, latest, nowMs, returnMs: ms });
+  }
+
+  /** Ends early for an operation that must not be held back so long. */
+  async #gather(line: Line, { ms, crowd }: Pause): Promise<void> {
     const { clock, random } = this.#deps;
-    const mostMs = Math.min(returnMs.most, returnMs.least + returnMs.rounds * roundMs);
-    await new Promise<void>((resolve) => {
-      const cancel = clock.after(mostMs, resolve);
-      line.joined = () => {
-        if (line.waiting.length < line.crowd) return;
-        cancel();
-        resolve();
-      };
-      line.joined();
-    });
+    const nowMs = clock.monotonicMs();
+    const due = (one: Waiting): number => (line.key.lead ? dueMs(one) : Infinity);
+    const untilMs = line.waiting.reduce((least, one) => Math.min(least, due(one)), nowMs + ms);
+    if (line.waiting.length < crowd && untilMs > nowMs)
+      await new Promise<void>((resolve) => {
+        const cancel = clock.after(untilMs - nowMs, resolve);
+        line.joined = (one) => {
+          if (line.waiting.length < crowd && due(one) >= untilMs) return;
+          cancel();
+          resolve();
+        };
+      });
     line.joined = () => undefined;
     if (line.key.lead) return;
     const places = new Map(line.waiting.map((waiting) => [waiting, random.next()]));
     line.waiting.sort((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
   }
-}
-
-/** Whether the next round waits for the clients that this one has answered. */
-function afterRound(line: Line, group: readonly Waiting[]): boolean {
-  line.crowd = Math.max(group.length + line.waiting.length, line.crowd - 1);
-  return line.crowd > 1 && group.some(isTurnedAway);
-}
-
-/** The same where they take turns. `before`: the ballot that the key had before the round. */
-function afterTurn(line: Line, group: readonly Waiting[], before: number | undefined): boolean {
-  const isAtRest = before === (line.latest && ballotOf(line.latest));
-  if (isAtRest) line.told = Math.min(groupMax, 4 * Math.max(1, line.told));
-  else line.told = line.told === 0 ? 1 : 0;
-  const conditional = group.filter(({ operation }) => operation.expects).length;
-  line.crowd = conditional + line.waiting.length;
-  return conditional > 0 && line.waiting.some(({ operation }) => operation.expects);
 }
 
 function isTurnedAway({ writeId, wrote }: Waiting): boolean {
@@ -210,11 +208,8 @@ function guarded(operation: Operation<unknown>): Operation<unknown> {
         throw error;
       }
     },
-    ...(remember
-      ? { remember: (answer) => (answer instanceof StoreError ? undefined : remember(answer)) }
-      : {}),
-    ...(settle
-      ? { settle: (answer) => (answer instanceof StoreError ? undefined : settle(answer)) }
-      : {}),
+    remember:
+      remember && ((answer) => (answer instanceof StoreError ? undefined : remember(answer))),
+    settle: settle && ((answer) => (answer instanceof StoreError ? undefined : settle(answer))),
   };
 }

@@ -16,7 +16,7 @@ import { patienceFor } from '../patience.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import { scatter, type Round } from '../scatter.ts';
 import type { Known } from '../write/cell-memory.ts';
-import { accept } from './accept.ts';
+import { accept, isJoined } from './accept.ts';
 import { answerAll, giveUp, type Waiting } from './consensus-call.ts';
 import { findChosen } from './find-chosen.ts';
 import {
@@ -186,18 +186,18 @@ function acceptAtLeader(
     plan,
     atOnce: 1,
     call: ({ replica }) => joinInto(replica, request, plan),
-    accepts: ({ status }) => status === 'joined',
+    accepts: isJoined,
   });
 }
 
-/** Spares the next write of the key its read, where this gateway is alone with it. */
+/** Spares the next write of the key its read, where this gateway is alone with it or has its spell. */
 export function rememberReserved(
   { reserved, clock }: RunDeps,
-  { key, proposal }: Run,
+  { key, proposal, givesWay }: Run,
   { replies }: Round<JoinOutcome>,
 ): void {
   const first = replies.find(({ target }) => target === key.lead?.leader);
-  if (first?.reply?.status !== 'joined' || proposal.metRival) return;
+  if (first?.reply?.status !== 'joined') return;
   const { cell } = first.reply;
   const digest = digestOf(cell);
   const isKept = replies.every(
@@ -212,7 +212,8 @@ export function rememberReserved(
   const isShared = lineOf(cell).some(
     (ballot) => proposerOf(ballot) !== own && ballotTimeUs(ballot) > sinceUs,
   );
-  if (isKept && !isShared) reserved.keep(nameOf(key), { cell, digest });
+  if (isKept && (givesWay || !(isShared || proposal.metRival)))
+    reserved.keep(nameOf(key), { cell, digest });
 }
 
 /** Promises of two topologies are never added up, and other settings may have let ordinary writes through. */

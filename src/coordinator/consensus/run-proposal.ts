@@ -32,11 +32,12 @@ export async function runProposal(
   deps: RunDeps,
   key: PlacedKey,
   group: readonly Waiting[],
+  givesWay: boolean,
 ): Promise<boolean> {
   const { clock, random, rules } = deps;
   const above = Math.max(...group.map((waiting) => waiting.above));
   const proposal = new Proposal(group, { rules, isAgreedOnly: key.isAgreedOnly, above });
-  const run: Run = { proposal, key, isOver: false, turns: 0 };
+  const run: Run = { proposal, key, isOver: false, turns: 0, givesWay };
   for (let round = 1; round <= roundsMax; round += 1) {
     if (!proposal.goOn()) return proposal.metRival;
     for (const waiting of proposal.group) waiting.rounds = round;

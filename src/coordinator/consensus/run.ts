@@ -35,6 +35,8 @@ export interface Run {
   isOver: boolean;
   /** How often it has tried for a turn at the key's leader. */
   turns: number;
+  /** Its line lets other gateways in by itself (`Spells`). */
+  readonly givesWay: boolean;
 }
 
 export type Accept = Extract<Step<Waiting>, { kind: 'accept' }>;

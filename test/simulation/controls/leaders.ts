@@ -56,6 +56,13 @@ export const leaderControls: readonly Control[] = [
     defects: without('leaderFirst'),
   },
   {
+    name: 'followers are sent what the leader has not ordered',
+    scenario: 'leader-crowd',
+    within: 100,
+    caughtBy: 5,
+    defects: without('leaderFirst'),
+  },
+  {
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'leader-disks',
     within: 400,

@@ -69,6 +69,30 @@ export const leaderSwitched: Scenario = {
   },
 };
 
+/** Clients that never pause, four at each gateway: they take turns, and their gateways have the key for spells. */
+export const leaderCrowd: Scenario = {
+  ...leader,
+  name: 'leader-crowd',
+  promise: 'LEADER, where `compareAndSet` takes turns',
+  setting: {
+    ...leader.setting,
+    weather: { loss: 0.003, tail: 0.02, nearMs: 2, farMs: 60, duplicate: 0.05 },
+  },
+  clients(world) {
+    const crowd = async (_: unknown, nth: number): Promise<void> => {
+      const level = 'LINEARIZABLE';
+      const client = new Client(world, { keyspace, read: level, write: level, places: [nth % 3] });
+      for (let [done, last] = [0, null as number | null]; done < 16; done += 1) {
+        await client.think(2);
+        const value = world.newValue();
+        const answer = await client.cas('k1', last, value);
+        if (answer?.status === 'ok') last = answer.applied ? value : (answer.shown?.[0] ?? null);
+      }
+    };
+    return withOperator(world, Promise.all(Array.from({ length: 12 }, crowd)));
+  },
+};
+
 /** Writes of unknown outcome at a leader, settled. */
 export const resolveLeader: Scenario = {
   ...resolveLinearizable,
