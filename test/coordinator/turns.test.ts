@@ -6,9 +6,9 @@ const sum = (all) => all.reduce((a, b) => a + b, 0);
 
 /**
  * Clients count a key with a leader up, so many at each gateway; a call of a replica takes a millisecond.
- * `awayMs`: how far the clients of each gateway are from it.
+ * `awayMs`: how far the clients of each gateway are from it. `thinkMs`: how long one pauses after a write.
  */
-async function counting({ clients, awayMs = [], aheadMs = [], asked = {} }) {
+async function counting({ clients, awayMs = [], aheadMs = [], thinkMs = 0, asked = {} }) {
   const bench = new Bench(3, { enabled: false }, Infinity, { share: 1, gateway: 'first' });
   for (let nth = 1; nth < clients.length; nth += 1) bench.addGateway(undefined, aheadMs[nth]);
   for (const { topology } of bench.gateways) await bench.run(topology!.keeper.begin());
@@ -29,6 +29,7 @@ async function counting({ clients, awayMs = [], aheadMs = [], asked = {} }) {
       const { applied, entry, receipt } = await store.compareAndSet(me, what, asked);
       if (!isOver) answers.push({ applied, ms: receipt.elapsedMs });
       if (applied) times += 1;
+      if (applied && thinkMs) await bench.clock.sleep(thinkMs);
       value = Number(entry.live[0].value);
     }
     return times;
@@ -78,15 +79,27 @@ describe('crowds that count one key up', () => {
     expect(shares[1]).toBeGreaterThan(0.15);
   });
 
+  test('get the key back from a single client to which they have given way', async () => {
+    const { shares } = await counted({ clients: [6, 1], awayMs: [1, 2] });
+    expect(Math.min(...shares)).toBeGreaterThan(0.15);
+  });
+
+  test('wait neither for spells nor for a writer where clients pause after a write', async () => {
+    const { writes, slowestMs } = await counted({ clients: [2, 2], thinkMs: 10 }, 1_000);
+    expect(writes).toBeGreaterThan(180);
+    expect(slowestMs).toBeLessThan(30);
+  });
+
   test('lose little by giving way where there is no other gateway', async () => {
     const alone = await counted({ clients: [1] });
     const crowd = await counted({ clients: [8] });
     expect(crowd.writes).toBeGreaterThan(0.9 * alone.writes);
   });
 
-  test('are held back for a quarter of their time at most', async () => {
-    const { slowestMs } = await counted({ clients: [8, 8], asked: { timeoutMs: 80 } }, 600);
-    expect(slowestMs).toBeLessThan(30);
+  test('are held back for a quarter of their time and one pause, and write no less for it', async () => {
+    const { slowestMs, writes } = await counted({ clients: [8, 8], asked: { timeoutMs: 80 } }, 600);
+    expect(slowestMs).toBeLessThan(40);
+    expect(writes).toBeGreaterThan(170);
   });
 });
 

@@ -10,7 +10,7 @@ import { whereItLies } from '../where-it-lies.ts';
 import { CellMemory } from '../write/cell-memory.ts';
 import { runProposal } from './run-proposal.ts';
 import type { ConsensusDeps, RunDeps } from './run.ts';
-import { dueMs, isContested, Turns, type Pause } from './turns.ts';
+import { heldUntilMs, isContested, Turns, type Pause } from './turns.ts';
 import { SlotMap } from '../../runtime/slots.ts';
 
 interface Line {
@@ -129,12 +129,7 @@ export class ConsensusLines implements Consensus {
     const { key, waiting, turns } = line;
     if (!key.lead || !turns) return waiting.splice(0, groupMax);
     const { clock, random } = this.#deps;
-    // Of a long line only both ends are looked at: the longest waiting, and those that know the latest value.
-    const ends =
-      waiting.length > 2 * groupMax
-        ? [...waiting.slice(0, groupMax), ...waiting.slice(-groupMax)]
-        : waiting;
-    const group = turns.next(ends, { nowMs: clock.monotonicMs(), dice: random.next() });
+    const group = turns.next(waiting, { nowMs: clock.monotonicMs(), dice: random.next() });
     const taken = new Set(group);
     line.waiting = waiting.filter((one) => !taken.has(one));
     return group;
@@ -155,10 +150,11 @@ export class ConsensusLines implements Consensus {
   }
 
   /** Ends early for an operation that must not be held back so long. */
-  async #gather(line: Line, { ms, crowd }: Pause): Promise<void> {
+  async #gather(line: Line, pause: Pause): Promise<void> {
+    const { ms, crowd } = pause;
     const { clock, random } = this.#deps;
     const nowMs = clock.monotonicMs();
-    const due = (one: Waiting): number => (line.key.lead ? dueMs(one) : Infinity);
+    const due = (one: Waiting): number => (line.key.lead ? heldUntilMs(one, pause) : Infinity);
     const untilMs = line.waiting.reduce((least, one) => Math.min(least, due(one)), nowMs + ms);
     if (line.waiting.length < crowd && untilMs > nowMs)
       await new Promise<void>((resolve) => {

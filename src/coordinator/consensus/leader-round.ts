@@ -1,7 +1,5 @@
-import { ballotTimeUs, proposerOf } from '../../causality/ballot.ts';
-import { ballotOf, type Cell, type Reservation } from '../../causality/cell.ts';
+import type { Cell, Reservation } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
-import { lineOf } from '../../paxos/lineage.ts';
 import type { Step } from '../../paxos/proposal.ts';
 import {
   keepsReservation,
@@ -44,8 +42,6 @@ interface Turn {
 
 /** A gateway that is overtaken so often prepares from then on: a nearer one would always come first. */
 const turnsMax = 8;
-/** For so long after another gateway has written a key, each write begins with a read, and so lets it in. */
-const sharedForMs = 1_000;
 
 /**
  * Decides a group without a prepare: at the leader's row, which gives the order, and then at a majority
@@ -192,7 +188,7 @@ function acceptAtLeader(
 
 /** Spares the next write of the key its read, where this gateway is alone with it or has its spell. */
 export function rememberReserved(
-  { reserved, clock }: RunDeps,
+  { reserved, kept }: RunDeps,
   { key, proposal, givesWay }: Run,
   { replies }: Round<JoinOutcome>,
 ): void {
@@ -207,13 +203,9 @@ export function rememberReserved(
       keepsReservation(reply) &&
       digestOf(reply.cell) === digest,
   );
-  const own = proposerOf(ballotOf(cell));
-  const sinceUs = (clock.nowMs() - sharedForMs) * 1_000;
-  const isShared = lineOf(cell).some(
-    (ballot) => proposerOf(ballot) !== own && ballotTimeUs(ballot) > sinceUs,
-  );
-  if (isKept && (givesWay || !(isShared || proposal.metRival)))
-    reserved.keep(nameOf(key), { cell, digest });
+  if (proposal.metRival) kept.lose(key);
+  // For a while after another gateway has written, each write begins with a read, and so lets it in.
+  if (isKept && (givesWay || !kept.isShy(key))) reserved.keep(nameOf(key), { cell, digest });
 }
 
 /** Promises of two topologies are never added up, and other settings may have let ordinary writes through. */

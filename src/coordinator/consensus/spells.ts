@@ -1,10 +1,11 @@
 import { ballotTimeUs, proposerOf } from '../../causality/ballot.ts';
 import { ballotOf, type Cell } from '../../causality/cell.ts';
+import { lineOf } from '../../paxos/lineage.ts';
 import { reservationOf } from '../../paxos/reservation.ts';
 
 export const spellMs = 100;
-/** So many versions in a row from elsewhere show that another gateway has the spell. */
-const lostAfter = 3;
+/** A gateway that has written so many versions in a row keeps others out. Short of that, racing is the quicker way. */
+const streak = 8;
 /** A gateway that has given way in vain goes on for so many times as long, before it does so again. */
 const inVainFactor = 30;
 
@@ -22,8 +23,6 @@ interface Spell {
  * which all gateways read alike, whatever their clocks say.
  */
 export class Spells {
-  /** Versions that other gateways have written since the last of this one. */
-  #lost = 0;
   #hasGivenWay = false;
   #givesWayFromMs = 0;
   /** The last one that this gateway has sat out, unless it has written since. */
@@ -31,27 +30,31 @@ export class Spells {
 
   /** How long to give way after this write: at the end of a spell, until the clients of another gateway can have come. */
   wrote(latest: Cell, { nowMs, returnMs }: { nowMs: number; returnMs: number }): number {
-    this.#lost = 0;
     this.#satOut = undefined;
-    this.#hasGivenWay = spellOf(latest).restMs === 0 && nowMs >= this.#givesWayFromMs;
+    this.#hasGivenWay =
+      spellOf(latest).restMs === 0 && nowMs >= this.#givesWayFromMs && isStreak(latest);
     if (!this.#hasGivenWay) return 0;
     this.#givesWayFromMs = nowMs + inVainFactor * returnMs;
     return returnMs;
   }
 
-  /** How long to sit out after a round that has written nothing, and found so many new versions. */
-  found(latest: Cell, versions: number): number {
-    const wasTaken = this.#hasGivenWay && versions > 0;
+  /** How long to sit out after a round that has written nothing. `hasChanged`: since the round before. */
+  found(latest: Cell, hasChanged: boolean): number {
+    const wasTaken = this.#hasGivenWay && hasChanged;
     this.#hasGivenWay = false;
-    this.#lost += wasTaken ? lostAfter : versions;
     if (wasTaken) this.#givesWayFromMs = 0;
-    if (versions === 0 || this.#lost < lostAfter) return 0;
+    else if (!hasChanged || !isStreak(latest)) return 0;
     const spell = spellOf(latest);
     // A gateway with a single client does not give way, and can only be overtaken.
     if (spell.holder === this.#satOut?.holder && spell.endsMs !== this.#satOut.endsMs) return 0;
     this.#satOut = spell;
     return spell.restMs;
   }
+}
+
+function isStreak(cell: Cell): boolean {
+  const proposers = lineOf(cell).slice(0, streak).map(proposerOf);
+  return proposers.length === streak && proposers.every((one) => one === proposers[0]);
 }
 
 /** The spell in which the version before this one was written: a reserved ballot has the time of that write. */

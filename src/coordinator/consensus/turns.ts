@@ -1,5 +1,4 @@
 import { ballotOf, type Cell } from '../../causality/cell.ts';
-import { lineOf } from '../../paxos/lineage.ts';
 import type { Waiting } from './consensus-call.ts';
 import { spellMs, Spells } from './spells.ts';
 
@@ -8,11 +7,17 @@ const heldMaxMs = 500;
 /** Every so many rounds, so many clients are told the value, and may take the writer's place. */
 const relay = { rounds: 6, told: 2 } as const;
 const toldMax = 64;
+/** Of a long line so many are looked at, at each end: the longest waiting, and those that know the latest value. */
+const endMax = 64;
+/** For so many writes the writer is not waited for: at first, and after one that did not come back. */
+const unawaited = { atFirst: 2, afterOne: 8 } as const;
 
 /** The next round waits so long, unless so many operations want the key sooner. */
 export interface Pause {
   readonly ms: number;
   readonly crowd: number;
+  /** It is another gateway's spell, and ends when an operation is due. */
+  readonly sitsOut?: boolean;
 }
 
 type Item = Pick<Waiting, 'operation' | 'plan' | 'wrote'>;
@@ -34,9 +39,18 @@ export function isContested(all: readonly Item[]): boolean {
   return all.filter(({ operation }) => operation.expects).length > 1;
 }
 
-/** Until when an operation may be held back. One without a condition never is. */
-export function dueMs({ operation, plan: { startMs, deadlineMs } }: Item): number {
-  return operation.expects ? startMs + Math.min(heldMaxMs, (deadlineMs - startMs) / 4) : -Infinity;
+/** Until when a pause may hold this operation back. */
+export function heldUntilMs(one: Item, { sitsOut }: Pause): number {
+  if (!one.operation.expects) return -Infinity;
+  return sitsOut ? dueMs(one) : Infinity;
+}
+
+function dueMs(one: Item): number {
+  return one.plan.startMs + heldMs(one);
+}
+
+function heldMs({ plan: { startMs, deadlineMs } }: Item): number {
+  return Math.min(heldMaxMs, (deadlineMs - startMs) / 4);
 }
 
 /**
@@ -55,6 +69,9 @@ export class Turns {
   #untold = 0;
   /** How many wait once all that were answered are back. */
   #crowd = 0;
+  /** Writes until the writer is waited for again. */
+  #unawaited: number = unawaited.atFirst;
+  #awaitsWriter = false;
 
   constructor(latest: Cell) {
     this.#latest = latest;
@@ -62,37 +79,52 @@ export class Turns {
 
   /** The operations of the next round. `dice`: 0 to 1. */
   next<One extends Item>(waiting: readonly One[], at: { nowMs: number; dice: number }): One[] {
-    const conditional = waiting.filter(({ operation }) => operation.expects);
+    const isLong = waiting.length > 2 * endMax;
+    const ends = isLong ? [...waiting.slice(0, endMax), ...waiting.slice(-endMax)] : waiting;
+    const conditional = ends.filter(({ operation }) => operation.expects);
     const hopeful = conditional.filter(({ operation }) => operation.expects?.(this.#latest));
     const writer = hopeful[Math.floor(at.dice * hopeful.length)];
+    const areBack = waiting.length >= this.#crowd;
+    if (this.#awaitsWriter && !areBack) this.#unawaited = unawaited.afterOne;
     // Where the writer may not come back, another client must know the value.
-    const least = writer && waiting.length >= this.#crowd ? 0 : 1;
+    const least = writer && areBack ? 0 : 1;
     // The round after one that writes nothing may be a spell away.
     const byMs = at.nowMs + (writer ? 0 : spellMs);
     const told = conditional
       .filter((one) => one !== writer)
       .filter((one, place) => place < Math.max(this.#told, least) || dueMs(one) <= byMs);
-    const others = waiting.filter(({ operation }) => !operation.expects);
+    const others = ends.filter(({ operation }) => !operation.expects);
     return [...(writer ? [writer] : []), ...others, ...told];
   }
 
   /** Undefined where the next round need not wait. */
   after(round: Played): Pause | undefined {
     const { group, waiting, latest, returnMs } = round;
-    const before = ballotOf(this.#latest);
-    const versions = lineOf(latest).filter((ballot) => ballot > before).length;
+    const hasChanged = ballotOf(latest) !== ballotOf(this.#latest);
     const wrote = group.some((one) => one.wrote);
     const answered = group.filter(({ operation }) => operation.expects).length;
     this.#latest = latest;
     this.#crowd = answered + waiting.length;
     this.#untold = answered === 1 ? this.#untold + 1 : 0;
-    if (!wrote && versions === 0) this.#told = Math.min(toldMax, 4 * Math.max(1, this.#told));
+    if (!hasChanged) this.#told = Math.min(toldMax, 4 * Math.max(1, this.#told));
     else this.#told = this.#untold + 1 >= relay.rounds ? relay.told : 0;
-    const ms = wrote ? this.#spells.wrote(latest, round) : this.#spells.found(latest, versions);
+    this.#awaitsWriter = wrote && this.#unawaited === 0;
+    if (wrote && !this.#awaitsWriter) this.#unawaited -= 1;
+    const spell = this.#forSpell(round, { wrote, hasChanged });
     if (answered === 0) return undefined;
-    const mayWrite = !wrote && waiting.some(({ operation }) => operation.expects?.(latest));
-    if (ms === 0 || mayWrite) return { ms: returnMs, crowd: this.#crowd };
+    return spell ?? { ms: returnMs, crowd: this.#crowd - Number(wrote && !this.#awaitsWriter) };
+  }
+
+  /** A pause that leaves the key to other gateways. */
+  #forSpell(
+    round: Played,
+    { wrote, hasChanged }: Record<'wrote' | 'hasChanged', boolean>,
+  ): Pause | undefined {
+    const { group, waiting, latest, returnMs } = round;
+    const ms = wrote ? this.#spells.wrote(latest, round) : this.#spells.found(latest, hasChanged);
+    if (ms === 0 || group.some((one) => heldMs(one) < returnMs)) return undefined;
+    if (!wrote && waiting.some(({ operation }) => operation.expects?.(latest))) return undefined;
     // One more than were here is a client from elsewhere, and may know the value.
-    return { ms, crowd: this.#crowd + 1 };
+    return { ms, crowd: this.#crowd + 1, sitsOut: !wrote };
   }
 }
