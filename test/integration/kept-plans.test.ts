@@ -26,12 +26,18 @@ const written = { ref, next: emptyCell, stamp: 'z', deadlineMs };
 const hint = { target: 'r2', ref, digest: 1n };
 const copied = [[ref.key], ['[]'], ['{}'], [1], [''], [0], [''], [1], [null]];
 const { swap, keepNewest, prepare } = callKinds(clock);
+const single = {
+  ...swap,
+  statement: swap.shortcut.statement,
+  values: (...given) => swap.values(...given).flat(),
+};
 const hints = hintKinds(clock);
 
 const calls = {
   read: [readKind, { refs: [ref] }],
   swap: [swap, { ...written, request: { expected: 1n } }],
   'swap that loses': [swap, { ...written, request: { expected: 2n } }],
+  'single accept': [single, { ...written, request: { expected: 1n } }],
   keepNewest: [keepNewest, written],
   prepare: [prepare, { ref, ballot: 4_097, deadlineMs }],
   scan: [scanKind(page), page],

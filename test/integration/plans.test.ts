@@ -4,6 +4,7 @@ import {
   keepNewestCells,
   prepareBallots,
   swapCells,
+  swapOneCell,
 } from '../../src/replica/postgres/statements/write-statements.ts';
 import { readCells } from '../../src/replica/postgres/statements/statements.ts';
 import {
@@ -54,6 +55,7 @@ const swapped = [
 const statements = [
   [readCells, [...address, 'bool[]']],
   [swapCells, swapped],
+  [swapOneCell, swapped.map((type) => type.replace('[]', ''))],
   [keepNewestCells, [...written, 'int8']],
   [prepareBallots, [...address, 'int8[]', 'float8[]', 'int8[]', 'int8']],
 ] as const;

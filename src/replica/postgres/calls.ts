@@ -25,7 +25,12 @@ import { alone, byPosition, placed, sizeOfChars, type CallKind } from './batchin
 import type { Connection, Row } from './connection.ts';
 import { cellsIn, storedCell } from './rows.ts';
 import { areYouThere, readCells } from './statements/statements.ts';
-import { keepNewestCells, prepareBallots, swapCells } from './statements/write-statements.ts';
+import {
+  keepNewestCells,
+  prepareBallots,
+  swapCells,
+  swapOneCell,
+} from './statements/write-statements.ts';
 
 /**
  * A call as the batcher carries it. Deadlines are on our monotonic clock; they are translated when
@@ -73,6 +78,7 @@ export function callKinds(clock: Clock) {
     swap: {
       name: 'swap',
       statement: swapCells,
+      shortcut: { statement: swapOneCell, suits: expectsRightly },
       ...carrying,
       clockColumn: 10,
       xidColumn: 11,
@@ -184,6 +190,11 @@ export const pingKind: CallKind<undefined, undefined> = {
   ...alone({ name: 'ping', statement: areYouThere, values: [], reply: () => undefined }),
   incarnationColumn: 0,
 };
+
+/** An accept has just read its row, or written it. What other swaps expect is often a guess. */
+function expectsRightly({ request }: SwapCall): boolean {
+  return request.acceptedBy !== undefined && request.expected !== 0n;
+}
 
 /** How often the row must have been emptied for a dot to be minted in it. */
 function emptiedOf({ request }: SwapCall): number | null {

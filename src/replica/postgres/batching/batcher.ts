@@ -1,7 +1,7 @@
 import type { Cancel } from '../../../runtime/clock.ts';
 import { NeverSent, ReadOnly, ReplicaError } from '../../replica.ts';
-import { connect, type Connection, type Row, NotMigrated } from '../connection.ts';
-import { faultOf, isRetryable } from '../faults.ts';
+import { connect, type Connection, NotMigrated } from '../connection.ts';
+import { faultOf } from '../faults.ts';
 import { FairQueue } from './fair-queue.ts';
 import type { BatcherOptions } from './batcher-options.ts';
 import {
@@ -19,6 +19,7 @@ import {
   type CallKind,
   type Pending,
 } from './call-kind.ts';
+import { runBatch } from './run-batch.ts';
 import {
   freeSlot,
   isLockedIn,
@@ -171,16 +172,14 @@ export class Batcher {
       const size = batch.reduce((sum, { rows }) => sum + (rows === Infinity ? 1 : rows), 0);
       metrics.batchSize.observe({ replica, call: kind.name }, size);
       const sentMs = clock.nowMs();
-      const rows = await this.#runAgainOnDeadlock(connection, kind, batch);
+      const calls = batch.map(({ call }) => call);
+      const rows = await runBatch(connection, kind, calls);
       observeClock(kind, rows, { connection, sentMs, receivedMs: clock.nowMs() });
       refuseAnother(kind, rows, connection);
       const xid = committedIn(kind, rows);
       if (xid !== undefined) this.#options.onCommitted?.(xid, connection);
       const stale = staleBy(kind, rows);
-      const replies = kind.replies(
-        rows,
-        batch.map(({ call }) => call),
-      );
+      const replies = kind.replies(rows, calls);
       batch.forEach((pending, index) => {
         const reply = stale(pending) ?? replies[index];
         if (reply instanceof ReplicaError) fail(pending, reply);
@@ -212,26 +211,6 @@ export class Batcher {
     slot.connection = undefined;
     this.#lastFault = fault;
     this.#notBeforeMs = this.#options.clock.monotonicMs() + reopenAfterMs;
-  }
-
-  async #runAgainOnDeadlock(
-    connection: Connection,
-    kind: Pending['kind'],
-    batch: readonly Pending[],
-  ): Promise<readonly Row[]> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await connection.run(
-          kind.statement,
-          kind.values(
-            batch.map(({ call }) => call),
-            connection,
-          ),
-        );
-      } catch (error) {
-        if (!isRetryable(error) || attempt === 3) throw error;
-      }
-    }
   }
 
   async #open(slot: Slot): Promise<void> {

@@ -15,6 +15,14 @@ export function batchOf(columns: Columns): string {
   return `(select ${lists.join(', ')}, generate_series(1, cardinality($1)) as n) i`;
 }
 
+/** The same for one call, whose parameters are no arrays. */
+export function onlyOf(columns: Columns): string {
+  const values = Object.entries(columns).map(
+    ([name, type], at) => `$${at + 1}::${type} as ${name}`,
+  );
+  return `(select ${values.join(', ')}, 1 as n) i`;
+}
+
 /** The parameter that follows these columns. */
 export function after(columns: Columns): string {
   return `$${Object.keys(columns).length + 1}`;
