@@ -52,7 +52,11 @@ async function write(url: string): Promise<void> {
 }
 
 type Page = ReturnType<typeof openPage>;
-function openPage({ url, socketUrl }: { url: string; socketUrl: string }, resume = {}) {
+function openPage(
+  { url, socketUrl }: { url: string; socketUrl: string },
+  resume = {},
+  through = fetch,
+) {
   const sockets = createClient({ url: socketUrl, webSocketImpl: WebSocket, retryAttempts: 0 });
   const page = { isAway: false };
   const away = new ApolloLink((operation, forward) =>
@@ -63,7 +67,7 @@ function openPage({ url, socketUrl }: { url: string; socketUrl: string }, resume
   const sending = ApolloLink.split(
     ({ operationType }) => operationType.valueOf() === 'subscription',
     new GraphQLWsLink(sockets),
-    new HttpLink({ uri: url }),
+    new HttpLink({ uri: url, fetch: through }),
   );
   const client = new ApolloClient({
     link: quorateLink(away.concat(sending), { resume }),
@@ -224,6 +228,42 @@ test('useRange: a page that is asked for while the range is read again is not lo
   }
   expect(range.now.hasMore).toBe(false);
   expect(await range.now.loadMore()).toBe(false);
+});
+
+// Guard: the query then shows less than the cache holds, and the hook would ask for that page for ever.
+test('useRange: a page that arrives just before the first one, read again, is shown', async () => {
+  for (const nth of [1, 2, 3, 4])
+    await show(pages[1], () => useEntry<number>('demo', `moment/${nth}`)).now.set(nth);
+  let answers = 0;
+  let held: (() => void)[] | undefined;
+  const page = openPage(edge, {}, async (url, options) => {
+    const answer = await fetch(url, options);
+    const text = await answer.text();
+    const place = Number(options.body.includes('"after":'));
+    if (held) await new Promise<void>((go) => (held[place] = go));
+    answers += 1;
+    return new Response(text, answer);
+  });
+  const range = show(page, () => useRange<number>('demo', { prefix: 'moment/', first: 2 }));
+  const values = () => range.now.entries.map(({ value }) => value);
+  await until(() => expect(values()).toEqual([1, 2]));
+  // The range is read once more when its feed is live.
+  await until(() => expect(answers).toBeGreaterThan(1));
+  held = [];
+  const more = range.now.loadMore();
+  await until(() => expect(held[1]).toBeDefined());
+  const reading = page.client.refetchQueries({ include: 'active' });
+  await until(() => expect(held[0]).toBeDefined());
+  const [readAgain, added] = held;
+  held = undefined;
+  added();
+  await more;
+  await new Promise((rendered) => setTimeout(rendered, 30));
+  readAgain();
+  await reading;
+  await until(() => expect(values()).toEqual([1, 2, 3, 4]));
+  range.close();
+  page.close();
 });
 
 test('useCompareAndSet: of two who want one seat one gets it, and the other is shown whose it is', async () => {

@@ -45,33 +45,14 @@ export function useRange<Value = unknown>(
     ...(prefix !== undefined && { prefix }),
     ...(consistency && { consistency }),
   };
-  const { data, error, refetch, fetchMore } = useQuery(rangeQuery, {
-    variables,
-    fetchPolicy: 'cache-and-network',
-    nextFetchPolicy: 'cache-first',
-  });
+  const { name, read, error, refetch, add } = useRangeQuery(client, variables);
   const { news, lost } = useNews(
     client,
     { keyspace, ...(prefix !== undefined && { prefix }) },
     () => refetch(),
   );
   const [failure, settle] = useOutcome(keyspace, prefix);
-  const add = useCallback(
-    async (after: string): Promise<RangePage | undefined> => {
-      let stands: RangePage | undefined;
-      await fetchMore({
-        variables: { after },
-        updateQuery({ range: known }, { fetchMoreResult: { range } }) {
-          const follows = known.pageInfo.endCursor === after;
-          stands = follows ? { ...range, nodes: [...known.nodes, ...range.nodes] } : known;
-          return { range: stands };
-        },
-      });
-      return stands;
-    },
-    [fetchMore],
-  );
-  const { pages, loadMore } = usePages(JSON.stringify(variables), data?.range, { add, settle });
+  const { pages, loadMore } = usePages(name, read, { add, settle });
   const entries = useMemo(
     () =>
       (pages ? listed(pages, news) : []).map(({ key, current }) => ({
@@ -89,6 +70,42 @@ export function useRange<Value = unknown>(
     loading: !pages && !error,
     error: failure ?? error ?? lost,
   };
+}
+
+type RangeVariables = RangeOptions & { readonly keyspace: string };
+
+/** The pages of a range as the cache holds them, and the way to add one. */
+function useRangeQuery(client: ApolloClient, variables: RangeVariables) {
+  const { data, error, networkStatus, refetch, fetchMore } = useQuery(rangeQuery, {
+    variables,
+    fetchPolicy: 'cache-and-network',
+    nextFetchPolicy: 'cache-first',
+  });
+  const name = JSON.stringify(variables);
+  const [added, setAdded] = useState(0);
+  // After a page that came during a refetch, `data` does not follow the cache when that page is added again.
+  const read = useMemo(
+    () =>
+      data && (client.readQuery({ query: rangeQuery, variables, optimistic: true }) ?? data).range,
+    [client, name, data, networkStatus, added],
+  );
+  const add = useCallback(
+    async (after: string): Promise<RangePage | undefined> => {
+      let stands: RangePage | undefined;
+      await fetchMore({
+        variables: { after },
+        updateQuery({ range: known }, { fetchMoreResult: { range } }) {
+          const follows = known.pageInfo.endCursor === after;
+          stands = follows ? { ...range, nodes: [...known.nodes, ...range.nodes] } : known;
+          return { range: stands };
+        },
+      });
+      setAdded((last) => last + 1);
+      return stands;
+    },
+    [fetchMore],
+  );
+  return { name, read, error, refetch, add };
 }
 
 const noNews: News = new Map();
