@@ -39,14 +39,17 @@ const operations: Running['operations'] = { get, put, putLeader, getMany, range 
 export const floor: Contender = {
   name: 'floor',
   what: 'a bare sketch with the same SQL on three Postgres, W=2, R=2',
-  async start({ directory, keys }) {
+  async start({ directory, keys, operations: asked }) {
     // It takes graphql-jit from there.
     installPeers();
     const databases = await startPostgres(join(directory, 'data'), 3);
     const script = new URL('./server.ts', import.meta.url).pathname;
     const server = await startServer([process.execPath, script, String(keys)], {
       ready: /ready at (http:\S+)/,
-      env: { DATABASE_URLS: databases.urls.join(' ') },
+      env: {
+        DATABASE_URLS: databases.urls.join(' '),
+        ...(asked?.includes('putLeader') && { LED: 'yes' }),
+      },
     });
     return {
       origin: server.said,

@@ -140,7 +140,11 @@ const upwards = { reverse: false, bounded: false };
 const pages = await Promise.all(urls.map((url) => lane(url, scanCells(upwards))));
 const sums = await Promise.all(urls.map((url) => lane(url, sumCells(upwards))));
 const writes = await Promise.all(urls.map((url) => lane(url, keepNewestCells, topologyEpoch)));
-const swaps = await Promise.all(urls.map((url) => lane(url, swapCells, topologyEpoch)));
+/** Keys with a leader take memory and connections, and are there only where they are measured. */
+const isLed = process.env['LED'] !== undefined;
+const swaps = await Promise.all(
+  (isLed ? urls : []).map((url) => lane(url, swapCells, topologyEpoch)),
+);
 
 /** The first two answers. */
 function two(calls: readonly Promise<Reply>[]): Promise<readonly Reply[]> {
@@ -256,7 +260,7 @@ const keys = Number(process.argv[2] ?? 0);
 for (let from = 0; from < keys; from += 200) {
   const numbers = Array.from({ length: Math.min(200, keys - from) }, (_, at) => from + at);
   const entries = numbers.map((n) => ({ key: keyAt(n), value: keyAt(n) + filler(100) }));
-  await Promise.all([...entries.map(put), ...entries.map(putLeader)]);
+  await Promise.all([...entries.map(put), ...(isLed ? entries.map(putLeader) : [])]);
 }
 
 function bodyOf(request: IncomingMessage, done: (text: string) => void): void {
