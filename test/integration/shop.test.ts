@@ -112,10 +112,12 @@ inBrowser('examples/shop in two windows, each with its gateway', () => {
     await one.getByRole('listitem').filter({ hasText: 'Eggs' }).getByLabel('One more').click();
     await like(one, 1);
     await two.context().setOffline(false);
-    expect(await settled(one, two)).toEqual({
+    // Each window has one like that the other lacks: so they may agree on six, before both show seven.
+    const all = {
       items: ['Dill − 1 + ×', 'Eggs − 2 + ×', 'Figs − 1 + ×', 'Grapes − 1 + ×', 'Cheese − 1 + ×'],
       likes: ['Lasagne 7', 'Mushroom risotto 0', 'Fish tacos 0', 'Lentil dal 0'],
-    });
+    };
+    await eventually(async () => expect(await settled(one, two)).toEqual(all), 30_000);
     for (const { problems } of windows) expect(problems).toEqual([]);
   }, 120_000);
 
