@@ -1,7 +1,10 @@
 const shape = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+/** Two of these are equal only as texts. Counters are such, and a contested one is compared with each waiting write. */
+const positiveInteger = /^[1-9]\d*$/;
 
 /** Whether two texts are numbers of one value; false for what is no number. */
 export function sameNumber(a: string, b: string): boolean {
+  if (positiveInteger.test(a) && positiveInteger.test(b)) return a === b;
   const value = valueOfNumber(a);
   return value !== undefined && value === valueOfNumber(b);
 }

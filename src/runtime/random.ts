@@ -1,4 +1,4 @@
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes, randomInt, randomUUID } from 'node:crypto';
 
 /** Chance, handed in: seeded in the simulator, the operating system's elsewhere. */
 export interface Random {
@@ -11,7 +11,8 @@ export interface Random {
 }
 
 export const systemRandom: Random = {
-  next: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,
+  // `randomInt` draws from a pool; `randomBytes` asks the system each time.
+  next: () => randomInt(2 ** 47) / 2 ** 47,
   uuid: () => randomUUID(),
   hex: (size) => randomBytes(size).toString('hex'),
 };

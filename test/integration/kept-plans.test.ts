@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { emptyCell } from '../../src/causality/cell.ts';
+import { acceptKind } from '../../src/replica/postgres/accept-calls.ts';
 import { callKinds, readKind } from '../../src/replica/postgres/calls.ts';
 import { connect } from '../../src/replica/postgres/connection.ts';
 import * as digests from '../../src/replica/postgres/digest-calls.ts';
@@ -26,18 +27,30 @@ const written = { ref, next: emptyCell, stamp: 'z', deadlineMs };
 const hint = { target: 'r2', ref, digest: 1n };
 const copied = [[ref.key], ['[]'], ['{}'], [1], [''], [0], [''], [1], [null]];
 const { swap, keepNewest, prepare } = callKinds(clock);
+const accept = acceptKind(clock);
 const single = {
-  ...swap,
-  statement: swap.shortcut.statement,
-  values: (...given) => swap.values(...given).flat(),
+  ...accept,
+  statement: accept.single,
+  values: (...given) => accept.values(...given).flat(),
 };
+const accepted = (expected) => ({
+  ...written,
+  request: {
+    expected,
+    get acceptedBy() {
+      return incarnation;
+    },
+  },
+});
 const hints = hintKinds(clock);
 
 const calls = {
   read: [readKind, { refs: [ref] }],
   swap: [swap, { ...written, request: { expected: 1n } }],
   'swap that loses': [swap, { ...written, request: { expected: 2n } }],
-  'single accept': [single, { ...written, request: { expected: 1n } }],
+  accept: [accept, accepted(1n)],
+  'accept that loses': [accept, accepted(2n)],
+  'single accept': [single, accepted(1n)],
   keepNewest: [keepNewest, written],
   prepare: [prepare, { ref, ballot: 4_097, deadlineMs }],
   scan: [scanKind(page), page],
@@ -64,9 +77,10 @@ const fill = (from, to) => `
   insert into hints (target, tenant, keyspace, key, digest, siblings, context, outcomes, stamp, epoch, bytes, expires_at)
   select 'r2', 't', 'k', 'key-' || n, 1, '[]', '{}', '', '', 1, 4, now() + interval '1 day' from generate_series(${from}, ${to}) n`;
 
-let cluster;
+let cluster, incarnation;
 beforeAll(async () => {
   cluster = await startTestCluster({ replicas: 1, settings: { autovacuum: 'off' } });
+  [{ incarnation }] = await sql('select incarnation from replica');
 });
 afterAll(() => cluster.stop());
 

@@ -4,8 +4,11 @@ import {
   keepNewestCells,
   prepareBallots,
   swapCells,
-  swapOneCell,
 } from '../../src/replica/postgres/statements/write-statements.ts';
+import {
+  acceptCells,
+  acceptOneCell,
+} from '../../src/replica/postgres/statements/accept-statement.ts';
 import { readCells } from '../../src/replica/postgres/statements/statements.ts';
 import {
   rowMark,
@@ -52,10 +55,16 @@ const swapped = [
   ...written,
   ...['int8[]', 'text[]', 'text[]', 'int8[]', 'bool[]', 'int[]', 'int8[]', 'bool[]', 'int8'],
 ];
+const accepted = [
+  ...address,
+  ...['text[]', 'text[]', 'text[]', 'int8[]', 'int8[]', 'int8[]', 'int8[]', 'int8[]'],
+  ...['int8', 'text', 'float8'],
+];
 const statements = [
   [readCells, [...address, 'bool[]']],
   [swapCells, swapped],
-  [swapOneCell, swapped.map((type) => type.replace('[]', ''))],
+  [acceptCells, accepted],
+  [acceptOneCell, accepted.map((type) => type.replace('[]', ''))],
   [keepNewestCells, [...written, 'int8']],
   [prepareBallots, [...address, 'int8[]', 'float8[]', 'int8[]', 'int8']],
 ] as const;

@@ -25,12 +25,7 @@ import { alone, byPosition, placed, sizeOfChars, type CallKind } from './batchin
 import type { Connection, Row } from './connection.ts';
 import { cellsIn, storedCell } from './rows.ts';
 import { areYouThere, readCells } from './statements/statements.ts';
-import {
-  keepNewestCells,
-  prepareBallots,
-  swapCells,
-  swapOneCell,
-} from './statements/write-statements.ts';
+import { keepNewestCells, prepareBallots, swapCells } from './statements/write-statements.ts';
 
 /**
  * A call as the batcher carries it. Deadlines are on our monotonic clock; they are translated when
@@ -59,10 +54,10 @@ export const epochOf = ({ ref }: Addressed): number | undefined => ref.epoch;
 /** From so many characters of values on a cell has a statement to itself: others would wait with it. */
 const largeChars = 1_000_000;
 /** From so many on the versions that a row has are not sent to it again. */
-const longChars = 100_000;
+export const longChars = 100_000;
 
 /** What the calls have in common that bring a cell along. */
-const carrying = {
+export const carrying = {
   writes: true,
   locksRow: true,
   keyOf,
@@ -78,7 +73,6 @@ export function callKinds(clock: Clock) {
     swap: {
       name: 'swap',
       statement: swapCells,
-      shortcut: { statement: swapOneCell, suits: expectsRightly },
       ...carrying,
       clockColumn: 10,
       xidColumn: 11,
@@ -191,11 +185,6 @@ export const pingKind: CallKind<undefined, undefined> = {
   incarnationColumn: 0,
 };
 
-/** An accept has just read its row, or written it. What other swaps expect is often a guess. */
-function expectsRightly({ request }: SwapCall): boolean {
-  return request.acceptedBy !== undefined && request.expected !== 0n;
-}
-
 /** How often the row must have been emptied for a dot to be minted in it. */
 function emptiedOf({ request }: SwapCall): number | null {
   return request.mintedBy === undefined ? null : (request.emptied ?? 0);
@@ -259,7 +248,7 @@ export function serverDeadlineMs(
   return serverTimeMs(actsUntil(call), at);
 }
 
-function actsUntil({ deadlineMs, actsUntilMs = deadlineMs }: Addressed): number {
+export function actsUntil({ deadlineMs, actsUntilMs = deadlineMs }: Addressed): number {
   return Math.min(deadlineMs, actsUntilMs);
 }
 
@@ -279,8 +268,11 @@ function prepareReply(row: Row | undefined): PrepareResult | ReplicaError {
 function swapReply(row: Row | undefined, { request }: SwapCall): SwapResult | ReplicaError {
   const refused = refusal(row);
   if (refused || !row) return refused ?? absentRow();
-  if (row[1] === true) return { status: 'swapped' };
-  const current = storedCell(row, 4);
+  return row[1] === true ? { status: 'swapped' } : notSwapped(storedCell(row, 4), request);
+}
+
+/** Why a row that holds `current` has not taken the swap. */
+export function notSwapped(current: StoredCell, request: SwapRequest): SwapResult {
   const advances = ballotOf(request.next) > ballotOf(current.cell);
   if (
     current.digest === request.expected &&

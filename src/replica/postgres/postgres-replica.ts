@@ -28,6 +28,7 @@ import {
   type SwapResult,
 } from '../replica.ts';
 import type { Place, ReplicaIdentity } from '../identity.ts';
+import { acceptKind, isPlainAccept } from './accept-calls.ts';
 import { Batcher } from './batching/batcher.ts';
 import { alone } from './batching/call-kind.ts';
 import { callKinds, firstOf, pingKind, readKind } from './calls.ts';
@@ -69,6 +70,7 @@ export class PostgresReplica implements Replica {
   readonly zone: string | undefined;
   readonly #options: PostgresReplicaOptions;
   readonly #kinds: ReturnType<typeof callKinds>;
+  readonly #acceptKind: ReturnType<typeof acceptKind>;
   readonly #hintKinds: ReturnType<typeof hintKinds>;
   readonly #collectKind: ReturnType<typeof digestCalls.collectKind>;
   readonly #retireKind: ReturnType<typeof retireKind>;
@@ -87,6 +89,7 @@ export class PostgresReplica implements Replica {
     this.#options = options;
     this.#migration = new OnceMigrated(options.migrate);
     this.#kinds = callKinds(options.clock);
+    this.#acceptKind = acceptKind(options.clock);
     this.#hintKinds = hintKinds(options.clock);
     this.#collectKind = digestCalls.collectKind(options.clock);
     this.#retireKind = retireKind(options.clock);
@@ -125,9 +128,11 @@ export class PostgresReplica implements Replica {
     const { deadlineMs, actsUntilMs } = options;
     const { next, stamp = '' } = request;
     const call = { ref, request, next, stamp, deadlineMs, actsUntilMs };
-    const swapping = this.#writes.call(this.#kinds.swap, call, deadlineMs);
-    if (request.mintedBy === undefined) return swapping;
-    return swapping.catch(async (error: unknown) => {
+    const swap = () => this.#writes.call(this.#kinds.swap, call, deadlineMs);
+    if (isPlainAccept(request))
+      return this.#writes.call(this.#acceptKind, call, deadlineMs).then((done) => done ?? swap());
+    if (request.mintedBy === undefined) return swap();
+    return swap().catch(async (error: unknown) => {
       // Perhaps it is another incarnation since, and the connection has lived through it: the next
       // dot must be minted in its new name.
       const mayBeAnother =

@@ -62,7 +62,7 @@ export function cellsIn(
   });
 }
 
-function cellIn(text: string | null): BriefCell {
+export function cellIn(text: string | null): BriefCell {
   if (text === null) return absentCell;
   const fields = new Fields(text);
   const digest = BigInt(fields.next());

@@ -16,11 +16,8 @@ interface OneForAll<Call, Reply> {
 export interface CallKind<Call, Reply> {
   readonly name: string;
   readonly statement: Statement;
-  /**
-   * Tried first for a batch of one call that it suits, with that call's values. Where it answers with no row it has
-   * changed nothing, and `statement` follows.
-   */
-  readonly shortcut?: { readonly statement: Statement; readonly suits: (call: Call) => boolean };
+  /** The same statement for a batch of one call: its parameters are that call's values, and no arrays. */
+  readonly single?: Statement;
   /** Whether an unanswered call may have changed something. */
   readonly writes: boolean;
   /**

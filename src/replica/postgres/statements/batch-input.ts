@@ -23,9 +23,9 @@ export function onlyOf(columns: Columns): string {
   return `(select ${values.join(', ')}, 1 as n) i`;
 }
 
-/** The parameter that follows these columns. */
-export function after(columns: Columns): string {
-  return `$${Object.keys(columns).length + 1}`;
+/** The `nth` parameter that follows these columns. */
+export function after(columns: Columns, nth = 1): string {
+  return `$${Object.keys(columns).length + nth}`;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { after, batchOf, itsCell, onlyOf, type Columns } from './batch-input.ts';
+import { after, batchOf, itsCell, type Columns } from './batch-input.ts';
 import { unlessClosed } from './statements.ts';
 
 /**
@@ -23,11 +23,3 @@ export const lockedCalls = (columns: Columns, busy: 'skip locked' | '' = ''): st
     calls as not materialized (
       select i.*, r.*, ${unlessClosed('r.now_ms < i.deadline', after(columns))} as in_time from here r, locked i
     )`;
-
-/** The same for one call, as a subquery; empty where there is no row. A select list is worked out after its `from`. */
-export const lockedCall = (columns: Columns): string => `(
-    select i.*, here.* from ${onlyOf(columns)}, lateral (
-      select locked.place, r.incarnation::text, r.promise_floor,
-        ${unlessClosed(`date_part('epoch', clock_timestamp()) * 1000 < i.deadline`, after(columns))} as in_time
-      from (select c.ctid as place from cells c where ${itsCell} for update) locked, replica r
-    ) here)`;

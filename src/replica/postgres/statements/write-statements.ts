@@ -1,6 +1,6 @@
 import { courtesyMs } from '../../../paxos/acceptor.ts';
 import { address, after, batchOf, itsCell, type Columns } from './batch-input.ts';
-import { lockedCall, lockedCalls } from './locked-calls.ts';
+import { lockedCalls } from './locked-calls.ts';
 import { closedBefore, loggedOutcomes, unlessClosed, type Statement } from './statements.ts';
 
 /** What every written cell has. */
@@ -50,11 +50,11 @@ const unclosed = `convert_from(substring(convert_to(c.siblings, getdatabaseencod
  * Compare and swap on the digest. `i.pi <= c.pi or greatest(c.promised, floor) <= i.pi` is rule A, and for a cell
  * that advances π it is Paxos accept.
  */
-const swapped = (calls: string): string => `
+const swapped = `
       update cells c set siblings = case when ${continues} then ${unclosed} || i.siblings else i.siblings end,
         context = i.context, digest = i.digest, stamp = i.stamp, pi = i.pi, outcomes = i.outcomes, token = i.token, gone_at = i.gone_at,
         retired_at = case when i.retires then i.gone_at end, promised = greatest(c.promised, i.pi, i.promises), updated_at = clock_timestamp()
-      from ${calls} i
+      from calls i
       where c.ctid = i.place and c.digest = i.expected and i.in_time and ${sameIncarnation}
         and (i.pi <= c.pi or greatest(c.promised, ${floor}) <= i.pi) and coalesce(i.emptied, c.emptied) = c.emptied
       returning i.n, ${forLog}`;
@@ -64,7 +64,7 @@ export const swapCells: Statement = {
   name: 'quorate_swap',
   text: `
     with ${lockedCalls(swap)},
-    updated as (${swapped('calls')}),
+    updated as (${swapped}),
     inserted as (
       insert into cells as c (tenant, keyspace, key, siblings, context, digest, stamp, pi, promised, outcomes, token, gone_at, retired_at)
       select tenant, keyspace, key, siblings, context, digest, stamp, pi, greatest(pi, promises), outcomes, token, gone_at,
@@ -77,20 +77,6 @@ export const swapCells: Statement = {
     select i.n, i.is_applied, i.in_time, ${sameIncarnation}, c.siblings, c.context, c.digest,
       greatest(c.promised, ${floor}), c.outcomes, c.emptied, ${clockAndTransaction}
     from answered i left join lateral (select * from cells c where not i.is_applied and ${itsCell} for update) c on true`,
-};
-
-/**
- * One swap of a row that is there, at two thirds of the cost: most of that is to set the statement up. It answers as
- * `swapCells` does where it has written, and with no row otherwise.
- */
-export const swapOneCell: Statement = {
-  name: 'quorate_swap_one',
-  text: `
-    with updated as (${swapped(lockedCall(swap))})
-    insert into changes (tenant, keyspace, key, token, siblings, context, outcomes)
-    select tenant, keyspace, key, token, siblings, context, ${loggedOutcomes} from updated
-    returning 1, true, true, true, null, null, null, null, null, null,
-      date_part('epoch', clock_timestamp()) * 1000, pg_current_xact_id()::text`,
 };
 
 const keeping = (from: string): string =>
