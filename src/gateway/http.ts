@@ -24,7 +24,7 @@ import type { UsageReport } from '../quotas/usage.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
 import type { Authenticator } from '../tenancy/authenticate.ts';
 import type { TopologyDesk } from '../topology/administration.ts';
-import { AcceptFirst } from './accept-first.ts';
+import { Intake } from './intake.ts';
 import { checkContentType, readBody, RefusedRequest } from './body.ts';
 import { createConsole } from './console.ts';
 import { createCredentialWatch } from './credential-watch.ts';
@@ -122,7 +122,7 @@ export function createGatewayServer(parts: GatewayParts): GatewayServer {
   const watch = createCredentialWatch(parts);
   let isDraining = false;
   const answers = new OpenAnswers();
-  const acceptFirst = new AcceptFirst(clock);
+  const intake = new Intake(clock);
   const route = createRouter({
     graphql: createGraphqlHandler({ engine, services: parts, watch, limits }),
     graphiql: createGraphiql(parts.mode),
@@ -140,14 +140,14 @@ export function createGatewayServer(parts: GatewayParts): GatewayServer {
     (request, response) => {
       answers.add(response);
       if (isDraining) answers.closeAfter(response);
-      acceptFirst.begin(() => {
+      intake.begin(() => {
         route(request, response).catch((error: unknown) => {
           if (!(error instanceof StoreError)) log.error({ err: error }, 'request failed');
           refuse(response, engine.publicError(error).toJSON(), 500);
         });
       });
     },
-  ).on('connection', () => acceptFirst.accepted());
+  ).on('connection', () => intake.accepted());
   const idle = new IdleConnections(server);
   const behind = { engine, services: parts, authenticator, watch, limits, isAllowed };
   const sockets = attachWebSockets(server, behind);
