@@ -46,12 +46,12 @@ const accepting = (callsOf: typeof batchOf, count: string): string => `
     from here, (select array(select n from updated) as taken offset 0) as written`;
 
 export const acceptCells: Statement = {
-  name: 'quorate_accept',
+  name: 'quorate_swap_accept',
   text: accepting(batchOf, 'cardinality($1)'),
 };
 
 /** Most of what one call costs is to set its statement up, and each array adds to that. */
 export const acceptOneCell: Statement = {
-  name: 'quorate_accept_one',
+  name: 'quorate_swap_accept_one',
   text: accepting(onlyOf, '1'),
 };
