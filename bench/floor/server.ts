@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
-import { createServer, type IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type * as graphql from 'graphql';
 import pg from 'pg';
@@ -14,13 +14,15 @@ import {
   keepNewestCells,
   swapCells,
 } from '../../src/replica/postgres/statements/write-statements.ts';
-import { mayLeave, type UnderWay } from '../../src/replica/postgres/batching/under-way.ts';
-import { PreparedStatements } from '../../src/replica/postgres/prepared.ts';
+import { acceptCells } from '../../src/replica/postgres/statements/accept-statement.ts';
+import { Intake } from '../../src/gateway/intake.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import { migrate } from '../../src/replica/postgres/migrate.ts';
 import { fieldMark } from '../../src/replica/postgres/rows.ts';
 import { silentLog } from '../../src/runtime/log.ts';
 import { tokenOf } from '../../src/placement/token.ts';
 import { filler, keyAt } from '../harness/load.ts';
+import { Lane, type Reply } from './lane.ts';
 
 /**
  * A server that does what requests at QUORUM cost in SQL and HTTP, and nothing else: documents compiled by
@@ -34,87 +36,7 @@ const { compileQuery } = require('graphql-jit') as {
   };
 };
 
-type Reply = readonly unknown[];
-interface Call {
-  readonly key: string;
-  readonly columns: readonly unknown[];
-  readonly resolve: (row: Reply) => void;
-  readonly reject: (error: unknown) => void;
-}
-
 const connections = 4;
-const batchMax = 256;
-
-/** One lane of one replica: what arrives in one turn is one statement; no key twice in a batch. */
-class Lane {
-  #queue: Call[] = [];
-  #planned = false;
-  readonly #free: PreparedStatements[];
-  readonly #underWay = new Set<UnderWay>();
-  readonly #statement: Statement;
-  /** What the statement takes once for a whole batch. */
-  readonly #shared: readonly unknown[];
-
-  constructor(clients: pg.Client[], statement: Statement, shared: readonly unknown[]) {
-    this.#free = clients.map((client) => new PreparedStatements(client));
-    this.#statement = statement;
-    this.#shared = shared;
-  }
-
-  call(key: string, columns: readonly unknown[]): Promise<Reply> {
-    return new Promise((resolve, reject) => {
-      this.#queue.push({ key, columns, resolve, reject });
-      this.#pumpAtEndOfTurn();
-    });
-  }
-
-  #pumpAtEndOfTurn(): void {
-    if (this.#planned) return;
-    this.#planned = true;
-    setImmediate(() => {
-      this.#planned = false;
-      this.#pump();
-    });
-  }
-
-  #pump(): void {
-    while (this.#queue.length > 0) {
-      const waiting = { calls: this.#queue.length, batchMax, gathers: true };
-      if (!mayLeave([...this.#underWay], waiting, performance.now())) return;
-      const client = this.#free.pop();
-      if (!client) return;
-      const keys = new Set<string>();
-      const [batch, rest]: [Call[], Call[]] = [[], []];
-      for (const call of this.#queue) {
-        const fits = batch.length < batchMax && !keys.has(call.key);
-        keys.add(call.key);
-        (fits ? batch : rest).push(call);
-      }
-      this.#queue = rest;
-      batch.sort((a, b) => (a.key < b.key ? -1 : 1));
-      void this.#send(client, batch);
-    }
-  }
-
-  async #send(client: PreparedStatements, batch: readonly Call[]): Promise<void> {
-    const width = batch[0]?.columns.length ?? 0;
-    const values = Array.from({ length: width }, (_, at) =>
-      batch.map(({ columns }) => columns[at]),
-    );
-    const sent = { calls: batch.length, sentMs: performance.now() };
-    this.#underWay.add(sent);
-    try {
-      const rows = await client.run(this.#statement, [...values, ...this.#shared]);
-      for (const row of rows) batch[Number(row[0]) - 1]?.resolve(row);
-    } catch (error) {
-      for (const { reject } of batch) reject(error);
-    }
-    this.#underWay.delete(sent);
-    this.#free.push(client);
-    this.#pumpAtEndOfTurn();
-  }
-}
-
 /** Of the topology by which it writes: the first one. */
 const topologyEpoch = 1;
 
@@ -144,6 +66,15 @@ const writes = await Promise.all(urls.map((url) => lane(url, keepNewestCells, to
 const isLed = process.env['LED'] !== undefined;
 const swaps = await Promise.all(
   (isLed ? urls : []).map((url) => lane(url, swapCells, topologyEpoch)),
+);
+
+const accepts = await Promise.all(
+  (isLed ? urls : []).map(async (url) => {
+    const client = await open(url);
+    const { rows } = await client.query<{ incarnation: string }>('select incarnation from replica');
+    await client.end();
+    return lane(url, acceptCells, topologyEpoch, rows[0]?.incarnation, Number.MAX_SAFE_INTEGER);
+  }),
 );
 
 /** The first two answers. */
@@ -215,17 +146,18 @@ const header = filler(400);
 async function putLeader({ key, value }: { key: string; value: string }): Promise<unknown> {
   const before = led.get(key);
   const digest = (last += 1);
-  const columns = [
-    'floor', 'led', key, JSON.stringify([header, value]), `{"pi":${digest}}`, digest, '', Date.now() + 2_000, tokenOf(key), null,
-    digest, '', '', before?.digest ?? 0, true, null, digest, false,
-  ]; // prettier-ignore
+  const cell = ['floor', 'led', key, JSON.stringify([header, value]), `{"pi":${digest}}`];
+  const lanes = before ? accepts : swaps;
+  const columns = before
+    ? [...cell, '', digest, null, digest, digest, before.digest]
+    : [...cell, digest, '', Date.now() + 2_000, tokenOf(key), null, digest, '', '', 0, true, null, digest, false]; // prettier-ignore
   const swap = async (at: Lane | undefined): Promise<void> => {
     if ((await at?.call(key, columns))?.[1] !== true) throw new Error('the row has changed');
   };
   const ordered = Promise.resolve(before?.written).then(() =>
-    swap(swaps[tokenOf(key) % swaps.length]),
+    swap(lanes[tokenOf(key) % lanes.length]),
   );
-  const followed = twoOf(key, swaps).map((at) => ordered.then(() => swap(at)));
+  const followed = twoOf(key, lanes).map((at) => ordered.then(() => swap(at)));
   led.set(key, { digest, written: Promise.all(followed) });
   await Promise.race(followed);
   return { key, value };
@@ -269,7 +201,7 @@ function bodyOf(request: IncomingMessage, done: (text: string) => void): void {
   request.on('end', () => done(Buffer.concat(chunks).toString()));
 }
 
-const server = createServer((request, response) => {
+function serve(request: IncomingMessage, response: ServerResponse): void {
   bodyOf(request, (text) => {
     answer(text).then(
       (body) => {
@@ -282,7 +214,10 @@ const server = createServer((request, response) => {
       (error: unknown) => response.writeHead(500).end(String(error)),
     );
   });
-});
+}
+
+const intake = new Intake(systemClock);
+const server = createServer((request, response) => intake.begin(() => serve(request, response)));
 server.listen(0, '127.0.0.1', () =>
   console.log(`ready at http://127.0.0.1:${(server.address() as AddressInfo).port}`),
 );

@@ -1,0 +1,90 @@
+import type pg from 'pg';
+import { mayLeave, type UnderWay } from '../../src/replica/postgres/batching/under-way.ts';
+import { PreparedStatements } from '../../src/replica/postgres/prepared.ts';
+import type { Statement } from '../../src/replica/postgres/statements/statements.ts';
+
+export type Reply = readonly unknown[];
+interface Call {
+  readonly key: string;
+  readonly columns: readonly unknown[];
+  readonly resolve: (row: Reply) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const batchMax = 256;
+
+/** One lane of one replica: what arrives in one turn is one statement; no key twice in a batch. */
+export class Lane {
+  #queue: Call[] = [];
+  #planned = false;
+  readonly #free: PreparedStatements[];
+  readonly #underWay = new Set<UnderWay>();
+  readonly #statement: Statement;
+  /** What the statement takes once for a whole batch. */
+  readonly #shared: readonly unknown[];
+
+  constructor(clients: pg.Client[], statement: Statement, shared: readonly unknown[]) {
+    this.#free = clients.map((client) => new PreparedStatements(client));
+    this.#statement = statement;
+    this.#shared = shared;
+  }
+
+  call(key: string, columns: readonly unknown[]): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ key, columns, resolve, reject });
+      this.#pumpAtEndOfTurn();
+    });
+  }
+
+  #pumpAtEndOfTurn(): void {
+    if (this.#planned) return;
+    this.#planned = true;
+    setImmediate(() => {
+      this.#planned = false;
+      this.#pump();
+    });
+  }
+
+  #pump(): void {
+    while (this.#queue.length > 0) {
+      const waiting = { calls: this.#queue.length, batchMax, gathers: true };
+      if (!mayLeave([...this.#underWay], waiting, performance.now())) return;
+      const client = this.#free.pop();
+      if (!client) return;
+      const keys = new Set<string>();
+      const [batch, rest]: [Call[], Call[]] = [[], []];
+      for (const call of this.#queue) {
+        const fits = batch.length < batchMax && !keys.has(call.key);
+        keys.add(call.key);
+        (fits ? batch : rest).push(call);
+      }
+      this.#queue = rest;
+      batch.sort((a, b) => (a.key < b.key ? -1 : 1));
+      void this.#send(client, batch);
+    }
+  }
+
+  async #send(client: PreparedStatements, batch: readonly Call[]): Promise<void> {
+    const width = batch[0]?.columns.length ?? 0;
+    const values = Array.from({ length: width }, (_, at) =>
+      batch.map(({ columns }) => columns[at]),
+    );
+    const sent = { calls: batch.length, sentMs: performance.now() };
+    this.#underWay.add(sent);
+    try {
+      const rows = await client.run(this.#statement, [...values, ...this.#shared]);
+      for (const row of rows) {
+        const [place] = row;
+        // The one row of accepts lists the calls that were taken.
+        if (Array.isArray(place))
+          batch.forEach((call, at) => call.resolve([at + 1, place.includes(at + 1)]));
+        else batch[Number(place) - 1]?.resolve(row);
+      }
+    } catch (error) {
+      for (const { reject } of batch) reject(error);
+    }
+    this.#underWay.delete(sent);
+    this.#free.push(client);
+    this.#pumpAtEndOfTurn();
+  }
+}
