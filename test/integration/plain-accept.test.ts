@@ -9,7 +9,7 @@ import { connect } from '../../src/replica/postgres/connection.ts';
 import { systemClock as clock } from '../../src/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 
-/** An accept has a cheaper statement than other swaps. It may leave a call to the dearer one, and never differs from it. */
+/** An accept has a cheaper statement than other swaps. It may leave a call to the dearer one, and permits no more. */
 const kinds = { accept: acceptKind(clock), swap: callKinds(clock).swap };
 
 function cellOf(ballot, version = {}, more = {}) {
@@ -37,6 +37,8 @@ beforeAll(async () => {
     connection,
     [siblings, context, digestOf(held)],
   );
+  await sql(`insert into cells (tenant, keyspace, key, siblings, context, digest, pi, token)
+    values ('t', 'k', 'large', repeat(' ', 100000), '{}', 1, 10, 5)`);
   await sql('update replica set epoch = 3, promise_floor = 30');
 });
 afterAll(async () => {
@@ -101,6 +103,7 @@ describe.each([
     ['of the ballot that the row has', { next: cellOf(10, { value: null }) }],
     ['of a row without a token', { key: 'no token' }],
     ['of a row with a stamp', { key: 'stamped' }],
+    ['that a large cell refuses', { key: 'large', expected: 9n }],
     ['for another incarnation', { acceptedBy: 'another' }],
     ['after its deadline', { leftMs: -1_000 }],
     ['by a closed topology', { epoch: 2 }],
@@ -114,7 +117,8 @@ describe.each([
 });
 
 test.each([
-  ['that mints or repairs', { acceptedBy: undefined }],
+  ['that repairs', { acceptedBy: undefined }],
+  ['that mints', { mintedBy: 'one' }],
   ['of a new key', { expected: 0n }],
   ['that retires a deletion', { retires: true }],
   ['with a stamp', { stamp: 'z' }],

@@ -25,14 +25,9 @@ type Reply = SwapResult | undefined;
 const swapped: Reply = { status: 'swapped' };
 
 /** An accept has just read its row, or written it. What other swaps expect is often a guess. */
-export function isPlainAccept({
-  acceptedBy,
-  expected,
-  stamp,
-  retires,
-  next,
-}: SwapRequest): boolean {
-  const isAccept = acceptedBy !== undefined && expected !== 0n;
+export function isPlainAccept(request: SwapRequest): boolean {
+  const { acceptedBy, mintedBy, expected, stamp, retires, next } = request;
+  const isAccept = acceptedBy !== undefined && mintedBy === undefined && expected !== 0n;
   return isAccept && !stamp && !retires && charsOf(next) < longChars;
 }
 

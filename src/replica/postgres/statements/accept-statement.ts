@@ -9,13 +9,16 @@ const accept: Columns = {
 /** One for the whole batch: the oldest topology, the incarnation that is asked, the earliest deadline. */
 const [oldest, askedOf, deadline] = [after(accept), after(accept, 2), after(accept, 3)];
 
+/** The cells of a whole batch come as one text. */
+const toldBytesMax = 100_000;
+
 /**
  * Paxos accept in the usual case, at four fifths of the cost of `swapCells`: the row is there, is what was expected,
- * and no other transaction has locked it. It waits for no row, so time is read once, before all. (`is not null`
- * would let the planner go through a whole index of tokens.)
+ * and no other transaction has locked it. It waits for no row, so time is read once, before all. `num_nulls`, because
+ * `is not null` would let the planner go through a whole index of tokens.
  *
- * It answers with one row: the calls that were taken, what the rows of the others hold (as `readCells` has it), the
- * server's clock and the transaction. With no row it has written nothing, and `swapCells` says why.
+ * It answers with one row: the calls that were taken, what the rows of the others held when it began (in the form of
+ * `readCells`), the server's clock and the transaction. With no row it has written nothing, and `swapCells` says why.
  */
 const accepting = (callsOf: typeof batchOf, count: string): string => `
     with here as materialized (
@@ -40,7 +43,7 @@ const accepting = (callsOf: typeof batchOf, count: string): string => `
     select to_json(taken), case when cardinality(taken) < ${count} then (
         select json_object_agg(i.n, (
           select concat_ws(E'\\x1f', c.digest, greatest(c.promised, promise_floor), c.emptied, c.siblings, c.context, c.outcomes)
-          from cells c where ${itsCell}))
+          from cells c where ${itsCell} and octet_length(c.siblings) < ${toldBytesMax}))
         from ${callsOf(address)} where i.n <> all (taken)) end,
       now_ms, case when cardinality(taken) > 0 then pg_current_xact_id()::text end
     from here, (select array(select n from updated) as taken offset 0) as written`;
