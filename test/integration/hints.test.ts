@@ -176,6 +176,7 @@ test('two gateways that deliver at once share the work, and none of it is done t
     await Promise.all(others.map((other) => other.close()));
     gateway = openStore(cluster.replicas, { repair });
   }
+  await allWell(gateway);
 }, 120_000);
 
 async function replayedBy({ deps }: AssembledStore): Promise<number> {
