@@ -40,16 +40,13 @@ test('one line says when a replica freezes, refuses and is back, and why', async
   await cluster.thaw('replica-2');
   await program.says(/"replica":"replica-2".*answers again/);
   await cluster.kill('replica-2');
-  // A session that outlives its server for a moment says so, before a new one is refused.
-  await program.says(/"replica":"replica-2".*(ECONNREFUSED|57P01).*does not answer/);
+  await program.says(/"replica":"replica-2".*ECONNREFUSED.*does not answer/);
   await cluster.restart('replica-2');
-  await program.says(/(ECONNREFUSED|57P01)[^]*"replica":"replica-2".*answers again/);
+  await program.says(/ECONNREFUSED[^]*"replica":"replica-2".*answers again/);
   expect(linesOf(program.output(), 'replica-2')).toEqual([
     expect.stringMatching(/^the replica does not answer: .+/),
     'the replica answers again: ',
-    expect.stringMatching(
-      /^the replica does not answer: (connection failed \(ECONNREFUSED\)|Postgres said: .* \(57P01\))$/,
-    ),
+    'the replica does not answer: connection failed (ECONNREFUSED)',
     'the replica answers again: ',
   ]);
   expect(linesOf(program.output(), 'replica-1')).toEqual([]);

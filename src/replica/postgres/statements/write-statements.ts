@@ -48,23 +48,22 @@ const unclosed = `convert_from(substring(convert_to(c.siblings, getdatabaseencod
 
 /**
  * Compare and swap on the digest. `i.pi <= c.pi or greatest(c.promised, floor) <= i.pi` is rule A, and for a cell
- * that advances π it is Paxos accept.
+ * that advances π it is Paxos accept. A swap that has lost a race changes nothing, and is told what the winner left:
+ * `for update` reads the newest version of a row.
  */
-const swapped = `
+export const swapCells: Statement = {
+  name: 'quorate_swap',
+  text: `
+    with ${lockedCalls(swap)},
+    updated as (
       update cells c set siblings = case when ${continues} then ${unclosed} || i.siblings else i.siblings end,
         context = i.context, digest = i.digest, stamp = i.stamp, pi = i.pi, outcomes = i.outcomes, token = i.token, gone_at = i.gone_at,
         retired_at = case when i.retires then i.gone_at end, promised = greatest(c.promised, i.pi, i.promises), updated_at = clock_timestamp()
       from calls i
       where c.ctid = i.place and c.digest = i.expected and i.in_time and ${sameIncarnation}
         and (i.pi <= c.pi or greatest(c.promised, ${floor}) <= i.pi) and coalesce(i.emptied, c.emptied) = c.emptied
-      returning i.n, ${forLog}`;
-
-/** A swap that has lost a race changes nothing, and is told what the winner left: `for update` reads the newest version of a row. */
-export const swapCells: Statement = {
-  name: 'quorate_swap',
-  text: `
-    with ${lockedCalls(swap)},
-    updated as (${swapped}),
+      returning i.n, ${forLog}
+    ),
     inserted as (
       insert into cells as c (tenant, keyspace, key, siblings, context, digest, stamp, pi, promised, outcomes, token, gone_at, retired_at)
       select tenant, keyspace, key, siblings, context, digest, stamp, pi, greatest(pi, promises), outcomes, token, gone_at,
