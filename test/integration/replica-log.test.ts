@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ConfigInput } from '../../src/config/config.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
@@ -31,7 +32,11 @@ function linesOf(output: string, replica: string): readonly string[] {
     .map(({ msg, reason }) => `${msg}: ${reason ?? ''}`);
 }
 
-test('one line says when a replica freezes, refuses and is back, and why', async () => {
+/**
+ * A gateway that has seen a replica freeze, thaw and die. A kill that meets a statement under way is no refusal: the
+ * session says that its server is gone (57P01). Then it is done again.
+ */
+async function afterFreezeAndKill(attempts = 4) {
   const gateway = await quorate.serve(configure('well.json', (id) => cluster.url(id)));
   const { program } = gateway;
   expect(linesOf(program.output(), 'replica-2')).toEqual([]);
@@ -39,7 +44,19 @@ test('one line says when a replica freezes, refuses and is back, and why', async
   await program.says(/"replica":"replica-2".*does not answer/);
   await cluster.thaw('replica-2');
   await program.says(/"replica":"replica-2".*answers again/);
+  await sleep(1_000); // what has waited for it is worked off
   await cluster.kill('replica-2');
+  await program.says(/answers again[^]*"replica":"replica-2".*does not answer/);
+  if (attempts === 1 || !linesOf(program.output(), 'replica-2').join().includes('57P01'))
+    return gateway;
+  await gateway.close();
+  await cluster.restart('replica-2');
+  return afterFreezeAndKill(attempts - 1);
+}
+
+test('one line says when a replica freezes, refuses and is back, and why', async () => {
+  const gateway = await afterFreezeAndKill();
+  const { program } = gateway;
   await program.says(/"replica":"replica-2".*ECONNREFUSED.*does not answer/);
   await cluster.restart('replica-2');
   await program.says(/ECONNREFUSED[^]*"replica":"replica-2".*answers again/);
