@@ -93,9 +93,11 @@ export class Batcher {
         settled: false,
       };
       this.#queue.push(pending);
+      this.#startWatch();
+      if (this.#turnPlanned) return;
       // What lets it go is the end of the call that locks its row; it does not change what others may.
-      if (isLockedIn(this.#slots, pending, this.#options.clock.monotonicMs())) this.#startWatch();
-      else this.#pumpAtEndOfTurn();
+      if (!isLockedIn(this.#slots, pending, this.#options.clock.monotonicMs()))
+        this.#pumpAtEndOfTurn();
     });
   }
 

@@ -86,10 +86,11 @@ export class FairQueue<W extends Waiting> {
   /** How many can go now, of whatever kind; counted up to `most`. */
   ready(most: number): number {
     let found = 0;
-    for (const one of this) {
-      if (!this.#options.mustWait?.(one)) found += 1;
-      if (found >= most) break;
-    }
+    for (const { waiting } of this.#turns)
+      for (const one of waiting) {
+        if (!this.#options.mustWait?.(one)) found += 1;
+        if (found >= most) return found;
+      }
     return found;
   }
 

@@ -29,9 +29,10 @@ export function vacate(slot: Slot): void {
 
 /** A call that goes alone does not count: it is no sign of load, and no request should wait for the mover's. */
 export function underWayIn(slots: readonly Slot[]): readonly UnderWay[] {
-  return slots.flatMap(({ batch, sentMs }) =>
-    batch && !batch[0]?.kind.alone ? [{ calls: batch.length, sentMs }] : [],
-  );
+  const underWay: UnderWay[] = [];
+  for (const { batch, sentMs } of slots)
+    if (batch && !batch[0]?.kind.alone) underWay.push({ calls: batch.length, sentMs });
+  return underWay;
 }
 
 /** Whether the row that this call would lock is locked by one that is under way. */
