@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { memoize } from '../runtime/memoize.ts';
+import { quoted } from '../runtime/quoted.ts';
 import { emptyCell, type Cell, type Dependency, type Reservation, type Sibling } from './cell.ts';
 import { decodeOutcomes, encodeOutcomes } from './outcomes.ts';
 import type { StoredParts } from './stored-parts.ts';
@@ -55,7 +56,7 @@ const headerLength = /^\{"header":(\d+),/;
 
 /** A cell is a value that goes to N replicas: what it is as text is told once. */
 export const encodeCell = memoize((cell: Cell): Required<CellText> => ({
-  siblings: `[${encodeSiblings(cell.siblings)}]`,
+  siblings: `[${listed(cell.siblings, encodeSibling)}]`,
   context: encodeVector(cell.context),
   outcomes: encodeOutcomes(cell.outcomes),
 }));
@@ -69,14 +70,18 @@ export function encodeRest(
   kept: number,
 ): Required<CellText> {
   return {
-    siblings: `,${encodeSiblings(siblings.slice(kept))}]`,
+    siblings: `,${listed(siblings.slice(kept), encodeSibling)}]`,
     context: encodeVector(context),
     outcomes: encodeOutcomes(outcomes),
   };
 }
 
-const encodeSiblings = (siblings: readonly Sibling[]): string =>
-  siblings.map(encodeSibling).join(',');
+/** With commas between. Most lists have one item, which `join` would copy. */
+function listed<T>(items: readonly T[], textOf: (item: T) => string): string {
+  let text = '';
+  for (const item of items) text += text === '' ? textOf(item) : `,${textOf(item)}`;
+  return text;
+}
 
 /** What a cell weighs where it is stored: the bytes of its texts. */
 export function storedBytes(cell: Cell): number {
@@ -101,31 +106,36 @@ export function decodeCell(text: CellText): Cell {
  */
 export const digestOf = memoize((cell: Cell): bigint => {
   if (cell.context.size === 0) return 0n;
-  const siblings = cell.siblings.map(
-    ({ dot, value, expiresAtMs }) =>
-      `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs ?? ''}`,
-  );
-  const state = `${siblings.join(',')}|${encodeVector(cell.context)}${encodeOutcomes(cell.outcomes)}`;
+  const state = `${listed(cell.siblings, markOf)}|${encodeVector(cell.context)}${encodeOutcomes(cell.outcomes)}`;
   // By way of text: to make a buffer for the hash costs more than the hash.
-  const digest = BigInt.asIntN(64, BigInt(`0x${hash('sha1', state).slice(0, 16)}`));
+  const hashed = hash('sha1', state, 'binary');
+  for (let at = 0; at < 8; at += 1) digestBytes.setUint8(at, hashed.charCodeAt(at));
+  const digest = digestBytes.getBigInt64(0);
   return digest === 0n ? 1n : digest;
 });
+
+const digestBytes = new DataView(new ArrayBuffer(8));
+
+function markOf({ dot, value, expiresAtMs }: Sibling): string {
+  return `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs ?? ''}`;
+}
 
 /** The members of `SiblingHeader`, in its order. */
 function encodeSibling(sibling: Sibling): string {
   const { dot, writeId, writtenAtUs, dependencies, past, replaces, earlier, value } = sibling;
+  const { follows, reserves } = sibling;
   const text =
-    `"dot":[${JSON.stringify(dot.actor)},${dot.counter}],"writeId":${JSON.stringify(writeId)}` +
+    `"dot":[${quoted(dot.actor)},${dot.counter}],"writeId":${quoted(writeId)}` +
     `,"at":"${timeText(writtenAtUs)}","atUs":${writtenAtUs}` +
     member('expiresAtMs', sibling.expiresAtMs) +
     (dependencies?.length ? member('after', dependencies.map(storedDependency)) : '') +
     member('afterQuorum', sibling.dependsOnQuorum) +
     member('lineage', sibling.lineage) +
     (past?.size ? member('past', Object.fromEntries(past)) : '') +
-    (replaces?.length ? member('replaces', replaces) : '') +
+    (replaces?.length ? `,"replaces":[${listed(replaces, quoted)}]` : '') +
     member('overtook', sibling.overtook) +
-    member('follows', sibling.follows) +
-    member('reserves', sibling.reserves) +
+    (follows ? `,"follows":[${listed(follows, quoted)}]` : '') +
+    (reserves ? `,"reserves":${reservationText(reserves)}` : '') +
     member(
       'earlier',
       earlier?.map(({ actor, counter }) => [actor, counter] as const),
@@ -133,6 +143,10 @@ function encodeSibling(sibling: Sibling): string {
     member('parts', sibling.parts) +
     (value === null ? ',"deleted":true' : `,"chars":${value.length}`);
   return `{"header":${text.length},${text}${valueMark}${value ?? 'null'}}`;
+}
+
+function reservationText({ ballot, leader, term }: Reservation): string {
+  return `{"ballot":${ballot},"leader":${quoted(leader)},"term":${term}}`;
 }
 
 function member<Name extends keyof SiblingHeader>(name: Name, value: SiblingHeader[Name]): string {

@@ -175,7 +175,7 @@ export const seenNothing: Seen = { context: nothingSeen, writeIds: [] };
 /** What a reader of this cell has seen. */
 export function seenOf(cell: Cell): Seen {
   const register = registerOf(cell);
-  let ids = register ? [register.writeId].concat(register.replaces ?? []) : [];
+  let ids = register ? (register.replaces ?? []).toSpliced(0, 0, register.writeId) : [];
   for (const one of shown(cell))
     if (one !== register && one.replaces) ids = ids.concat(one.replaces);
   return { context: pastOf(cell), writeIds: distinct(ids) };

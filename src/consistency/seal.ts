@@ -1,5 +1,6 @@
-import { hash, timingSafeEqual } from 'node:crypto';
+import { timingSafeEqual } from 'node:crypto';
 import { badInput } from '../errors.ts';
+import { macBytes, macOf, padsOf } from './mac.ts';
 import { SignedBefore } from './signed-before.ts';
 
 /**
@@ -8,8 +9,6 @@ import { SignedBefore } from './signed-before.ts';
  */
 export type SealKind = 'context' | 'cursor' | 'bookmark' | 'session' | 'writeId';
 
-/** Of a signature, which follows what it signs past a dot. */
-export const macBytes = 16;
 /**
  * Longer ones are refused before anything is computed of them. What a session token of an event
  * holds is not bounded by the gateway, but by what the versions that it shows depend on: a list of
@@ -23,8 +22,8 @@ const longest = (kind: SealKind): number => longestOf[kind] ?? 16_384;
  * context with huge counters would dominate a key for ever.
  *
  * `boundTo` (tenant first, then what else the string belongs to: keyspace, key) enters the
- * signature but not the string, so a string of another tenant or key does not open. Source:
- * HMAC-SHA-256 (RFC 2104), cut to 128 bits (RFC 2104, section 5).
+ * signature but not the string, so a string of another tenant or key does not open. The signature follows
+ * what it signs, past a dot.
  */
 export interface Sealer {
   seal(kind: SealKind, boundTo: readonly string[], payload: string): string;
@@ -50,7 +49,7 @@ export function createSealer(keys: readonly string[]): Sealer {
       const known = before.find(message);
       if (known !== undefined) return known;
       const mac = macOf(signing, message);
-      const token = `${Buffer.from(payload).toString('base64url')}.${mac.toString('base64url')}`;
+      const token = `${Buffer.from(payload).toString('base64url')}.${mac}`;
       before.signed(message, mac, token);
       return token;
     },
@@ -77,48 +76,13 @@ export function createSealer(keys: readonly string[]): Sealer {
         throw refuse();
       const text = payload.toString();
       const message = messageOf(kind, boundTo, text);
-      const genuine = pads.some((key) => timingSafeEqual(macOf(key, message), given));
+      const genuine = pads.some((key) =>
+        timingSafeEqual(Buffer.from(macOf(key, message), 'base64url'), given),
+      );
       if (!genuine) throw refuse();
       return text;
     },
   };
-}
-
-/** The two blocks of HMAC that a key is (RFC 2104, section 2). */
-interface Pads {
-  readonly inner: Buffer;
-  readonly outer: Buffer;
-}
-
-const blockBytes = 64;
-
-function padsOf(key: string): Pads {
-  const bytes = Buffer.from(key);
-  const short = bytes.length > blockBytes ? hash('sha256', bytes, 'buffer') : bytes;
-  const block = Buffer.concat([short, Buffer.alloc(blockBytes - short.length)]);
-  const pad = (mask: number): Buffer => Buffer.from(block.map((byte) => byte ^ mask));
-  return { inner: pad(0x36), outer: pad(0x5c) };
-}
-
-/**
- * HMAC by two plain hashes, each answered as text: the object of `createHmac`, and a buffer for a hash, cost more than
- * the hashing.
- */
-function hmac({ inner, outer }: Pads, message: string): string {
-  return hashAfter(outer, hashAfter(inner, message, 'utf8'), 'binary');
-}
-
-const scratch = Buffer.alloc(32_768);
-
-function hashAfter(pad: Buffer, text: string, encoding: 'utf8' | 'binary'): string {
-  const bytesMax = blockBytes + 3 * text.length;
-  const into = bytesMax <= scratch.length ? scratch : Buffer.allocUnsafe(bytesMax);
-  into.set(pad);
-  return hash(
-    'sha256',
-    into.subarray(0, blockBytes + into.write(text, blockBytes, encoding)),
-    'binary',
-  );
 }
 
 /** Lengths before the parts: no two different lists of parts may run together into the same text. */
@@ -126,8 +90,4 @@ function messageOf(kind: SealKind, boundTo: readonly string[], payload: string):
   let message = `${kind.length}:${kind}`;
   for (const part of boundTo) message += `${part.length}:${part}`;
   return `${message}${payload.length}:${payload}`;
-}
-
-function macOf(key: Pads, message: string): Buffer {
-  return Buffer.from(hmac(key, message).slice(0, macBytes), 'binary');
 }

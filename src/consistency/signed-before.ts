@@ -28,10 +28,10 @@ export class SignedBefore {
   }
 
   /** A message that was not found has been signed. */
-  signed(message: string, mac: Buffer, token: string): void {
+  signed(message: string, mac: string, token: string): void {
     if (message.length > messageMax) return;
-    const place = mac.readUInt32LE(0) % notedMax;
-    const name = mac.readUInt32LE(4);
+    const place = numberAt(mac, 0) % notedMax;
+    const name = numberAt(mac, 8);
     if (this.#noted[place] === name) this.#keep(message, token);
     else this.#noted[place] = name;
   }
@@ -43,4 +43,11 @@ export class SignedBefore {
     }
     this.#young.set(message, token);
   }
+}
+
+/** Eight characters of a signature as 32 bits. */
+function numberAt(mac: string, from: number): number {
+  let number = 0;
+  for (let at = from; at < from + 8; at += 1) number = Math.imul(number, 131) + mac.charCodeAt(at);
+  return number >>> 0;
 }

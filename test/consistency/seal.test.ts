@@ -11,6 +11,17 @@ test('what is signed with two plain hashes is HMAC-SHA-256, for keys shorter and
   }
 });
 
+test('and for messages of every length, whatever digit the signature ends in', () => {
+  const sealer = createSealer(['k']);
+  const payloads = [...Array(200).keys(), 11_000, 40_000].map((length) => 'ä'.repeat(length));
+  const macs = payloads.map((payload) => {
+    const hmac = createHmac('sha256', 'k').update(`6:cursor${payload.length}:${payload}`);
+    return hmac.digest().toString('base64url', 0, 16);
+  });
+  expect(payloads.map((payload) => sealer.seal('cursor', [], payload).split('.')[1])).toEqual(macs);
+  expect(new Set(macs.map((mac) => mac.at(-1))).size).toBe(4);
+});
+
 test('what is signed again and again is signed alike, and apart from what is bound elsewhere', () => {
   const sealer = createSealer(['k']);
   const payloads = Array.from({ length: 3_000 }, (_, nth) => `payload ${nth}`); // more than are kept

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { decodeCell, digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
@@ -133,6 +134,31 @@ describe('the stored form of a cell', () => {
       }),
       { numRuns: 100 },
     );
+  });
+
+  test('has the digest that earlier gateways give it: the first 64 bits of a SHA-1', () => {
+    const law = fc.property(cells, (cell) => {
+      const marks = cell.siblings.map(
+        ({ dot, value, expiresAtMs = '' }) =>
+          `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs}`,
+      );
+      const state = `${marks.join(',')}|${encodeCell(cell).context}`;
+      expect(digestOf(cell)).toBe(hash('sha1', state, 'buffer').readBigInt64BE());
+    });
+    fc.assert(law, { numRuns: 200 });
+  });
+
+  test('gives back what a version of consensus says, whatever stands in its names', () => {
+    const names = fc.array(wellFormed, { minLength: 1, maxLength: 3 });
+    const law = fc.property(names, names, wellFormed, (replaces, follows, leader) => {
+      const dot = { actor: 'pi', counter: 7 };
+      const reserves = { ballot: 2 ** 50, leader, term: 3 };
+      const version = { dot, writeId: leader, writtenAtUs: 1, value: '1', lineage: [5, 0] };
+      const siblings = [{ ...version, replaces, follows, reserves }];
+      const cell = { siblings, context: new Map([['pi', 7]]) };
+      expect(decodeCell(encodeCell(cell))).toEqual(cell);
+    });
+    fc.assert(law, { numRuns: 200 });
   });
 
   test('of the absent cell is the absent cell', () => {

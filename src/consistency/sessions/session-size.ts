@@ -1,7 +1,7 @@
 import type { VersionVector } from '../../causality/version-vector.ts';
 import type { Sibling } from '../../causality/cell.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { macBytes } from '../seal.ts';
+import { macBytes } from '../mac.ts';
 import { inherit, type Floor, type Session } from './session.ts';
 import { encodeFloor, encodeSession, tokenLimits } from './session-token.ts';
 

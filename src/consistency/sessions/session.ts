@@ -44,7 +44,7 @@ export function floorOf(
   session: Session,
   at: { storageName: string; key: string },
 ): Floor | undefined {
-  return session.floors.get(floorName(at));
+  return session.floors.size === 0 ? undefined : session.floors.get(floorName(at));
 }
 
 /** Whether the session may have seen more of a key than it lists, if it lists it. */
