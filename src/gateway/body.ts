@@ -56,12 +56,20 @@ export function readBody(
   request: IncomingMessage,
   bytesMax: number,
   keeper: Keeper,
-): Promise<string> {
+): string | Promise<string> {
+  const announced = Number(request.headers['content-length'] ?? 0);
+  if (announced > bytesMax) throw tooLong(bytesMax);
+  // All of it or nothing: half of many bodies would fill the gateway, and none of them could be read.
+  if (announced > 0) keeper.grow(announced);
+  // Most bodies come in one piece with their headers.
+  if (
+    announced > 0 &&
+    request.complete &&
+    request.readableLength === announced &&
+    !request.destroyed
+  )
+    return decodeUtf8([request.read() as Buffer]);
   return new Promise((resolve, reject) => {
-    const announced = Number(request.headers['content-length'] ?? 0);
-    if (announced > bytesMax) return reject(tooLong(bytesMax));
-    // All of it or nothing: half of many bodies would fill the gateway, and none of them could be read.
-    if (announced > 0) keeper.grow(announced);
     const chunks: Buffer[] = [];
     let bytes = 0;
     let hasEnded = false;
@@ -100,8 +108,7 @@ export function readBody(
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
 function decodeUtf8(chunks: readonly Buffer[]): string {
-  const [only = Buffer.alloc(0)] = chunks;
-  const bytes = chunks.length > 1 ? Buffer.concat(chunks) : only;
+  const bytes = (chunks.length === 1 ? chunks[0] : undefined) ?? Buffer.concat(chunks);
   // ASCII is the same in both, and most bodies are nothing else.
   if (isAscii(bytes)) return bytes.toString('latin1');
   try {

@@ -60,14 +60,13 @@ export function createGraphqlHandler(deps: Deps): GraphqlHandler {
     }
   }
 
-  async function begin(request: IncomingMessage, arrival: Arrival) {
-    const { body } = arrival;
-    const asking = { ...arrival, request, isListed: false };
+  function begin(request: IncomingMessage, { principal, body, reservation }: Arrival) {
+    const asking = { principal, body, reservation, request, isListed: false };
     if (body === undefined) return outcomeOf(() => askedInAddress(request.url ?? ''), asking);
     try {
       const asked = askedInBody(body, operationsPerRequest);
-      if (typeof asked === 'function') return await outcomeOf(asked, asking);
-      return await Promise.all(asked.map((one) => outcomeOf(one, { ...asking, isListed: true })));
+      if (typeof asked === 'function') return outcomeOf(asked, asking);
+      return Promise.all(asked.map((one) => outcomeOf(one, { ...asking, isListed: true })));
     } catch (error) {
       return refused(error, engine);
     }

@@ -31,8 +31,9 @@ const closeBrace = 0x7d;
 
 /** The one value that a whole text is. */
 export function wholeText(text: string): JsonSource {
-  const start = skipSpace(text, 0);
-  return { text, span: { start, end: skipValue(text, start) } };
+  let end = text.length;
+  while (isSpace(text.charCodeAt(end - 1))) end--;
+  return { text, span: { start: skipSpace(text, 0), end } };
 }
 
 /**
@@ -58,7 +59,8 @@ export function members(text: string, span: Span): ReadonlyMap<string, Span> {
   let at = skipSpace(text, span.start + 1);
   while (text.charCodeAt(at) === quote) {
     const nameEnd = skipString(text, at);
-    const name = JSON.parse(text.slice(at, nameEnd)) as string;
+    const written = text.slice(at + 1, nameEnd - 1);
+    const name = written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
     at = skipSpace(text, nameEnd);
     assertAt(text, at, colon);
     const start = skipSpace(text, at + 1);

@@ -11,6 +11,7 @@ import {
   type OperationDefinitionNode,
 } from 'graphql';
 import { badInput } from '../../errors.ts';
+import { memoize } from '../../runtime/memoize.ts';
 import { elements, members, nesting, type JsonSource, type Span } from './json-source.ts';
 import { RawJson } from './raw-json.ts';
 
@@ -38,19 +39,15 @@ export function withRawJson(
   operation: OperationDefinitionNode,
   given: GivenVariables,
 ): Record<string, unknown> {
-  const variables = copyOf(given.parsed);
-  let source: JsonSource | undefined;
-  let spans: ReadonlyMap<string, Span> | undefined;
-  for (const definition of operation.variableDefinitions ?? []) {
-    const name = definition.variable.name.value;
-    const type = typeFromAST(schema, definition.type);
-    if (!type || !isInputType(type) || !holdsJson(type)) continue;
-    source ??= given.source();
-    if (source === undefined) return variables;
-    spans ??= members(source.text, source.span);
+  const wanted = jsonVariables(schema, operation);
+  const source = wanted.length > 0 ? given.source() : undefined;
+  const variables = { ...given.parsed };
+  if (source === undefined) return variables;
+  const spans = members(source.text, source.span);
+  for (const { name, type } of wanted) {
     const span = spans.get(name);
-    if (span === undefined) continue;
-    variables[name] = cut(type, variables[name], { text: source.text, span, field: name });
+    if (span)
+      variables[name] = cut(type, variables[name], { text: source.text, span, field: name });
   }
   return variables;
 }
@@ -58,12 +55,35 @@ export function withRawJson(
 /** Whether `withRawJson` has anything to do for an operation. */
 export function hasJsonVariables(
   schema: GraphQLSchema,
-  { variableDefinitions = [] }: OperationDefinitionNode,
+  operation: OperationDefinitionNode,
 ): boolean {
-  return variableDefinitions.some((definition) => {
-    const type = typeFromAST(schema, definition.type);
-    return type !== undefined && isInputType(type) && holdsJson(type);
+  return jsonVariables(schema, operation).length > 0;
+}
+
+interface Variable {
+  readonly name: string;
+  readonly type: GraphQLInputType;
+}
+
+const variablesBySchema = memoize<
+  OperationDefinitionNode,
+  WeakMap<GraphQLSchema, readonly Variable[]>
+>(() => new WeakMap());
+
+/** The variables that can have JSON anywhere in them. */
+function jsonVariables(
+  schema: GraphQLSchema,
+  operation: OperationDefinitionNode,
+): readonly Variable[] {
+  const bySchema = variablesBySchema(operation);
+  const known = bySchema.get(schema);
+  if (known) return known;
+  const found = (operation.variableDefinitions ?? []).flatMap(({ variable, type: named }) => {
+    const type = typeFromAST(schema, named);
+    return isInputType(type) && holdsJson(type) ? [{ name: variable.name.value, type }] : [];
   });
+  bySchema.set(schema, found);
+  return found;
 }
 
 interface Place {
