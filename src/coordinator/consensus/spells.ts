@@ -3,7 +3,7 @@ import { ballotOf, type Cell } from '../../causality/cell.ts';
 import { lineOf } from '../../paxos/lineage.ts';
 import { reservationOf } from '../../paxos/reservation.ts';
 
-export const spellMs = 100;
+export const spellMs = 200;
 /** A gateway that has written so many versions in a row keeps others out. Short of that, racing is the quicker way. */
 const streak = 8;
 /** A gateway that has given way in vain goes on for so many times as long, before it does so again. */
