@@ -15,6 +15,7 @@ const kinds = [
   'kill of a gateway',
   'cuts after COMMIT',
   'one-way black hole',
+  'leader cut off one way',
   'clock step of a gateway',
 ] as const;
 

@@ -10,6 +10,9 @@ export type SortedKind =
   | 'kill of a gateway'
   | 'cuts after COMMIT'
   | 'one-way black hole'
+  | 'kill of a leader'
+  | 'freeze of a leader'
+  | 'leader cut off one way'
   | 'clock step of a gateway'
   | 'full disk'
   | 'wiped disk'
@@ -24,7 +27,7 @@ interface Aimed {
 }
 
 interface FaultSort {
-  aim(victims: Victims): Aimed;
+  aim(victims: Victims): Aimed | Promise<Aimed>;
   /** No gateway is killed meanwhile. */
   readonly alone?: true;
 }
@@ -40,28 +43,8 @@ const archived = ['profiles', 'mixed'];
 
 /** THE TABLE of faults. */
 export const faultSorts: Readonly<Record<SortedKind, FaultSort>> = {
-  'kill of a replica': {
-    aim(victims) {
-      const { id } = pick(victims, victims.cluster.replicas);
-      return {
-        target: id,
-        line: `kill -9 of ${id}`,
-        begin: () => victims.cluster.kill(id),
-        end: () => victims.cluster.restart(id),
-      };
-    },
-  },
-  'freeze of a replica': {
-    aim(victims) {
-      const { id } = pick(victims, victims.cluster.replicas);
-      return {
-        target: id,
-        line: `SIGSTOP of ${id} and its sessions`,
-        begin: () => victims.cluster.freeze(id),
-        end: () => victims.cluster.thaw(id),
-      };
-    },
-  },
+  'kill of a replica': { aim: (victims) => kill(victims, pickReplica(victims)) },
+  'freeze of a replica': { aim: (victims) => freeze(victims, pickReplica(victims)) },
   'kill of a gateway': {
     alone: true,
     aim(victims) {
@@ -97,17 +80,12 @@ export const faultSorts: Readonly<Record<SortedKind, FaultSort>> = {
       };
     },
   },
-  'one-way black hole': {
-    aim(victims) {
-      const { target, proxy } = pickPath(victims);
-      const way = pick<Direction>(victims, ['toServer', 'toClient']);
-      return {
-        target,
-        line: `${target}: nothing arrives ${way === 'toServer' ? 'there' : 'back'}`,
-        begin: () => proxy.swallow(way),
-        end: () => proxy.heal(),
-      };
-    },
+  'one-way black hole': { aim: (victims) => swallow(victims, pickPath(victims)) },
+  'kill of a leader': { aim: async (victims) => kill(victims, await victims.leader()) },
+  'freeze of a leader': { aim: async (victims) => freeze(victims, await victims.leader()) },
+  // From one gateway: the other one goes on writing through it, until it hears of the election.
+  'leader cut off one way': {
+    aim: async (victims) => swallow(victims, pickPath(victims, await victims.leader())),
   },
   'clock step of a gateway': {
     alone: true,
@@ -184,6 +162,34 @@ export const faultSorts: Readonly<Record<SortedKind, FaultSort>> = {
 export const sortedKinds = Object.keys(faultSorts) as readonly SortedKind[];
 export const allFaultKinds: readonly FaultKind[] = [...sortedKinds, 'topology'];
 
+function kill({ cluster }: Victims, id: string): Aimed {
+  return {
+    target: id,
+    line: `kill -9 of ${id}`,
+    begin: () => cluster.kill(id),
+    end: () => cluster.restart(id),
+  };
+}
+
+function freeze({ cluster }: Victims, id: string): Aimed {
+  return {
+    target: id,
+    line: `SIGSTOP of ${id} and its sessions`,
+    begin: () => cluster.freeze(id),
+    end: () => cluster.thaw(id),
+  };
+}
+
+function swallow(victims: Victims, { target, proxy }: ReturnType<typeof pickPath>): Aimed {
+  const way = pick<Direction>(victims, ['toServer', 'toClient']);
+  return {
+    target,
+    line: `${target}: nothing arrives ${way === 'toServer' ? 'there' : 'back'}`,
+    begin: () => proxy.swallow(way),
+    end: () => proxy.heal(),
+  };
+}
+
 /** The statement that swaps cells, by its name: sent once a connection, and then named again and again. */
 function isWrite(request: string): boolean {
   return request.includes('quorate_swap');
@@ -212,8 +218,11 @@ function pickDisk(victims: Victims): string {
   ).id;
 }
 
-function pickPath(victims: Victims) {
+function pickReplica(victims: Victims): string {
+  return pick(victims, victims.cluster.replicas).id;
+}
+
+function pickPath(victims: Victims, id = pickReplica(victims)) {
   const { name, paths } = pick(victims, victims.gateways);
-  const { id } = pick(victims, victims.cluster.replicas);
   return { target: `${name} to ${id}`, proxy: paths.to(id) };
 }

@@ -34,6 +34,8 @@ export interface Victims {
   readonly random: Random;
   readonly smallDisk: SmallDisk | undefined;
   readonly archive: Archive;
+  /** The replica that leads the busiest key of `accounts` just now. */
+  readonly leader: () => Promise<string>;
   /** While something goes on. */
   readonly rest: (ms: number) => Promise<void>;
 }
@@ -82,7 +84,7 @@ async function happen(nemesis: Nemesis, faults: Fault[], kind: SortedKind): Prom
   const sort = faultSorts[kind];
   const giveBack = sort.alone ? await turn.take() : () => undefined;
   const victims: Victims = { ...nemesis, rest: (ms) => rest(nemesis, ms) };
-  const aimed = sort.aim(victims);
+  const aimed = await sort.aim(victims);
   const { target, line } = aimed;
   const fault: Fault = { kind, target, startNs: nemesis.tick(), endNs: undefined };
   say(line);

@@ -17,7 +17,7 @@ import { GraphQLClient } from './graphql-client.ts';
 import { groupNames, groups } from './groups.ts';
 import type { SoakOptions } from './options.ts';
 import { addCounts, countByCode, countByLevel, type CountsByName } from './report.ts';
-import { settle, whole } from './whole.ts';
+import { busiestLeader, settle, whole } from './whole.ts';
 import { Turn } from './turn.ts';
 import { work } from './workload.ts';
 
@@ -204,6 +204,7 @@ async function runRound(
       tick: () => arena.history.tick(),
       say,
       whole: () => whole(stage),
+      leader: () => busiestLeader(stage, round),
     },
     faults,
   );

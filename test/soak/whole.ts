@@ -21,12 +21,22 @@ export async function whole({ gateways, http }: Reached): Promise<void> {
   }
 }
 
-async function eventually(what: string, attempt: () => Promise<unknown>): Promise<void> {
+/** The replica that a receipt names as the leader of the busiest key of `accounts`. */
+export function busiestLeader({ gateways, http }: Reached, round: number): Promise<string> {
+  const query =
+    'query ($key: String!) { get(keyspace: "accounts", key: $key) { receipt { leader } } }';
+  const key = roomsOf(groups.accounts, round)[0]![0];
+  return eventually('no gateway names a leader', async () => {
+    const { get } = await Promise.any(gateways.map(({ port }) => http.run(port, query, { key })));
+    return (get as { receipt: { leader: string } }).receipt.leader;
+  });
+}
+
+async function eventually<T>(what: string, attempt: () => Promise<T>): Promise<T> {
   const untilMs = performance.now() + wholeMs;
   for (;;) {
     try {
-      await attempt();
-      return;
+      return await attempt();
     } catch (error) {
       if (performance.now() > untilMs) {
         throw new Error(`${what}, ${wholeMs / 1000} s after it should: ${String(error)}`, {
