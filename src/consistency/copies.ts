@@ -1,6 +1,7 @@
 import type { Deps } from '../coordinator/deps.ts';
 import { valueBytes } from '../coordinator/range/page-fill.ts';
-import { outcomeOf, scatter } from '../coordinator/scatter.ts';
+import { outcomeOf } from '../coordinator/attempt.ts';
+import { scatter } from '../coordinator/scatter.ts';
 import { holdingsOf } from '../coordinator/read/read.ts';
 import { converge } from '../repair/read-repair.ts';
 import { checkKey } from './arguments.ts';

@@ -49,8 +49,8 @@ export type OpenedExpectation = Exclude<Expectation, { context: string }> | { re
  * consensus.
  */
 export function writeVersion(deps: Deps, order: WriteOrder): Promise<Written> {
-  const write = order.level.route === 'consensus' ? runConsensus : writeOrdinary;
-  return named<Written>(order, write(deps, order));
+  if (order.level.route === 'consensus') return runConsensus(deps, order);
+  return writeOrdinary(deps, order).catch((error: unknown) => failNamed(order, error));
 }
 
 async function writeOrdinary(deps: Deps, order: WriteOrder): Promise<Written> {
@@ -90,7 +90,7 @@ export async function compareAndSet(
 ): Promise<Written & { applied: boolean }> {
   const expects = (state: Cell): boolean =>
     isAsExpected(state, expect, { keyspace: order.keyspace, nowMs: deps.clock.nowMs() });
-  const { cell, receipt, answer } = await named(order, runConsensus(deps, order, expects));
+  const { cell, receipt, answer } = await runConsensus(deps, order, expects);
   return { cell, receipt, applied: answer };
 }
 
@@ -98,18 +98,16 @@ export async function compareAndSet(
  * A failure names the write so that it can be settled, with the time of its attempt (where the last
  * write wins it has its stamp already), and says how.
  */
-function named<T>({ change, begunUs }: WriteOrder, written: Promise<T>): Promise<T> {
-  return written.catch((error: unknown) => {
-    if (!(error instanceof StoreError)) throw error;
-    const { writeId: known } = error.details;
-    if (typeof known !== 'string') throw error;
-    const writeId = known === change.writeId ? uncertainName(known, { atUs: begunUs }) : known;
-    const message = `${error.message}; resolveWrite(keyspace, key, writeId) settles which`;
-    throw new StoreError(error.code, message, { ...error.details, writeId });
-  });
+function failNamed({ change, begunUs }: WriteOrder, error: unknown): never {
+  if (!(error instanceof StoreError)) throw error;
+  const { writeId: known } = error.details;
+  if (typeof known !== 'string') throw error;
+  const writeId = known === change.writeId ? uncertainName(known, { atUs: begunUs }) : known;
+  const message = `${error.message}; resolveWrite(keyspace, key, writeId) settles which`;
+  throw new StoreError(error.code, message, { ...error.details, writeId });
 }
 
-async function runConsensus(
+function runConsensus(
   deps: Deps,
   order: WriteOrder,
   expects?: (state: Cell) => boolean,
@@ -129,9 +127,13 @@ async function runConsensus(
   // A refusal that may be asked for again is remembered, or the retry could be let through.
   const remember = retryable ? (applied: boolean) => outcomeOf(applied).outcome : undefined;
   const operation = { decide, expects, remember };
-  const agreed = await deps.consensus.run(key, { plan, operation, writeId: change.writeId });
-  if (isDisputed(agreed.cell, change)) throw otherArguments('UNKNOWN');
-  return agreed;
+  return deps.consensus.run(key, { plan, operation, writeId: change.writeId }).then(
+    (agreed) => {
+      if (isDisputed(agreed.cell, change)) throw otherArguments('UNKNOWN');
+      return agreed;
+    },
+    (error: unknown) => failNamed(order, error),
+  );
 }
 
 /**

@@ -3,7 +3,8 @@ import { StaleTopology } from '../replica/replica.ts';
 import { openLimits, type JudgedSort } from '../replica/traffic.ts';
 import { votersOf, type Plan, type PlacedKey, type Target } from './plan.ts';
 import type { ReplicaOutcome, ReplicaStatus } from './receipt.ts';
-import { outcomeOf, type Attempt, type Round } from './scatter.ts';
+import { outcomeOf, type Attempt } from './attempt.ts';
+import type { Round } from './scatter.ts';
 import { orMoved } from './where-it-lies.ts';
 
 /** What a failure is about, for its message. */

@@ -4,7 +4,7 @@ import { ReplicaError, StaleTopology } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { inOrderOfHealth } from './faults.ts';
 import type { PlacedKey, Target } from './plan.ts';
-import { notAsked, type Attempt } from './scatter.ts';
+import { notAsked, type Attempt } from './attempt.ts';
 
 export interface HintingDeps {
   readonly clock: Clock;
@@ -68,7 +68,11 @@ export class Hinting {
   }
 
   /** A call that brings the write to a replica: once one took it, or may have, hints are left. */
-  async watch<T>(call: Promise<T>, took: (reply: T) => boolean): Promise<T> {
+  watch<T>(call: Promise<T>, took: (reply: T) => boolean): Promise<T> {
+    return this.#waiting ? this.#watched(call, took) : call;
+  }
+
+  async #watched<T>(call: Promise<T>, took: (reply: T) => boolean): Promise<T> {
     try {
       const reply = await call;
       if (took(reply)) this.mayBeThere();

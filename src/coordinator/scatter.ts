@@ -1,19 +1,9 @@
 import type { Cancel, Clock } from '../runtime/clock.ts';
 import { ReplicaError } from '../replica/replica.ts';
+import { notAsked, noteFault, noteReply, type Attempt } from './attempt.ts';
 import { hedgeLimits, type Hedge } from './hedging.ts';
 import type { Plan, Target } from './plan.ts';
-import type { ReplicaOutcome, ReplicaStatus } from './receipt.ts';
 import { verdict, type Verdict } from '../placement/quorum.ts';
-
-/** What has become of one call so far. Mutable, and read once more when the receipt is written. */
-export interface Attempt<T> {
-  readonly target: Target;
-  status: ReplicaStatus;
-  reply: T | undefined;
-  fault: ReplicaError | undefined;
-  startedMs: number | undefined;
-  elapsedMs: number | undefined;
-}
 
 /** One question to several replicas, at the moment when its verdict was known. */
 export interface Round<T> {
@@ -35,6 +25,8 @@ export interface ScatterOptions<T> {
    */
   readonly atOnce: number;
   readonly hedge?: Hedge;
+  /** An acknowledgement that is there already: it counts among `atOnce`, and its replica is not asked. */
+  readonly first?: Attempt<T> | undefined;
   /** Whether a reply counts as an acknowledgement; one that does not is a refusal. */
   readonly accepts?: (reply: T) => boolean;
   /**
@@ -64,9 +56,8 @@ class Scatter<T> {
   readonly #options: ScatterOptions<T>;
   readonly #attempts: readonly Attempt<T>[];
   readonly #answer: (round: Round<T>) => void;
-  readonly #settled: Promise<readonly Attempt<T>[]>;
-  #allSettled: (attempts: readonly Attempt<T>[]) => void = () => undefined;
-  #cancel: Cancel = () => undefined;
+  #allSettled: ((attempts: readonly Attempt<T>[]) => void) | undefined;
+  #cancel: Cancel | undefined;
   /** Half of the time that there was to begin with. */
   #halfMs = 0;
   /** Targets that another replica may stand in for, and whether one does. */
@@ -82,66 +73,69 @@ class Scatter<T> {
   ) {
     this.#options = options;
     this.#answer = answer;
-    this.#attempts = targets.map(notAsked<T>);
-    this.#settled = new Promise((resolve) => (this.#allSettled = resolve));
+    const { first } = options;
+    this.#attempts = targets.map((target) =>
+      target.replica === first?.target.replica ? first : notAsked(target),
+    );
   }
 
   start(): void {
     const { clock, plan, atOnce } = this.#options;
-    this.#halfMs = Math.max(0, plan.deadlineMs - clock.monotonicMs()) / 2;
-    for (let asked = 0; asked < atOnce; asked += 1) this.#askNext();
-    this.#wait(this.#usualMs());
+    const nowMs = clock.monotonicMs();
+    this.#halfMs = Math.max(0, plan.deadlineMs - nowMs) / 2;
+    for (let asked = 0; asked < atOnce; asked += 1) this.#askNext(nowMs);
+    this.#wait(this.#usualMs(), nowMs);
     this.#judge();
   }
 
   /** One timer at a time, since most rounds are over before it: until more are asked, or until the deadline. */
-  #wait(hedgeMs: number): void {
+  #wait(hedgeMs: number, nowMs: number): void {
     if (this.#done) return;
     const { clock, plan } = this.#options;
-    const leftMs = Math.max(0, plan.deadlineMs - clock.monotonicMs());
+    const leftMs = Math.max(0, plan.deadlineMs - nowMs);
     // What has arrived while this process was busy is read first, and counts.
     const late = (): void => clock.endOfTurn(() => this.#finish('late'));
     this.#cancel =
       hedgeMs < leftMs ? clock.after(hedgeMs, () => this.#hedge()) : clock.after(leftMs, late);
   }
 
-  #askNext(): void {
+  #askNext(startedMs: number): void {
     const attempt = this.#attempts[this.#next];
     if (!attempt || this.#done) return;
     this.#next += 1;
-    const { clock, call } = this.#options;
-    const startedMs = clock.monotonicMs();
+    const { clock, call, first } = this.#options;
+    if (attempt === first) return;
     const { replica } = attempt.target;
+    attempt.startedMs = startedMs;
     if (replica.state === 'DOWN') {
       // Reported at once, or a receipt that is written now would call it pending.
       const fault = new ReplicaError('DOWN', `the replica is down: ${replica.reason}`, false);
-      Object.assign(attempt, { status: 'DOWN', fault, startedMs, elapsedMs: 0 });
-      this.#missed(attempt);
-      return this.#askNext();
+      this.#missed(noteFault(attempt, fault, 0));
+      return this.#askNext(startedMs);
     }
     this.#open += 1;
     attempt.status = 'PENDING';
-    attempt.startedMs = startedMs;
     call(attempt.target).then(
       (reply) => this.#replied(attempt, reply, clock.monotonicMs() - startedMs),
-      (error: unknown) => this.#failed(attempt, error, clock.monotonicMs() - startedMs),
+      (error: unknown) => this.#closed(noteFault(attempt, error, clock.monotonicMs() - startedMs)),
     );
   }
 
   /** A slow answer costs one more question, never more than one a target. */
   #hedge(): void {
-    const { hedge, atOnce } = this.#options;
+    const { clock, hedge, atOnce } = this.#options;
     if (!hedge || this.#done) return;
-    if (this.#next >= this.#attempts.length) return this.#wait(Infinity);
+    const nowMs = clock.monotonicMs();
+    if (this.#next >= this.#attempts.length) return this.#wait(Infinity, nowMs);
     // Where several answers are needed, one more question is a small part of the load.
     const freeMs = atOnce === 1 ? Infinity : this.#usualMs() + hedgeLimits.patienceMs;
     const isAllowed = this.#attempts.some(
       ({ status, target, startedMs = -Infinity }) =>
         status === 'PENDING' && hedge.allows(target, startedMs, freeMs),
     );
-    if (!isAllowed) return this.#wait(hedgeLimits.patienceMs);
-    this.#askNext();
-    this.#wait(this.#usualMs());
+    if (!isAllowed) return this.#wait(hedgeLimits.patienceMs, nowMs);
+    this.#askNext(nowMs);
+    this.#wait(this.#usualMs(), nowMs);
   }
 
   /**
@@ -159,10 +153,7 @@ class Scatter<T> {
 
   #replied(attempt: Attempt<T>, reply: T, elapsedMs: number): void {
     const accepted = this.#options.accepts?.(reply) ?? true;
-    attempt.status = accepted ? 'OK' : 'REFUSED';
-    attempt.reply = reply;
-    attempt.elapsedMs = elapsedMs;
-    this.#closed(attempt, accepted);
+    this.#closed(noteReply(attempt, reply, { accepted, elapsedMs }));
     if (!accepted) this.#losePatience();
   }
 
@@ -172,21 +163,14 @@ class Scatter<T> {
       clock.after(afterRefusalMs, () => this.#finish('unreachable'));
   }
 
-  #failed(attempt: Attempt<T>, error: unknown, elapsedMs: number): void {
-    const fault =
-      error instanceof ReplicaError ? error : new ReplicaError('REFUSED', String(error), true);
-    attempt.status = fault.fault;
-    attempt.fault = fault;
-    attempt.elapsedMs = elapsedMs;
-    this.#closed(attempt, false);
-  }
-
-  #closed(attempt: Attempt<T>, good: boolean): void {
+  #closed(attempt: Attempt<T>): void {
     this.#open -= 1;
-    if (!good) this.#missed(attempt);
-    if (!good) this.#askNext();
+    if (!isGood(attempt)) {
+      this.#missed(attempt);
+      this.#askNext(this.#options.clock.monotonicMs());
+    }
     this.#judge();
-    if (this.#open === 0) this.#allSettled(this.#attempts);
+    if (this.#open === 0) this.#allSettled?.(this.#attempts);
   }
 
   #missed(attempt: Attempt<T>): void {
@@ -200,7 +184,7 @@ class Scatter<T> {
       else standIns.delete(attempt);
       this.#open -= 1;
       this.#judge();
-      if (this.#open === 0) this.#allSettled(this.#attempts);
+      if (this.#open === 0) this.#allSettled?.(this.#attempts);
     });
   }
 
@@ -209,7 +193,8 @@ class Scatter<T> {
     const { enough, plan } = this.#options;
     if (enough?.(this.#attempts.filter(isGood).flatMap(({ reply = [] }) => reply as T | [])))
       return this.#finish('met');
-    let [acks, faults] = [0, 0];
+    let acks = 0;
+    let faults = 0;
     for (const attempt of this.#attempts) {
       const standIn = this.#standIns?.get(attempt);
       if (isGood(attempt) || standIn === 'counts') acks += 1;
@@ -225,10 +210,13 @@ class Scatter<T> {
   #finish(reached: Round<T>['verdict']): void {
     if (this.#done) return;
     this.#done = true;
-    this.#cancel();
-    if (this.#open === 0) this.#allSettled(this.#attempts);
-    const replies = this.#attempts.filter(isGood);
-    this.#answer({ verdict: reached, attempts: this.#attempts, replies, settled: this.#settled });
+    this.#cancel?.();
+    const attempts = this.#attempts;
+    const settled =
+      this.#open === 0
+        ? Promise.resolve(attempts)
+        : new Promise<typeof attempts>((resolve) => (this.#allSettled = resolve));
+    this.#answer({ verdict: reached, attempts, replies: attempts.filter(isGood), settled });
   }
 }
 
@@ -239,44 +227,3 @@ function isGood({ status }: Attempt<unknown>): boolean {
 function isFault({ status }: Attempt<unknown>): boolean {
   return status !== 'OK' && status !== 'PENDING' && status !== 'NOT_ASKED';
 }
-
-/** A target that no call has been made to. */
-export function notAsked<T>(target: Target): Attempt<T> {
-  return {
-    target,
-    status: 'NOT_ASKED',
-    reply: undefined,
-    fault: undefined,
-    startedMs: undefined,
-    elapsedMs: undefined,
-  };
-}
-
-/** The line of a receipt for one attempt, as it stands now. */
-export function outcomeOf(
-  attempt: Attempt<unknown>,
-  status: ReplicaStatus = attempt.status,
-): ReplicaOutcome {
-  const { replica, role } = attempt.target;
-  const reason = attempt.fault?.message ?? reasons[status];
-  const line: { -readonly [Name in keyof ReplicaOutcome]: ReplicaOutcome[Name] } = {
-    replica: replica.id,
-    role: role === 'primary' ? 'PRIMARY' : 'FALLBACK',
-    status,
-  };
-  if (replica.zone !== undefined) line.zone = replica.zone;
-  if (attempt.elapsedMs !== undefined) line.elapsedMs = roundedMs(attempt.elapsedMs);
-  if (reason !== undefined) line.reason = reason;
-  return line;
-}
-
-/** Microseconds are as fine as any clock here is. */
-export function roundedMs(ms: number): number {
-  return Math.round(ms * 1000) / 1000;
-}
-
-const reasons: Partial<Record<ReplicaStatus, string>> = {
-  PENDING: 'had not answered yet when the answer was given',
-  TIMEOUT: 'no answer in time',
-  REFUSED: 'a newer ballot was promised there',
-};

@@ -2,7 +2,7 @@ import { StoreError } from '../errors.ts';
 import { StaleTopology } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { counted, type PlacedKey, type Plan } from './plan.ts';
-import type { Attempt } from './scatter.ts';
+import type { Attempt } from './attempt.ts';
 
 /** What can be placed anew: a key, several of them, or a stretch of keys. */
 interface Placed<Where> {

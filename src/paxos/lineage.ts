@@ -22,7 +22,7 @@ const lineageMax = { withVersion: 16, without: 8 };
  */
 export function lineOf(state: Cell): Line {
   const current = registerOf(state);
-  if (current) return [current.dot.counter].concat(current.lineage ?? []);
+  if (current) return (current.lineage ?? []).toSpliced(0, 0, current.dot.counter);
   const record = state.outcomes?.get(lineId);
   const ballot = ballotOf(state);
   if (record?.ballot === ballot && record.lineage) return [-ballot, ...record.lineage];

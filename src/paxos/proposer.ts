@@ -236,7 +236,9 @@ function withVersion(
   // Several versions of one round follow the same base; only the last of them is ever seen.
   const known =
     before?.dot.counter === ballot ? (before.replaces ?? []) : stillToReplace(seenOf(state), base);
-  const replaces = distinct(known.concat(stillToReplace(seen, base)));
+  const replaces = distinct(
+    seen.writeIds.length === 0 ? known : known.concat(stillToReplace(seen, base)),
+  );
   const overtaken = overtookIn(state, ballot);
   const register: Sibling = {
     ...version,
@@ -249,7 +251,9 @@ function withVersion(
     ...(reserves && { reserves }),
   };
   const others = state.siblings.filter((one) => one.dot.actor !== PI);
-  const siblings = others.concat(register).sort((a, b) => compareDots(a.dot, b.dot));
+  const siblings = others
+    .toSpliced(others.length, 0, register)
+    .sort((a, b) => compareDots(a.dot, b.dot));
   return { ...state, siblings, context: including(state.context, dot) };
 }
 
@@ -259,7 +263,8 @@ function withVersion(
  */
 function stillToReplace({ context, writeIds }: Seen, base: Base): readonly string[] {
   const isWithin = base.isChosen && (context.get(PI) ?? 0) <= base.ballot;
-  return isWithin ? writeIds.filter((id) => id === base.register?.writeId) : writeIds;
+  if (!isWithin) return writeIds;
+  return base.register && writeIds.includes(base.register.writeId) ? [base.register.writeId] : [];
 }
 
 /** The writes of this same round that the next version replaces: no cell ever holds them. */

@@ -8,7 +8,8 @@ import { ReplicaError, type StoredCell } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Hinting } from '../hinting.ts';
 import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
-import { scatter, type Attempt, type Round } from '../scatter.ts';
+import type { Attempt } from '../attempt.ts';
+import { scatter, type Round } from '../scatter.ts';
 
 /** What a replica is believed to hold, and, where it has promised, which incarnation did. */
 export interface Promiser {
@@ -52,34 +53,39 @@ export async function accept(
 ): Promise<Accepted> {
   const { cell, plan, promises, first } = what;
   const hinting = new Hinting(deps, key, { cell });
-  if (first) hinting.mayBeThere();
   const promised = new Map<string, string>();
   const deletion = deps.deletions.follow(key.ref, cell, { majority: majorityOf(key) });
   const convergence = joiningOnce(key.convergence, cell);
-  const round = await scatter(key.targets, {
-    clock: deps.clock,
-    plan,
-    atOnce: key.targets.length,
-    afterRefusalMs,
-    call: async ({ replica }) => {
-      const promiser = what.known(replica.id);
-      const by = replica.votes ? (promiser?.by ?? replica.incarnation) : undefined;
-      const exact = what.isKept && promiser?.by !== undefined;
-      const vote = by === undefined ? undefined : { by, ballot: what.ballot, promises, exact };
-      const request = { ref: key.ref, convergence, cell, guess: promiser?.stored, accept: vote };
-      const taken = first?.target.replica === replica ? first.reply : undefined;
-      const outcome = taken ?? (await hinting.watch(acceptAt(replica, request, plan), isJoined));
+  if (first?.reply) {
+    hinting.mayBeThere();
+    deletion?.joined(first.target.replica, first.reply);
+  }
+  const call = ({ replica }: Target): Promise<JoinOutcome> => {
+    const promiser = what.known(replica.id);
+    const by = replica.votes ? (promiser?.by ?? replica.incarnation) : undefined;
+    const exact = what.isKept && promiser?.by !== undefined;
+    const vote = by === undefined ? undefined : { by, ballot: what.ballot, promises, exact };
+    const request = { ref: key.ref, convergence, cell, guess: promiser?.stored, accept: vote };
+    const joining = hinting.watch(acceptAt(replica, request, plan), isJoined);
+    if (!deletion && promises === undefined) return joining;
+    return joining.then((outcome) => {
       deletion?.joined(replica, outcome);
       if (promises !== undefined && by !== undefined && hasSwapped(outcome, cell))
         promised.set(replica.id, by);
       return outcome;
-    },
+    });
+  };
+  const round = await scatter(key.targets, {
+    clock: deps.clock,
+    plan,
+    atOnce: key.targets.length,
+    first,
+    afterRefusalMs,
+    call,
     accepts: isJoined,
     missed: hinting.missed,
   });
   deps.hints.follow(round.settled);
-  for (const attempt of round.attempts)
-    if (attempt.target === first?.target) attempt.elapsedMs = first.elapsedMs;
   return { round, promised };
 }
 

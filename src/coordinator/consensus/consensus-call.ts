@@ -5,7 +5,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { Agreed } from '../agreement.ts';
 import { writeUncertain } from '../faults.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
-import type { Attempt } from '../scatter.ts';
+import type { Attempt } from '../attempt.ts';
 import { writeReceipt } from '../write/write-receipt.ts';
 
 /**

@@ -28,7 +28,7 @@ interface Entry {
   readonly epoch: number;
   readonly chars: number;
   readonly atMs: number;
-  /** It has served. The entry stays, for the reason in `CellMemory.forget`. */
+  /** It has served. The entry stays, for the reason in `CellMemory.take`. */
   isTaken: boolean;
 }
 

@@ -10,9 +10,10 @@ import {
 } from '../../paxos/reservation.ts';
 import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
 import { refName } from '../../replica/cell-ref.ts';
+import { notAsked, noteFault, noteReply, type Attempt } from '../attempt.ts';
 import { patienceFor } from '../patience.ts';
 import type { PlacedKey, Target } from '../plan.ts';
-import { scatter, type Round } from '../scatter.ts';
+import type { Round } from '../scatter.ts';
 import type { Known } from '../write/cell-memory.ts';
 import { accept, isJoined } from './accept.ts';
 import { answerAll, giveUp, type Waiting } from './consensus-call.ts';
@@ -49,9 +50,7 @@ const turnsMax = 8;
  */
 export async function runAtLeader(deps: RunDeps, run: Run): Promise<boolean> {
   const { proposal } = run;
-  const name = nameOf(run.key);
-  const remembered = deps.reserved.get(name);
-  deps.reserved.forget(name);
+  const remembered = recall(deps, run.key);
   if (proposal.group.some(({ alwaysAccepts, operation }) => alwaysAccepts || operation.settle))
     return false;
   const number = await deps.ballots.number();
@@ -129,8 +128,8 @@ async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise
   const { ballots, metrics, rules } = deps;
   const { key } = run;
   const { cell, ballot } = step;
-  const [first] = rules.leaderFirst ? (await acceptAtLeader(deps, run, turn, cell)).attempts : [];
-  let attempts = first ? [first] : [];
+  const first = rules.leaderFirst ? await acceptAtLeader(deps, run, turn, cell) : undefined;
+  let attempts: Round<JoinOutcome>['attempts'] = first ? [first] : [];
   if (!first || first.status === 'OK') {
     const promiser = { stored: turn.stored, by: undefined };
     const request = {
@@ -149,7 +148,7 @@ async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise
       accepted(deps, run, step, round);
       return 'settled';
     }
-    attempts = [...attempts, ...round.attempts.filter(({ target }) => target !== first?.target)];
+    attempts = round.attempts;
   } else if (first.reply) metrics.leaderRounds.inc({ result: 'overtaken' });
   notAccepted(run, step, attempts);
   if (!isNowhere(attempts)) ballots.spend(key.ref, ballot);
@@ -163,13 +162,13 @@ function acceptAtLeader(
   run: Run,
   { leader, ballot, stored, reserves, exact }: Turn,
   cell: Cell,
-): Promise<Round<JoinOutcome>> {
+): Promise<Attempt<JoinOutcome>> {
   const { clock } = deps;
   const { ref, convergence } = run.key;
   const nowMs = clock.monotonicMs();
   const whole = planOf(run);
   const patienceMs = Math.min(patienceFor(deps, leader, whole), (whole.deadlineMs - nowMs) / 2);
-  const plan = { need: 1, deadlineMs: nowMs + patienceMs };
+  const plan = { deadlineMs: nowMs + patienceMs };
   const request = {
     ref,
     convergence,
@@ -177,13 +176,12 @@ function acceptAtLeader(
     guess: stored,
     accept: { ballot, by: reserves.leader, exact },
   };
-  return scatter([leader], {
-    clock,
-    plan,
-    atOnce: 1,
-    call: ({ replica }) => joinInto(replica, request, plan),
-    accepts: isJoined,
-  });
+  const attempt = notAsked<JoinOutcome>(leader);
+  const elapsedMs = (): number => clock.monotonicMs() - nowMs;
+  return joinInto(leader.replica, request, plan).then(
+    (reply) => noteReply(attempt, reply, { accepted: isJoined(reply), elapsedMs: elapsedMs() }),
+    (error: unknown) => noteFault(attempt, error, elapsedMs()),
+  );
 }
 
 /** Spares the next write of the key its read, where this gateway is alone with it or has its spell. */
@@ -205,10 +203,16 @@ export function rememberReserved(
   );
   if (proposal.metRival) kept.lose(key);
   // For a while after another gateway has written, each write begins with a read, and so lets it in.
-  if (isKept && (givesWay || !kept.isShy(key))) reserved.keep(nameOf(key), { cell, digest });
+  if (!isKept || (!givesWay && kept.isShy(key))) return;
+  const { epoch, settingsVersion } = key;
+  reserved.keep(refName(key.ref), { cell, digest, epoch, settingsVersion });
 }
 
 /** Promises of two topologies are never added up, and other settings may have let ordinary writes through. */
-function nameOf({ ref, epoch, settingsVersion }: PlacedKey): string {
-  return `${refName(ref)}\0${epoch}/${settingsVersion}`;
+function recall(
+  { reserved }: RunDeps,
+  { ref, epoch, settingsVersion }: PlacedKey,
+): Known | undefined {
+  const known = reserved.take(refName(ref));
+  return known?.epoch === epoch && known.settingsVersion === settingsVersion ? known : undefined;
 }

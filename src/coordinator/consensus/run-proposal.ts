@@ -35,14 +35,15 @@ export async function runProposal(
   givesWay: boolean,
 ): Promise<boolean> {
   const { clock, random, rules } = deps;
-  const above = Math.max(...group.map((waiting) => waiting.above));
+  const above = group.reduce((most, waiting) => Math.max(most, waiting.above), 0);
   const proposal = new Proposal(group, { rules, isAgreedOnly: key.isAgreedOnly, above });
   const run: Run = { proposal, key, isOver: false, turns: 0, givesWay };
   for (let round = 1; round <= roundsMax; round += 1) {
     if (!proposal.goOn()) return proposal.metRival;
     for (const waiting of proposal.group) waiting.rounds = round;
     try {
-      if (await runRound(deps, run)) return proposal.metRival;
+      const unprepared = run.key.lead ? runAtLeader : runOnKept;
+      if ((await unprepared(deps, run)) || (await runRound(deps, run))) return proposal.metRival;
       if (run.isOver) await findAgain(run);
     } catch (error) {
       fail(key, proposal.group, error);
@@ -68,11 +69,10 @@ async function findAgain(run: Run): Promise<void> {
   for (const waiting of run.proposal.group) waiting.plan = counted(run.key, waiting.plan);
 }
 
-/** True when every operation of the group is settled. */
+/** Prepare and accept. True when every operation of the group is settled. */
 async function runRound(deps: RunDeps, run: Run): Promise<boolean> {
   const { ballots, clock } = deps;
   const { key, proposal } = run;
-  if (await (key.lead ? runAtLeader(deps, run) : runOnKept(deps, run))) return true;
   if (run.isOver) return false;
   if (!proposal.goOn()) return true;
   if (key.lead) deps.metrics.leaderRounds.inc({ result: 'prepared' });

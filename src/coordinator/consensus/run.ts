@@ -4,9 +4,10 @@ import type { ConsensusRules } from '../../paxos/proposer.ts';
 import type { JoinOutcome } from '../../repair/join-into.ts';
 import type { Deps } from '../deps.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
-import type { Attempt, Round } from '../scatter.ts';
+import type { Attempt } from '../attempt.ts';
+import type { Round } from '../scatter.ts';
 import { isRefusedAsOld } from '../where-it-lies.ts';
-import type { CellMemory } from '../write/cell-memory.ts';
+import type { CellMemory, Known } from '../write/cell-memory.ts';
 import type { Ballots } from './ballots.ts';
 import { answerAll, type Waiting } from './consensus-call.ts';
 import type { KeptPromises } from './kept-promises.ts';
@@ -23,7 +24,7 @@ export interface ConsensusDeps extends Pick<
 export interface RunDeps extends ConsensusDeps {
   readonly kept: KeptPromises;
   /** Cells whose reservation a majority has promised. */
-  readonly reserved: CellMemory;
+  readonly reserved: CellMemory<Known & Pick<PlacedKey, 'epoch' | 'settingsVersion'>>;
 }
 
 /** One proposal on its way. */
@@ -43,10 +44,9 @@ export type Accept = Extract<Step<Waiting>, { kind: 'accept' }>;
 
 /** What the next round of a run waits for, and how long. */
 export function planOf({ proposal: { group } }: Run): Pick<Plan, 'need' | 'deadlineMs'> {
-  return {
-    need: group[0]?.plan.need ?? 1,
-    deadlineMs: Math.max(...group.map(({ plan }) => plan.deadlineMs)),
-  };
+  let deadlineMs = -Infinity;
+  for (const { plan } of group) deadlineMs = Math.max(deadlineMs, plan.deadlineMs);
+  return { need: group[0]?.plan.need ?? 1, deadlineMs };
 }
 
 /** A majority has accepted the step: every operation gets its answer. */

@@ -7,7 +7,7 @@ import type { KeyBounds } from './key-bounds.ts';
 import { votersOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import type { RangeSource } from './range-source.ts';
 import type { Receipt } from '../receipt.ts';
-import { roundedMs } from '../scatter.ts';
+import { roundedMs } from '../attempt.ts';
 
 /** A stretch of one keyspace, placed. */
 export interface PlacedRange extends KeyBounds {

@@ -13,7 +13,7 @@ import {
 import type { Clock } from '../../runtime/clock.ts';
 import { keyAfter, type KeyBounds } from './key-bounds.ts';
 import type { Target } from '../plan.ts';
-import { roundedMs } from '../scatter.ts';
+import { roundedMs } from '../attempt.ts';
 import type { ReplicaOutcome, ReplicaStatus } from '../receipt.ts';
 
 /**

@@ -10,7 +10,8 @@ import type { PlacedKey, Plan } from '../plan.ts';
 import { holdingsOf, type ReadResult } from './read.ts';
 import { readReceipt } from './read-receipt.ts';
 import { finishRound } from '../finish-round.ts';
-import { outcomeOf, scatter, type Round } from '../scatter.ts';
+import { outcomeOf } from '../attempt.ts';
+import { scatter, type Round } from '../scatter.ts';
 import { traced } from '../traced.ts';
 import { orMoved, whereItLies } from '../where-it-lies.ts';
 

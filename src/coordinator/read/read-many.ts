@@ -15,7 +15,8 @@ import {
 } from './read.ts';
 import { readReceipt } from './read-receipt.ts';
 import type { Receipt } from '../receipt.ts';
-import type { Attempt, Round } from '../scatter.ts';
+import type { Attempt } from '../attempt.ts';
+import type { Round } from '../scatter.ts';
 import { finishRound } from '../finish-round.ts';
 import { tracedTogether } from '../traced.ts';
 import { untilCurrent } from '../where-it-lies.ts';

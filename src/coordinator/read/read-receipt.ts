@@ -4,7 +4,8 @@ import type { StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
 import type { Receipt, ReplicaStatus } from '../receipt.ts';
-import { outcomeOf, roundedMs, type Attempt, type Round } from '../scatter.ts';
+import { outcomeOf, roundedMs, type Attempt } from '../attempt.ts';
+import type { Round } from '../scatter.ts';
 
 /**
  * Written at the moment of the answer: a straggler that came in during the write-back counts as it

@@ -13,7 +13,8 @@ import { whereItLies } from '../where-it-lies.ts';
 import { readReceipt } from './read-receipt.ts';
 import type { Receipt } from '../receipt.ts';
 import { finishRound } from '../finish-round.ts';
-import { scatter, type Attempt, type Round } from '../scatter.ts';
+import type { Attempt } from '../attempt.ts';
+import { scatter, type Round } from '../scatter.ts';
 import { nothingWritten, promisedPauseMs, writeBack } from './write-back.ts';
 
 export interface ReadResult {

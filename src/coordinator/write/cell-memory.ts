@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { emptyCell, type Cell } from '../../causality/cell.ts';
+import type { Cell } from '../../causality/cell.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 
 export type Known = Pick<StoredCell, 'cell' | 'digest' | 'emptied'>;
@@ -10,29 +10,33 @@ export type Known = Pick<StoredCell, 'cell' | 'digest' | 'emptied'>;
  *
  * Bounded in bytes; the longest unused goes first.
  */
-export class CellMemory {
-  readonly #cells: LRUCache<string, { known: Known | undefined }>;
+export class CellMemory<Kept extends Known = Known> {
+  readonly #cells: LRUCache<string, { known: Kept | undefined; readonly weight: number }>;
 
   constructor(bytesMax: number) {
-    this.#cells = new LRUCache({
-      maxSize: bytesMax,
-      sizeCalculation: ({ known }) => weightOf(known?.cell ?? emptyCell),
-    });
+    this.#cells = new LRUCache({ maxSize: bytesMax, sizeCalculation: ({ weight }) => weight });
   }
 
-  get(name: string): Known | undefined {
+  get(name: string): Kept | undefined {
     return this.#cells.peek(name)?.known;
   }
 
-  keep(name: string, known: Known): void {
+  keep(name: string, given: Kept): void {
     // A copy: the texts in which it was sent hang on the object, and are as large again.
-    this.#cells.set(name, { known: { ...known, cell: { ...known.cell } } });
+    const known = { ...given, cell: { ...given.cell } };
+    const weight = weightOf(known.cell);
+    const entry = this.#cells.get(name);
+    if (entry?.weight === weight) entry.known = known;
+    else this.#cells.set(name, { known, weight });
   }
 
-  /** Its name stays: a `Map` from which one name is deleted again and again looks at each of those holes. */
-  forget(name: string): void {
+  /** Forgets the cell. Its name stays: a `Map` from which one name is deleted again and again looks at each of those holes. */
+  take(name: string): Kept | undefined {
     const entry = this.#cells.peek(name);
-    if (entry) entry.known = undefined;
+    if (!entry) return undefined;
+    const { known } = entry;
+    entry.known = undefined;
+    return known;
   }
 }
 

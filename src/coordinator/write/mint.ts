@@ -16,7 +16,8 @@ import { FencedWrite, OtherArguments, SiblingLimit, siblingCharsMax } from './co
 import type { Minted } from './minted.ts';
 import { patienceFor } from '../patience.ts';
 import type { PlacedKey, Plan, Target } from '../plan.ts';
-import { notAsked, outcomeOf, scatter, type Attempt } from '../scatter.ts';
+import { notAsked, outcomeOf, type Attempt } from '../attempt.ts';
+import { scatter } from '../scatter.ts';
 
 /** What is to be written, and until when. */
 export interface MintRequest {

@@ -100,7 +100,7 @@ export class Minter {
       const group = this.#inTime(line.waiting.splice(0, this.#groupMax(name, line)));
       if (group.length === 0) continue;
       const minting = this.#mintGroup(name, line, group).catch((error: unknown) => {
-        this.#known.forget(name);
+        this.#known.take(name);
         const fault = error instanceof Error ? error : new Error(String(error));
         for (const { reject } of group) reject(fault);
       });

@@ -1,7 +1,7 @@
 import type { Clock } from '../../runtime/clock.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
 import type { Receipt } from '../receipt.ts';
-import { outcomeOf, roundedMs, type Attempt } from '../scatter.ts';
+import { outcomeOf, roundedMs, type Attempt } from '../attempt.ts';
 
 /** The receipt of a write: the replicas that had acknowledged at the moment of the answer. */
 export function writeReceipt(

@@ -84,9 +84,8 @@ export class HintKeeper {
 
   /** Work that a gateway which stops should finish: writes on their way, and hints for them. */
   follow(work: Promise<unknown>): void {
-    const followed = work.catch(() => undefined);
-    const place = this.#open.add(followed);
-    void followed.then(() => this.#open.remove(place));
+    const end = (): void => this.#open.remove(place);
+    const place = this.#open.add(work.then(end, end));
   }
 
   /** Resolves when nothing of it is under way, or after `mostMs`. */
