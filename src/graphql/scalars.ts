@@ -1,4 +1,4 @@
-import { GraphQLError, GraphQLScalarType, Kind, type ValueNode } from 'graphql';
+import { GraphQLError, GraphQLScalarType, Kind, type ValueNode, type VariableNode } from 'graphql';
 import { tooDeep, nestingMax } from './execution/json-variables.ts';
 import { RawJson, stringifyResult } from './execution/raw-json.ts';
 import { parseDateTime } from '../runtime/date-time.ts';
@@ -40,13 +40,13 @@ function literalText(node: ValueNode, variables: Variables, depth: number): stri
       return `[${node.values.map((item) => literalText(item, variables, depth + 1)).join(',')}]`;
     case Kind.OBJECT: {
       // As in GraphQL's own input objects, a member whose variable was not given is left out.
-      const given = node.fields.filter(({ value }) => !isMissing(value, variables));
-      const member = ({ name, value }: (typeof given)[number]): string =>
+      const fields = node.fields.filter(({ value }) => !isMissing(value, variables));
+      const member = ({ name, value }: (typeof fields)[number]): string =>
         `${JSON.stringify(name.value)}:${literalText(value, variables, depth + 1)}`;
-      return `{${given.map(member).join(',')}}`;
+      return `{${fields.map(member).join(',')}}`;
     }
     case Kind.VARIABLE:
-      return stringifyResult(variables?.[node.name.value] ?? null);
+      return stringifyResult(given(node, variables) ?? null);
     case Kind.ENUM:
       throw new GraphQLError(`JSON cannot represent the name ${node.value}: write it as a string`, {
         nodes: node,
@@ -57,7 +57,12 @@ function literalText(node: ValueNode, variables: Variables, depth: number): stri
 function isMissing(node: ValueNode, variables: Variables): boolean {
   // While the document is validated there are no variables yet, and nothing is missing.
   if (node.kind !== Kind.VARIABLE || variables === null || variables === undefined) return false;
-  return variables[node.name.value] === undefined;
+  return given(node, variables) === undefined;
+}
+
+/** A variable may be called `constructor`. */
+function given({ name }: VariableNode, variables: Variables): unknown {
+  return variables && Object.hasOwn(variables, name.value) ? variables[name.value] : undefined;
 }
 
 /**

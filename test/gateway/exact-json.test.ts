@@ -118,6 +118,18 @@ describe('a value comes back letter by letter', () => {
     expect(reply.text).toContain('{"value":{"j":{"n":1.0},"s":"x"}}');
   });
 
+  test.each(['constructor', 'toString', '__proto__'])(
+    'as a literal with the variable %s, which every object inherits, given and not',
+    async (name) => {
+      const stored = async (key: string, variables: string): Promise<string> => {
+        const query = `mutation($${name}: JSON) { put(keyspace: "demo", key: "${key}", value: { a: $${name}, b: [$${name}] }) { entry { current { value } } } }`;
+        return (await send(edge, query, { variables })).text;
+      };
+      expect(await stored(`no-${name}`, '{}')).toContain('{"value":{"b":[null]}}');
+      expect(await stored(name, `{"${name}":1.0}`)).toContain('{"value":{"a":1.0,"b":[1.0]}}');
+    },
+  );
+
   test('any JSON, spaced in any way', async () => {
     const spaced = fc
       .tuple(fc.jsonValue(), fc.integer({ min: 0, max: 3 }))
