@@ -76,7 +76,7 @@ export function encodeRest(
   };
 }
 
-/** With commas between. Most lists have one item, which `join` would copy. */
+/** Texts, none of them empty, with commas between. Most lists have one item, which `join` would copy. */
 function listed<T>(items: readonly T[], textOf: (item: T) => string): string {
   let text = '';
   for (const item of items) text += text === '' ? textOf(item) : `,${textOf(item)}`;
@@ -122,8 +122,8 @@ function markOf({ dot, value, expiresAtMs }: Sibling): string {
 
 /** The members of `SiblingHeader`, in its order. */
 function encodeSibling(sibling: Sibling): string {
-  const { dot, writeId, writtenAtUs, dependencies, past, replaces, earlier, value } = sibling;
-  const { follows, reserves } = sibling;
+  const { dot, writeId, writtenAtUs, value } = sibling;
+  const { dependencies, past, replaces, follows, reserves, earlier } = sibling;
   const text =
     `"dot":[${quoted(dot.actor)},${dot.counter}],"writeId":${quoted(writeId)}` +
     `,"at":"${timeText(writtenAtUs)}","atUs":${writtenAtUs}` +

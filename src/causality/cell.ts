@@ -1,3 +1,4 @@
+import { prepended } from '../runtime/prepended.ts';
 import { withoutReplacedAttempts } from './attempts.ts';
 import { ballotTimeUs } from './ballot.ts';
 import { compareDots, dotName, PI, type Dot } from './dot.ts';
@@ -175,7 +176,7 @@ export const seenNothing: Seen = { context: nothingSeen, writeIds: [] };
 /** What a reader of this cell has seen. */
 export function seenOf(cell: Cell): Seen {
   const register = registerOf(cell);
-  let ids = register ? (register.replaces ?? []).toSpliced(0, 0, register.writeId) : [];
+  let ids = register ? prepended(register.writeId, register.replaces) : [];
   for (const one of shown(cell))
     if (one !== register && one.replaces) ids = ids.concat(one.replaces);
   return { context: pastOf(cell), writeIds: distinct(ids) };

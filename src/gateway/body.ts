@@ -52,23 +52,18 @@ interface Keeper {
  * a body.
  * How long it may take is the server's `requestTimeout`. Errors: `RefusedRequest`, and those of `keeper`.
  */
-export function readBody(
+export async function readBody(
   request: IncomingMessage,
   bytesMax: number,
   keeper: Keeper,
-): string | Promise<string> {
+): Promise<string> {
   const announced = Number(request.headers['content-length'] ?? 0);
   if (announced > bytesMax) throw tooLong(bytesMax);
   // All of it or nothing: half of many bodies would fill the gateway, and none of them could be read.
   if (announced > 0) keeper.grow(announced);
-  // Most bodies come in one piece with their headers.
-  if (
-    announced > 0 &&
-    request.complete &&
-    request.readableLength === announced &&
-    !request.destroyed
-  )
-    return decodeUtf8([request.read() as Buffer]);
+  // Most bodies come with their headers, and so are here when `Intake` begins the request.
+  const isHere = announced > 0 && request.complete && request.readableLength === announced;
+  if (isHere && !request.destroyed) return decodeUtf8([request.read() as Buffer]);
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;

@@ -1,5 +1,6 @@
 import { ballotOf, registerOf, type Cell } from '../causality/cell.ts';
 import { lineId } from '../causality/outcomes.ts';
+import { prepended } from '../runtime/prepended.ts';
 
 /**
  * THE LINE OF BALLOTS that a state descends from: which proposals were carried on, and which were
@@ -22,7 +23,7 @@ const lineageMax = { withVersion: 16, without: 8 };
  */
 export function lineOf(state: Cell): Line {
   const current = registerOf(state);
-  if (current) return (current.lineage ?? []).toSpliced(0, 0, current.dot.counter);
+  if (current) return prepended(current.dot.counter, current.lineage);
   const record = state.outcomes?.get(lineId);
   const ballot = ballotOf(state);
   if (record?.ballot === ballot && record.lineage) return [-ballot, ...record.lineage];

@@ -17,6 +17,7 @@ import {
 } from '../causality/cell.ts';
 import { compareDots, dotName, PI, type Dot } from '../causality/dot.ts';
 import { including, merge, without } from '../causality/version-vector.ts';
+import { prepended } from '../runtime/prepended.ts';
 import { isBefore } from './evidence.ts';
 import { lineageAfter } from './lineage.ts';
 import {
@@ -251,9 +252,7 @@ function withVersion(
     ...(reserves && { reserves }),
   };
   const others = state.siblings.filter((one) => one.dot.actor !== PI);
-  const siblings = others
-    .toSpliced(others.length, 0, register)
-    .sort((a, b) => compareDots(a.dot, b.dot));
+  const siblings = prepended(register, others).sort((a, b) => compareDots(a.dot, b.dot));
   return { ...state, siblings, context: including(state.context, dot) };
 }
 

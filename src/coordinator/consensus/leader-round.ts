@@ -50,7 +50,7 @@ const turnsMax = 8;
  */
 export async function runAtLeader(deps: RunDeps, run: Run): Promise<boolean> {
   const { proposal } = run;
-  const remembered = recall(deps, run.key);
+  const remembered = takeRemembered(deps, run.key);
   if (proposal.group.some(({ alwaysAccepts, operation }) => alwaysAccepts || operation.settle))
     return false;
   const number = await deps.ballots.number();
@@ -129,7 +129,7 @@ async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise
   const { key } = run;
   const { cell, ballot } = step;
   const first = rules.leaderFirst ? await acceptAtLeader(deps, run, turn, cell) : undefined;
-  let attempts: Round<JoinOutcome>['attempts'] = first ? [first] : [];
+  let attempts: readonly Attempt<JoinOutcome>[] = first ? [first] : [];
   if (!first || first.status === 'OK') {
     const promiser = { stored: turn.stored, by: undefined };
     const request = {
@@ -156,7 +156,10 @@ async function order(deps: RunDeps, run: Run, turn: Turn, step: Accept): Promise
   return isOvertaken && !run.isOver ? 'overtaken' : 'failed';
 }
 
-/** A silent leader is waited for only so long that a round without it still has time. */
+/**
+ * A silent leader is waited for only so long that a round without it still has time. No timer is set here: every call
+ * of a replica ends by its deadline.
+ */
 function acceptAtLeader(
   deps: RunDeps,
   run: Run,
@@ -209,7 +212,7 @@ export function rememberReserved(
 }
 
 /** Promises of two topologies are never added up, and other settings may have let ordinary writes through. */
-function recall(
+function takeRemembered(
   { reserved }: RunDeps,
   { ref, epoch, settingsVersion }: PlacedKey,
 ): Known | undefined {

@@ -42,8 +42,8 @@ export async function runProposal(
     if (!proposal.goOn()) return proposal.metRival;
     for (const waiting of proposal.group) waiting.rounds = round;
     try {
-      const unprepared = run.key.lead ? runAtLeader : runOnKept;
-      if ((await unprepared(deps, run)) || (await runRound(deps, run))) return proposal.metRival;
+      const withoutPrepare = run.key.lead ? runAtLeader(deps, run) : runOnKept(deps, run);
+      if ((await withoutPrepare) || (await runRound(deps, run))) return proposal.metRival;
       if (run.isOver) await findAgain(run);
     } catch (error) {
       fail(key, proposal.group, error);
