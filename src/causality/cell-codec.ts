@@ -1,6 +1,5 @@
 import { hash } from 'node:crypto';
 import { memoize } from '../runtime/memoize.ts';
-import { quoted } from '../runtime/quoted.ts';
 import { emptyCell, type Cell, type Dependency, type Reservation, type Sibling } from './cell.ts';
 import { decodeOutcomes, encodeOutcomes } from './outcomes.ts';
 import type { StoredParts } from './stored-parts.ts';
@@ -122,20 +121,19 @@ function markOf({ dot, value, expiresAtMs }: Sibling): string {
 
 /** The members of `SiblingHeader`, in its order. */
 function encodeSibling(sibling: Sibling): string {
-  const { dot, writeId, writtenAtUs, value } = sibling;
-  const { dependencies, past, replaces, follows, reserves, earlier } = sibling;
+  const { dot, writeId, writtenAtUs, dependencies, past, replaces, earlier, value } = sibling;
   const text =
-    `"dot":[${quoted(dot.actor)},${dot.counter}],"writeId":${quoted(writeId)}` +
+    `"dot":[${JSON.stringify(dot.actor)},${dot.counter}],"writeId":${JSON.stringify(writeId)}` +
     `,"at":"${timeText(writtenAtUs)}","atUs":${writtenAtUs}` +
     member('expiresAtMs', sibling.expiresAtMs) +
     (dependencies?.length ? member('after', dependencies.map(storedDependency)) : '') +
     member('afterQuorum', sibling.dependsOnQuorum) +
     member('lineage', sibling.lineage) +
     (past?.size ? member('past', Object.fromEntries(past)) : '') +
-    (replaces?.length ? `,"replaces":[${listed(replaces, quoted)}]` : '') +
+    (replaces?.length ? member('replaces', replaces) : '') +
     member('overtook', sibling.overtook) +
-    (follows ? `,"follows":[${listed(follows, quoted)}]` : '') +
-    (reserves ? `,"reserves":${reservationText(reserves)}` : '') +
+    member('follows', sibling.follows) +
+    member('reserves', sibling.reserves) +
     member(
       'earlier',
       earlier?.map(({ actor, counter }) => [actor, counter] as const),
@@ -143,10 +141,6 @@ function encodeSibling(sibling: Sibling): string {
     member('parts', sibling.parts) +
     (value === null ? ',"deleted":true' : `,"chars":${value.length}`);
   return `{"header":${text.length},${text}${valueMark}${value ?? 'null'}}`;
-}
-
-function reservationText({ ballot, leader, term }: Reservation): string {
-  return `{"ballot":${ballot},"leader":${quoted(leader)},"term":${term}}`;
 }
 
 function member<Name extends keyof SiblingHeader>(name: Name, value: SiblingHeader[Name]): string {

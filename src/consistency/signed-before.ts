@@ -9,7 +9,7 @@ const notedMax = 65_536;
  * the token that the last one was, and signing costs more than all else of a token.
  *
  * Signing is a pure function of the message, so nothing here can be stale. What is signed once only (the
- * tokens of writes) is not kept: a note of four bytes of its signature says whether it came before,
+ * tokens of writes) is not kept: a note of 32 bits made from its signature says whether it came before,
  * as the doorkeeper of TinyLFU has it (Einziger, Friedman, Manes, 2017). Bounded by two generations
  * of so many short messages; what is used stays in the young one.
  */

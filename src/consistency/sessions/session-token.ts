@@ -1,7 +1,6 @@
 import { latestUs } from '../../causality/cell.ts';
 import { encodeVector } from '../../causality/version-vector.ts';
 import { badInput } from '../../errors.ts';
-import { quoted } from '../../runtime/quoted.ts';
 import { policies } from '../policies.ts';
 import type { Sealer } from '../seal.ts';
 import {
@@ -100,7 +99,7 @@ export function encodeFloor(
   { storageName, key, written, read, isPartial }: Floor,
   isOfPartial: boolean,
 ): string {
-  const names = `${quoted(storageName)},${quoted(key)}`;
+  const names = `${JSON.stringify(storageName)},${JSON.stringify(key)}`;
   const isWhole = isOfPartial && !isPartial ? ',1' : '';
   return `[${names},${encodeVector(written)},${encodeVector(read)}${isWhole}]`;
 }

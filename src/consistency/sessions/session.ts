@@ -44,6 +44,7 @@ export function floorOf(
   session: Session,
   at: { storageName: string; key: string },
 ): Floor | undefined {
+  // Most requests bring no session, and need no name built.
   return session.floors.size === 0 ? undefined : session.floors.get(floorName(at));
 }
 
