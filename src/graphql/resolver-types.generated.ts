@@ -137,6 +137,8 @@ export type ChangeEvent = EntryChanged | FeedBookmark | FeedGap;
 /** The replicas as one gateway sees them. */
 export type Cluster = {
   readonly __typename?: 'Cluster';
+  /** How far this gateway's clock is ahead of the median of the replicas' clocks, in milliseconds; negative if behind. Null until measured. */
+  readonly clockSkewMs?: Maybe<Scalars['Float']['output']>;
   /** The topology's number; it grows with every change. */
   readonly epoch: Scalars['Int']['output'];
   /** Which replicas lead the partitions of keyspaces with `replication: LEADER`. */
@@ -227,6 +229,11 @@ export type CreateKeyspaceInput = {
   readonly resolve?: InputMaybe<ResolveRule>;
   /** Where its first ranges are cut, in byte order; only for RANGE. `splitRange` cuts more later. Default: none. */
   readonly splitKeys?: InputMaybe<ReadonlyArray<Scalars['String']['input']>>;
+  /**
+   * Checks each LINEARIZABLE `put` and `delete` against its `context`. A write that would replace an unseen version fails with CONFLICT;
+   * with `conflicts: MERGE` it changes only what differs from what the writer read. Recommended. Default: false.
+   */
+  readonly strictContext?: InputMaybe<Scalars['Boolean']['input']>;
 };
 
 /** A new tenant. */
@@ -262,6 +269,8 @@ export type DeletePayload = {
   readonly __typename?: 'DeletePayload';
   /** The entry after the deletion: versions that the given context had not seen are still there. */
   readonly entry: Entry;
+  /** How many live versions a LINEARIZABLE write replaced although its `context` had not seen them. 0 at other levels. */
+  readonly overwritten: Scalars['Int']['output'];
   /** What this write was really given. */
   readonly receipt: Receipt;
   /** What the session has seen, this write included. */
@@ -489,6 +498,10 @@ export type Keyspace = Node & {
   readonly replicationFactor: Scalars['Int']['output'];
   /** Which value a key in conflict shows. */
   readonly resolve: ResolveRule;
+  /** Whether a LINEARIZABLE write is checked against its `context`, so that it cannot replace a version that the writer has not seen. */
+  readonly strictContext: Scalars['Boolean']['output'];
+  /** The replication factor that a move in progress will reach; null when the factor is not changing. */
+  readonly targetReplicationFactor?: Maybe<Scalars['Int']['output']>;
 };
 
 /** One replica as a leader. */
@@ -618,6 +631,7 @@ export type MutationCommitTopologyArgs = {
 export type MutationCompareAndSetArgs = {
   expect: Expectation;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
+  keepExpiry?: InputMaybe<Scalars['Boolean']['input']>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
   session?: InputMaybe<Scalars['SessionToken']['input']>;
@@ -717,6 +731,7 @@ export type MutationIncrementArgs = {
   by?: Scalars['Float']['input'];
   consistency?: InputMaybe<ConsistencyLevel>;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
+  keepExpiry?: InputMaybe<Scalars['Boolean']['input']>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
   path?: Scalars['String']['input'];
@@ -757,8 +772,10 @@ export type MutationPutArgs = {
   consistency?: InputMaybe<ConsistencyLevel>;
   context?: InputMaybe<Scalars['CausalContext']['input']>;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
+  keepExpiry?: InputMaybe<Scalars['Boolean']['input']>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
+  overwrite?: InputMaybe<Scalars['Boolean']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   sloppy?: InputMaybe<Scalars['Boolean']['input']>;
@@ -830,6 +847,7 @@ export type MutationUpdateArgs = {
   changes: ReadonlyArray<DocumentChange>;
   consistency?: InputMaybe<ConsistencyLevel>;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
+  keepExpiry?: InputMaybe<Scalars['Boolean']['input']>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
   replicas?: InputMaybe<Scalars['Int']['input']>;
@@ -911,8 +929,12 @@ export type PutItem = {
   readonly context?: InputMaybe<Scalars['CausalContext']['input']>;
   /** Names this write, 1 to 128 characters, so that a retry within 10 minutes (30 seconds on a busy key) writes it once. Default: none. */
   readonly idempotencyKey?: InputMaybe<Scalars['String']['input']>;
+  /** Keeps the expiry that the key has; `ttlSeconds` then applies only to a key that does not exist. Default: false. */
+  readonly keepExpiry?: InputMaybe<Scalars['Boolean']['input']>;
   /** 1 to 1024 bytes of well-formed UTF-8, no NUL. */
   readonly key: Scalars['String']['input'];
+  /** Also replaces whatever a read at the write's level finds, as `delete` without a context does. Default: false. */
+  readonly overwrite?: InputMaybe<Scalars['Boolean']['input']>;
   /** Seconds until the value expires, at least 1. Default: the keyspace's `defaultTtlSeconds`. */
   readonly ttlSeconds?: InputMaybe<Scalars['Int']['input']>;
   /** At most the keyspace's `maxValueBytes`. */
@@ -933,6 +955,8 @@ export type PutPayload = {
   readonly __typename?: 'PutPayload';
   /** The entry after the write, conflicts included: a conflict is data, not an error. */
   readonly entry: Entry;
+  /** How many live versions a LINEARIZABLE write replaced although its `context` had not seen them. 0 at other levels. */
+  readonly overwritten: Scalars['Int']['output'];
   /** What this write was really given. */
   readonly receipt: Receipt;
   /** What the session has seen, this write included. */
@@ -950,6 +974,8 @@ export type PutResult = {
   readonly error?: Maybe<ItemError>;
   /** The item's key. */
   readonly key: Scalars['String']['output'];
+  /** How many live versions a LINEARIZABLE write replaced although its `context` had not seen them. 0 at other levels; null if the write failed. */
+  readonly overwritten?: Maybe<Scalars['Int']['output']>;
   /** What this write was really given. */
   readonly receipt?: Maybe<Receipt>;
   /** Names the write: for `awaitReplication`, or, where its outcome is UNKNOWN, for `resolveWrite`. */
@@ -1221,6 +1247,8 @@ export type ReplicaInfo = {
   readonly __typename?: 'ReplicaInfo';
   /** Those of them whose data is still being copied to it. */
   readonly arrivingPartitions: ReadonlyArray<Scalars['Int']['output']>;
+  /** How far its clock is ahead of the median of all replicas' clocks, in milliseconds; negative if behind. Null until measured. */
+  readonly clockSkewMs?: Maybe<Scalars['Float']['output']>;
   /** Which partitions those are, from 0, ascending: of keyspaces of CONSISTENT_HASH with the usual number of copies. */
   readonly heldPartitions: ReadonlyArray<Scalars['Int']['output']>;
   /** The replica's name in the configuration. */
@@ -1400,6 +1428,8 @@ export type Sibling = {
   readonly deleted: Scalars['Boolean']['output'];
   /** The version's name, `actor:counter`. */
   readonly dot: Scalars['String']['output'];
+  /** When this version expires; null if it does not. */
+  readonly expiresAt?: Maybe<Scalars['DateTime']['output']>;
   /** The value, exactly as it was sent. */
   readonly value?: Maybe<Scalars['JSON']['output']>;
   /** When it was written, by the clock of the gateway that wrote it. */
@@ -1561,6 +1591,11 @@ export type UpdateKeyspaceInput = {
   readonly replicationFactor?: InputMaybe<Scalars['Int']['input']>;
   /** Which value a key in conflict shows; only with `conflicts: SIBLINGS`. Default: stays. */
   readonly resolve?: InputMaybe<ResolveRule>;
+  /**
+   * Checks each LINEARIZABLE `put` and `delete` against its `context`. A write that would replace an unseen version fails with CONFLICT;
+   * with `conflicts: MERGE` it changes only what differs from what the writer read. Recommended. Default: unchanged.
+   */
+  readonly strictContext?: InputMaybe<Scalars['Boolean']['input']>;
 };
 
 /** What to change of a tenant. */
@@ -1917,6 +1952,7 @@ export type ChangeEventResolvers<ContextType = RequestContext, ParentType extend
 };
 
 export type ClusterResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Cluster'] = ResolversParentTypes['Cluster']> = {
+  clockSkewMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   epoch?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   leaders?: Resolver<ResolversTypes['Leaders'], ParentType, ContextType>;
   partitions?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -1953,6 +1989,7 @@ export type DeleteManyPayloadResolvers<ContextType = RequestContext, ParentType 
 
 export type DeletePayloadResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['DeletePayload'] = ResolversParentTypes['DeletePayload']> = {
   entry?: Resolver<ResolversTypes['Entry'], ParentType, ContextType>;
+  overwritten?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   receipt?: Resolver<ResolversTypes['Receipt'], ParentType, ContextType>;
   session?: Resolver<ResolversTypes['SessionToken'], ParentType, ContextType>;
   writeId?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
@@ -2069,6 +2106,8 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   replication?: Resolver<ResolversTypes['Replication'], ParentType, ContextType>;
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   resolve?: Resolver<ResolversTypes['ResolveRule'], ParentType, ContextType>;
+  strictContext?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  targetReplicationFactor?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
 };
 
@@ -2140,6 +2179,7 @@ export type PutManyPayloadResolvers<ContextType = RequestContext, ParentType ext
 
 export type PutPayloadResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['PutPayload'] = ResolversParentTypes['PutPayload']> = {
   entry?: Resolver<ResolversTypes['Entry'], ParentType, ContextType>;
+  overwritten?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   receipt?: Resolver<ResolversTypes['Receipt'], ParentType, ContextType>;
   session?: Resolver<ResolversTypes['SessionToken'], ParentType, ContextType>;
   writeId?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
@@ -2149,6 +2189,7 @@ export type PutResultResolvers<ContextType = RequestContext, ParentType extends 
   entry?: Resolver<Maybe<ResolversTypes['Entry']>, ParentType, ContextType>;
   error?: Resolver<Maybe<ResolversTypes['ItemError']>, ParentType, ContextType>;
   key?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  overwritten?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   receipt?: Resolver<Maybe<ResolversTypes['Receipt']>, ParentType, ContextType>;
   writeId?: Resolver<Maybe<ResolversTypes['ID']>, ParentType, ContextType>;
 };
@@ -2208,6 +2249,7 @@ export type ReceiptResolvers<ContextType = RequestContext, ParentType extends Re
 
 export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ReplicaInfo'] = ResolversParentTypes['ReplicaInfo']> = {
   arrivingPartitions?: Resolver<ReadonlyArray<ResolversTypes['Int']>, ParentType, ContextType>;
+  clockSkewMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   heldPartitions?: Resolver<ReadonlyArray<ResolversTypes['Int']>, ParentType, ContextType>;
   id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
   incarnation?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
@@ -2267,6 +2309,7 @@ export interface SessionTokenScalarConfig extends GraphQLScalarTypeConfig<Resolv
 export type SiblingResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Sibling'] = ResolversParentTypes['Sibling']> = {
   deleted?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   dot?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  expiresAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
   value?: Resolver<Maybe<ResolversTypes['JSON']>, ParentType, ContextType>;
   writtenAt?: Resolver<ResolversTypes['DateTime'], ParentType, ContextType>;
 };

@@ -47,6 +47,7 @@ export const entryResolvers: Pick<
     deleted: ({ value }) => value === null,
     dot: ({ dot }) => dotName(dot),
     writtenAt: ({ writtenAtUs }) => timeText(writtenAtUs / 1000),
+    expiresAt: ({ expiresAtMs }) => (expiresAtMs === undefined ? null : timeText(expiresAtMs)),
   },
   Receipt: {
     level: ({ level }) => level ?? null,
