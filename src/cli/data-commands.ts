@@ -1,30 +1,7 @@
-import {
-  apiKey,
-  configFile,
-  dataDir,
-  gateway,
-  help,
-  level,
-  levelNames,
-  type CommandSpec,
-} from './options.ts';
+import { bounds, data } from './data-options.ts';
+import { configFile, dataDir, help, type CommandSpec } from './options.ts';
+import { transferCommands } from './transfer-commands.ts';
 
-/** What every command for data takes. */
-const data = {
-  url: gateway.url,
-  'api-key': { ...apiKey, help: 'better in QUORATE_API_KEY, where no list of processes shows it' },
-  level: {
-    value: 'LEVEL',
-    help: `${level}; default: that of the keyspace`,
-    choices: levelNames,
-  },
-  session: {
-    value: 'FILE',
-    help: 'a file that keeps what you have seen from command to command (QUORATE_SESSION)',
-  },
-  'timeout-ms': gateway['timeout-ms'],
-  json: { help: 'print a line of JSON, as where no terminal reads' },
-} as const;
 const file = {
   value: 'FILE',
   help: 'read the value from a file; "-" is standard input, which is read where no value is given',
@@ -34,11 +11,6 @@ const ttl = { value: 'SECONDS', help: 'until the value expires' } as const;
 const context = {
   value: 'CONTEXT',
   help: 'what you have seen of the key, from the JSON of an earlier answer',
-} as const;
-const bounds = {
-  prefix: { value: 'TEXT', help: 'only keys that begin with it' },
-  from: { value: 'KEY', help: 'the first key, itself included' },
-  to: { value: 'KEY', help: 'the end, itself excluded' },
 } as const;
 const answers =
   'Exit codes, beside 0, 1 and 2: 3 the key does not exist · 4 it has several versions.';
@@ -139,73 +111,7 @@ export const dataCommands = {
       'It goes on by itself where it was when the gateway restarts or the connection is lost.',
     ],
   },
-  export: {
-    summary: 'write the keys of a keyspace to a file, as JSON Lines or for a spreadsheet',
-    takes: 'KEYSPACE [FILE]',
-    options: {
-      format: {
-        value: 'FORMAT',
-        help: 'json (a line for each key) or csv; default: what the name of FILE ends with, or json',
-        choices: ['json', 'csv'],
-      },
-      ...bounds,
-      delimiter: {
-        value: 'CHAR',
-        help: 'of csv: "," (default), ";" for spreadsheets with a decimal comma, "|" or tab',
-      },
-      resume: { help: 'go on with an export to FILE that was cut off' },
-      url: data.url,
-      'api-key': data['api-key'],
-      level: data.level,
-      'timeout-ms': data['timeout-ms'],
-      help,
-    },
-    notes: [
-      'FILE appears when it is whole; until then it is FILE.part. Without FILE, it is standard output.',
-      'Exit code 4: csv, and some keys had several versions, of which it has the newest.',
-    ],
-  },
-  import: {
-    summary: 'bring keys to what a file says: JSON or CSV, as programs and spreadsheets save it',
-    takes: 'KEYSPACE [FILE]',
-    options: {
-      format: {
-        value: 'FORMAT',
-        help: 'json or csv; default: what the file begins like',
-        choices: ['json', 'csv'],
-      },
-      key: {
-        value: 'COLUMN',
-        help: 'the column or member that holds the key; the whole row becomes the value',
-      },
-      text: {
-        value: 'A,B',
-        help: 'of csv: columns whose cells are texts, whatever they look like',
-      },
-      decimal: {
-        value: 'SIGN',
-        help: 'of csv: comma or point, where numbers such as 1,234 may mean two things',
-        choices: ['comma', 'point'],
-      },
-      dates: {
-        value: 'ORDER',
-        help: 'of csv: dmy, mdy or ymd, where dates are not as in ISO 8601; text keeps them',
-        choices: ['dmy', 'mdy', 'ymd', 'text'],
-      },
-      encoding: { value: 'NAME', help: 'such as windows-1252; default: UTF-8 or UTF-16' },
-      skip: { value: 'N', help: 'begin behind the first N rows, which are stored already' },
-      url: data.url,
-      'api-key': data['api-key'],
-      level: data.level,
-      'timeout-ms': data['timeout-ms'],
-      json: data.json,
-      help,
-    },
-    notes: [
-      'A row has "key" and "value", and "expiresAt" if it has. Repeated, an import writes only what is',
-      'not as the file says. Ctrl-C finishes what is under way, and says how to go on.',
-    ],
-  },
+  ...transferCommands,
   backup: {
     summary: 'write all that a cluster or a tenant holds to one file, while it serves',
     takes: 'FILE',
