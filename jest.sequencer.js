@@ -1,77 +1,53 @@
-/** Those that take longest come first, and longest first, so that no worker is left alone with one at the end. */
-const slowest = [
-  'integration/package-install',
-  'integration/dev-command',
-  'integration/shutdown',
-  'integration/soak-short',
-  'integration/console',
-  'integration/serve-follows',
-  'simulation/simulation',
-  'integration/shop',
-  'integration/anti-entropy',
-  'integration/upgrade',
-  'integration/moved-databases',
-  'integration/comeback',
-  'integration/expiry',
-  'integration/topology',
-  'integration/small-heap',
-  'integration/one-grows',
-  'integration/identity',
-  'integration/edge-graphiql',
-  'integration/apollo-session-browser',
-  'integration/incarnations',
-  'integration/hints',
-  'integration/workers',
-  'integration/explorers',
-  'integration/ranges',
-  'integration/two-gateways',
-  'integration/levels',
-  'integration/changes',
-  'integration/outcomes',
-  'integration/apollo-resume',
-  'integration/quotas',
-  'local-cluster/embedded',
-  'integration/distant-replicas',
-  'integration/react-hooks',
-  'integration/lost-majority',
-  'simulation/controls',
-  'gateway/unusual-arguments',
-];
+import { longFiles, slowFiles } from './jest.suites.js';
+
+/** @typedef {{ readonly path: string }} Test */
+
+const isFile = (path, name) => path.endsWith(`/test/${name}.test.ts`);
+const isSlow = (path) =>
+  path.endsWith('.slow.test.ts') || slowFiles.some((name) => isFile(path, name));
+
+const suites = {
+  fast: (path) => !isSlow(path),
+  slow: isSlow,
+  full: () => true,
+};
 
 /**
- * A clone that has never been tested has no record of how long each file takes: jest would go by their
- * sizes.
+ * Selects the files of the suite that QUORATE_TEST_SUITE names, and starts the longest first. The default suite is
+ * `fast`, or `full` when the command line names files: `npm test -- PATH` also runs a slow file.
  */
-export default class SlowestFirst {
-  /**
-   * @template {{ readonly path: string }} Test
-   * @param {readonly Test[]} tests
-   * @returns {readonly Test[]}
-   */
-  sort(tests) {
-    return tests.toSorted((a, b) => placeOf(a.path) - placeOf(b.path));
+export default class SuiteSequencer {
+  #includes;
+
+  constructor({ globalConfig }) {
+    const hasPaths = globalConfig.testPathPatterns.isSet();
+    const suite = process.env.QUORATE_TEST_SUITE || (hasPaths ? 'full' : 'fast');
+    if (!Object.hasOwn(suites, suite))
+      throw new Error(`QUORATE_TEST_SUITE must be fast, slow or full; got "${suite}".`);
+    this.#includes = suites[suite];
   }
 
-  /**
-   * @template {{ readonly path: string }} Test
-   * @param {readonly Test[]} tests
-   * @returns {readonly Test[]}
-   */
+  /** @param {readonly Test[]} tests */
+  sort(tests) {
+    return tests
+      .filter(({ path }) => this.#includes(path))
+      .toSorted((a, b) => rank(a.path) - rank(b.path) || (a.path < b.path ? -1 : 1));
+  }
+
+  /** @param {readonly Test[]} tests */
   allFailedTests(tests) {
     return tests;
   }
 
   cacheResults() {
-    // nothing is remembered: the order is the one above
+    // The order does not depend on earlier runs.
   }
 }
 
-/**
- * @param {string} path
- * @returns {number}
- */
-function placeOf(path) {
-  const found = slowest.findIndex((name) => path.endsWith(`/${name}.test.ts`));
-  if (found >= 0) return found;
-  return slowest.length + (path.includes('/integration/') ? 0 : 1);
+function rank(path) {
+  const listed = [...slowFiles, ...longFiles];
+  const index = listed.findIndex((name) => isFile(path, name));
+  if (index >= 0) return index;
+  if (isSlow(path)) return slowFiles.length - 0.5;
+  return listed.length + (path.includes('/test/integration/') ? 0 : 1);
 }

@@ -1,63 +1,62 @@
 /**
- * Reads what jest reported: `again REPORT` prints the files that failed, one a line, when they are few enough to be run again;
- * `close REPORT SECOND STEPS_FAILED JEST_FAILED` prints the closing line, and ends with 1 when anything failed or nothing ran.
- *
- * Why there is a second run, and its bounds: docs/testing.md.
+ * Prints the summary of a CI run: `close.ts STEPS_FAILED [REPORT JEST_EXIT_CODE]...`, with one pair for each Jest run.
+ * The last line is "N passed, N failed". Exits with 1 when anything failed or no test passed.
  */
 import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
 
 interface FileReport {
   readonly name: string;
   readonly status: string;
-  readonly assertionResults: readonly { readonly status: string }[];
+  readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
 }
 
-const mostRunAgain = 3;
+interface Outcome {
+  readonly status: string;
+  readonly title: string;
+}
 
-function filesOf(path: string): readonly FileReport[] | undefined {
+function readReport(path: string): readonly FileReport[] | undefined {
   try {
-    const { testResults } = JSON.parse(readFileSync(path, 'utf8')) as { testResults: FileReport[] };
-    return testResults;
+    return (JSON.parse(readFileSync(path, 'utf8')) as { testResults: FileReport[] }).testResults;
   } catch {
     return undefined;
   }
 }
 
-const hasFailed = ({ status }: FileReport): boolean => status === 'failed';
+const failure = (title: string): Outcome => ({ status: 'failed', title });
+const hasFailed = ({ status }: { status: string }): boolean => status === 'failed';
 
-/** A file that could not even be loaded has no tests to count: it counts as one failed. */
-const isUnloaded = (file: FileReport): boolean =>
-  hasFailed(file) && !file.assertionResults.some(({ status }) => status === 'failed');
-
-function count(files: readonly FileReport[], wanted: string): number {
-  return files
-    .flatMap(({ assertionResults }) => assertionResults)
-    .filter(({ status }) => status === wanted).length;
+/** A file that fails outside its tests, for example while it loads, counts as one failure. */
+function outcomesOfFile(file: FileReport): readonly Outcome[] {
+  const path = relative(process.cwd(), file.name);
+  const tests = file.assertionResults.map(({ status, fullName }) => ({
+    status,
+    title: `${path}: ${fullName}`,
+  }));
+  return hasFailed(file) && !tests.some(hasFailed) ? [...tests, failure(path)] : tests;
 }
 
-function again(path = ''): void {
-  const failed = (filesOf(path) ?? []).filter(hasFailed);
-  if (failed.length <= mostRunAgain) for (const { name } of failed) console.log(name);
+/** A run without a report, or one that fails although all its tests passed, counts as one failure. */
+function outcomesOfRun(path: string, exitCode: string | undefined): readonly Outcome[] {
+  const outcomes = readReport(path)?.flatMap(outcomesOfFile);
+  if (!outcomes) return [failure('Jest wrote no report')];
+  if (exitCode === '0' || outcomes.some(hasFailed)) return outcomes;
+  return [...outcomes, failure(`Jest exited with code ${exitCode ?? 'unknown'}`)];
 }
 
-function close([path = '', secondPath = '', stepsFailed = '0', jestFailed = '0']: string[]): void {
-  const first = filesOf(path);
-  if (!first) console.log('jest wrote no report');
-  const second = filesOf(secondPath) ?? [];
-  const files = (first ?? []).map((file) => second.find(({ name }) => name === file.name) ?? file);
-  for (const { name } of second.filter((file) => !hasFailed(file)))
-    console.log(`flaky: ${name} failed among the others and passed alone`);
-  const passed = count(files, 'passed');
-  const skipped = count(files, 'pending');
-  const testsFailed = count(files, 'failed') + files.filter(isUnloaded).length;
-  // When jest says that it failed and its reports do not say where, that is one failure too.
-  const failed = Math.max(testsFailed, Number(jestFailed)) + Number(stepsFailed);
-  if (skipped > 0) console.log(`${skipped} skipped`);
-  if (passed === 0) console.log('no test passed');
-  console.log(`${passed} passed, ${failed} failed`);
-  process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
-}
+const [, , stepsFailed = '0', ...runs] = process.argv;
+const outcomes = runs.flatMap((path, index) =>
+  index % 2 === 0 ? outcomesOfRun(path, runs[index + 1]) : [],
+);
+const failures = outcomes.filter(hasFailed);
+const skipped = outcomes.filter(({ status }) => status !== 'passed' && status !== 'failed');
+const passed = outcomes.length - failures.length - skipped.length;
+const failed = failures.length + Number(stepsFailed);
 
-const [, , act, ...args] = process.argv;
-if (act === 'again') again(args[0]);
-else close(args);
+for (const { title } of skipped) console.log(`skipped: ${title}`);
+for (const { title } of failures) console.log(`failed: ${title}`);
+if (skipped.length > 0) console.log(`${skipped.length} skipped`);
+if (passed === 0) console.log('no test passed');
+console.log(`${passed} passed, ${failed} failed`);
+process.exitCode = failed === 0 && passed > 0 ? 0 : 1;

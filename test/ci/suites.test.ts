@@ -1,0 +1,35 @@
+import { existsSync, globSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { afterEach, expect, test } from '@jest/globals';
+import SuiteSequencer from '../../jest.sequencer.js';
+import { longFiles, slowFiles } from '../../jest.suites.js';
+
+const all = globSync('test/**/*.test.ts').map((path) => resolve(path));
+const original = process.env['QUORATE_TEST_SUITE'] ?? '';
+afterEach(() => void (process.env['QUORATE_TEST_SUITE'] = original));
+
+function filesOf(suite: string, hasPaths = false): string[] {
+  process.env['QUORATE_TEST_SUITE'] = suite;
+  const globalConfig = { testPathPatterns: { isSet: () => hasPaths } };
+  const tests = all.map((path) => ({ path }));
+  return new SuiteSequencer({ globalConfig }).sort(tests).map(({ path }) => path);
+}
+
+test('"npm test" and "npm run test:slow" together run every file exactly once', () => {
+  expect([...filesOf(''), ...filesOf('slow')].toSorted()).toEqual(all.toSorted());
+  expect(filesOf('full').toSorted()).toEqual(all.toSorted());
+  expect(filesOf('').filter((path) => path.endsWith('.slow.test.ts'))).toEqual([]);
+});
+
+test('a slow file runs when the command line names it', () => {
+  expect(filesOf('', true)).toContain(resolve('test/simulation/controls.test.ts'));
+});
+
+test('an unknown suite is refused', () => {
+  expect(() => filesOf('quick')).toThrow('must be fast, slow or full; got "quick"');
+});
+
+test('every listed file exists', () => {
+  const listed = [...slowFiles, ...longFiles];
+  expect(listed.filter((name) => !existsSync(`test/${name}.test.ts`))).toEqual([]);
+});
