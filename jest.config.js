@@ -16,6 +16,9 @@ export default {
       },
     ],
   },
+  moduleNameMapper: { '^fast-check$': '<rootDir>/test/support/jest/seeded-fast-check.ts' },
+  setupFilesAfterEnv: ['<rootDir>/test/support/jest/seed-randomness.ts'],
+  reporters: ['default', '<rootDir>/test/support/jest/print-seed.js'],
   testEnvironment: '<rootDir>/jest.environment.js',
   // Starting real databases is slow on a small machine; a pure test that needs a minute has a bug of its own.
   testTimeout: 60_000,

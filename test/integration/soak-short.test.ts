@@ -7,6 +7,7 @@ import { checkLinearizable } from '../simulation/checkers/linearizable.ts';
 import { checkQuorum } from '../simulation/checkers/quorum.ts';
 import type { Operation } from '../simulation/history.ts';
 import { runSoak, type SoakResult } from '../soak/soak.ts';
+import { runSeed as seed } from '../support/seed.ts';
 
 /** Those that are over in seconds; replaced and full disks have tests of their own. */
 const kinds = [
@@ -23,7 +24,6 @@ const kinds = [
 describe('a short soak', () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-soak-test-'));
   const file = join(directory, 'history.jsonl');
-  const seed = Number(process.env['QUORATE_TEST_SEED'] ?? Date.now() % 1_000_000);
   let result: SoakResult;
   let history: readonly Operation[];
 

@@ -7,13 +7,13 @@ import { seededRandom } from '../../src/runtime/random.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { allWell, eventually, openStore, pause } from '../support/store.ts';
 import { lostWrites, type Acknowledged, type History } from '../consistency/lost-writes.ts';
+import { runSeed as seed } from '../support/seed.ts';
 
 const me = { tenant: 'acme' };
 const clients = 64;
 const keys = Array.from({ length: 200 }, (_, nth) => `key-${String(nth).padStart(3, '0')}`);
 /** 20 s shows more; 6 s are enough to see a replica go and come back. */
 const durationMs = Number(process.env['QUORATE_TEST_CHURN_MS'] ?? 6_000);
-const seed = Number(process.env['QUORATE_TEST_SEED'] ?? Date.now() % 1_000_000);
 
 let cluster: TestCluster;
 let gateways: readonly AssembledStore[];

@@ -1,8 +1,10 @@
 import { writeFileSync } from 'node:fs';
+import { runSeed } from '../support/seed.ts';
 import { catchControl, scenarioNamed, type CaughtControl } from './catch.ts';
 import { controls, type Control } from './controls/controls.ts';
 import { printHistory } from './history.ts';
 import { parseOptions, usage, type Options } from './options.ts';
+import { findPin, pinKey, readPins, writePins } from './pins.ts';
 import { Progress, type Output } from './progress.ts';
 import { runScenario, type RunOptions, type RunResult } from './run.ts';
 import type { Scenario } from './scenario.ts';
@@ -16,11 +18,12 @@ const output: Output = {
 };
 
 async function main(): Promise<boolean> {
-  const options = parseOptions(process.argv.slice(2), 1 + (Date.now() % 1_000_000));
+  const options = parseOptions(process.argv.slice(2), runSeed);
   if (options.help) {
     output.write(usage);
     return true;
   }
+  if (options.pin) return pinControls(options);
   if (options.controls) return runControls(options);
   if (options.table) {
     output.write(`${markdownTable([])}\n`);
@@ -83,15 +86,42 @@ async function explain(
   );
 }
 
-/** Breaks the product on purpose, control by control; every one must be caught within its bound. */
-async function runControls(options: Options): Promise<boolean> {
-  const { control: name } = options;
+function chosenControls({ control: name, scenario }: Options): readonly Control[] {
   const chosen = controls.filter(
     (control) =>
       (name === undefined || control.name.includes(name)) &&
-      (options.scenario ?? control.scenario) === control.scenario,
+      (scenario ?? control.scenario) === control.scenario,
   );
   if (chosen.length === 0) throw new Error(`there is no control "${name ?? ''}"`);
+  return chosen;
+}
+
+/** Updates pins.json after each control, so an interrupted search keeps its results. Drops the pins of removed controls. */
+async function pinControls(options: Options): Promise<boolean> {
+  const keys = controls.map(pinKey);
+  const pins = Object.fromEntries(Object.entries(readPins()).filter(([key]) => keys.includes(key)));
+  const chosen = chosenControls(options);
+  let failed = 0;
+  for (const control of chosen) {
+    const key = pinKey(control);
+    try {
+      const seed = await findPin(control, pins[key]);
+      if (seed !== pins[key]) output.write(`${key}: ${pins[key] ?? 'no pin'} -> ${seed}\n`);
+      pins[key] = seed;
+    } catch (error) {
+      failed += 1;
+      output.write(`${key}: FAILED. ${error instanceof Error ? error.message : String(error)}\n`);
+    }
+    writePins(pins);
+  }
+  output.write(`${chosen.length - failed} of ${chosen.length} controls pinned\n`);
+  return failed === 0;
+}
+
+/** Breaks the product on purpose, control by control; every one must be caught within its bound. */
+async function runControls(options: Options): Promise<boolean> {
+  const { control: name } = options;
+  const chosen = chosenControls(options);
   const [only] = chosen;
   if (only && options.operationsMax !== undefined) return replay(only, options);
   const firstSeed = name === undefined && options.runs > 1 ? 1 : options.seed;

@@ -10,6 +10,7 @@ export interface Options {
   readonly controls: boolean;
   /** One control, by the words of its name. */
   readonly control: string | undefined;
+  readonly pin: boolean;
   readonly table: boolean;
   readonly history: string | undefined;
   readonly trace: string | undefined;
@@ -20,11 +21,12 @@ export interface Options {
 export const usage = `npm run simulate -- [options]
 
   --scenario NAME    one scenario; without it, all of them (--all says so too)
-  --seed N           the first seed; without it, one that is chosen now, and printed
+  --seed N           the first seed; the default is QUORATE_TEST_SEED, or 1
   --runs N           how many seeds (100)
   --operations N     no operation after the N-th: the shorter run that a failure prints
   --controls         break the product on purpose, and see each breach caught
   --control NAME     only the controls whose name contains NAME; with --seed, that one run
+  --pin              find a new seed for each control whose pin is stale or missing, and update pins.json
   --table            the table of promises, checkers and controls, as Markdown
   --history FILE     the history of the last run, as JSON lines
   --trace FILE       everything that happened in the last run
@@ -46,6 +48,7 @@ export function parseOptions(args: readonly string[], chosenSeed: number): Optio
       trace: text,
       all: flag,
       controls: flag,
+      pin: flag,
       table: flag,
       help: flag,
     },
@@ -59,6 +62,7 @@ export function parseOptions(args: readonly string[], chosenSeed: number): Optio
     operationsMax: count('operations', values.operations),
     controls: values.controls === true || values.control !== undefined,
     control: values.control,
+    pin: values.pin === true,
     table: values.table === true,
     history: values.history,
     trace: values.trace,

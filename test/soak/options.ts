@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 
+import { runSeed } from '../support/seed.ts';
 import { allFaultKinds, type FaultKind } from './fault-sorts.ts';
 
 /** What a soak is asked for. */
@@ -26,7 +27,7 @@ export const usage = `npm run soak -- [options]
 
   --minutes N      how long clients work (default 2)
   --operations N   stop earlier, after so many operations; fewer than that is a failure
-  --seed N         seed of workload and faults (default: by chance; it is printed)
+  --seed N         seed of workload and faults (default: QUORATE_TEST_SEED, or 1)
   --history FILE   write every operation to FILE, one JSON object a line
   --clients N      clients at the same time (default 24)
   --fast           Postgres without fsync
@@ -57,7 +58,7 @@ export function readOptions(args: readonly string[]): SoakOptions {
   return {
     minutes: positive('minutes', values.minutes),
     operations: operations === undefined ? undefined : whole('operations', operations),
-    seed: seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole('seed', seed),
+    seed: seed === undefined ? runSeed : whole('seed', seed),
     history,
     clients: whole('clients', values.clients),
     quiet,

@@ -1,0 +1,11 @@
+import { expect } from '@jest/globals';
+import { scenarioNamed } from './catch.ts';
+import { runScenario } from './run.ts';
+
+/** Runs the intact product in one scenario. A failure shows the command that reproduces it. */
+export async function expectNoViolation(name: string, seed: number): Promise<void> {
+  const { violations, operations } = await runScenario(scenarioNamed(name), { seed });
+  const command = `npm run simulate -- --scenario ${name} --seed ${seed}`;
+  expect({ command, violations }).toEqual({ command, violations: [] });
+  expect(operations).toBeGreaterThan(20);
+}

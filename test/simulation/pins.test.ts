@@ -1,0 +1,48 @@
+import { expect, jest, test } from '@jest/globals';
+import { scenarioNamed } from './catch.ts';
+import { controls } from './controls/controls.ts';
+import { checkPin, findPin, pinKey, readPins } from './pins.ts';
+import { scenarios } from './scenarios.ts';
+
+const control = controls.find(({ scenario }) => scenario === 'one-lww')!;
+
+// Where data moves the checkers are those of the same storm without that.
+test('every scenario has a control', () => {
+  const covered = new Set(
+    controls.map(({ scenario }) => scenario.replace(/-(moving|cutting)$/, '')),
+  );
+  const names = new Set(scenarios.map(({ name }) => name.replace(/-(moving|cutting)$/, '')));
+  expect([...covered].toSorted()).toEqual([...names].toSorted());
+});
+
+test('every control has its own pin (to update them: npm run simulate -- --pin)', () => {
+  expect(Object.keys(readPins()).toSorted()).toEqual(controls.map(pinKey).toSorted());
+});
+
+test('a stale pin fails after one run, and names the command that finds a new one', async () => {
+  const defects = jest.fn(() => ({}));
+  await expect(checkPin({ ...control, defects }, 1)).rejects.toThrow(
+    /^Stale pin: seed 1 .*"npm run simulate -- --pin"/,
+  );
+  expect(defects).toHaveBeenCalledTimes(1);
+  await expect(checkPin(control, undefined)).rejects.toThrow('has no pinned seed');
+});
+
+test('the search keeps a pin that works, and stops at the bound of the control', async () => {
+  const pin = readPins()[pinKey(control)];
+  expect(await findPin(control, pin)).toBe(pin);
+  const harmless = { ...control, within: 2, defects: () => ({}) };
+  await expect(findPin(harmless, undefined)).rejects.toThrow('No seed from 1 to 2 catches');
+});
+
+test('a seed on which the intact product fails too is reported, not pinned', async () => {
+  const check = jest
+    .spyOn(scenarioNamed(control.scenario), 'check')
+    .mockReturnValue(['a lost write']);
+  try {
+    await expect(checkPin(control, 999)).rejects.toThrow('The intact product fails: a lost write');
+    await expect(findPin(control, 999)).rejects.toThrow('--scenario one-lww --seed 999');
+  } finally {
+    check.mockRestore();
+  }
+});
