@@ -62,7 +62,21 @@ export default defineConfig(
   {
     // Tests state facts: an index they have just made is there, and a failing one says so itself.
     files: ['test/**/*.ts'],
-    rules: { '@typescript-eslint/no-non-null-assertion': 'off' },
+    rules: {
+      '@typescript-eslint/no-non-null-assertion': 'off',
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector:
+            ":matches(CallExpression[callee.name='test'], CallExpression[callee.callee.object.name='test']) > :function > BlockStatement > IfStatement:first-child > ReturnStatement[argument=null]",
+          message: 'A test that returns early is reported as passed. Use test.skip or browserTest.',
+        },
+        {
+          selector: "MemberExpression[object.name='jest'][property.name='retryTimes']",
+          message: 'A retry hides a rare failure. Fix the cause.',
+        },
+      ],
+    },
   },
   { files: ['*.{js,ts}', '.ci/*.ts', 'bench/**', 'examples/**'], rules: { 'no-console': 'off' } },
   {

@@ -83,7 +83,7 @@ const wholeOf = ({ tenant, storageName }: { tenant: string; storageName: string 
 describe.each([
   ['memory', memory],
   ['postgres', postgres],
-] as const)('the change log of a %s replica', (_, open) => {
+] as const)('the change log of a %s replica', (kind, open) => {
   const random = seededRandom(3);
   let subject: Subject;
   let begin: ChangePosition;
@@ -211,8 +211,10 @@ describe.each([
     expect(of(read, new Set([lost]))).toEqual([]);
   });
 
-  test('what was logged without a token comes, whichever keys are followed', async () => {
-    if (!(await subject.forgetTokens('x'))) return;
+  // Only Postgres can hold log rows that an earlier version wrote.
+  const onPostgres = kind === 'postgres' ? test : test.skip;
+  onPostgres('what was logged without a token comes, whichever keys are followed', async () => {
+    expect(await subject.forgetTokens('x')).toBe(true);
     const read = await readAll({ ranges: [], singles: { keyspaces, sieve: new Uint8Array(64) } });
     expect(read).toEqual(all.filter((line) => line.split('\0')[1] === 'x'));
   });

@@ -55,7 +55,7 @@ function cellOf(...siblings: Sibling[]): Cell {
 describe.each([
   { name: 'memory', open: memory },
   { name: 'Postgres', open: postgres },
-])('the history of a write in $name', ({ open }) => {
+])('the history of a write in $name', ({ name, open }) => {
   let subject: Subject;
   let keys = 0;
   let ref: CellRef;
@@ -130,11 +130,12 @@ describe.each([
     expect(cell.outcomes?.get(settlementId('w0'))).toEqual(record);
   });
 
-  test('is not complete once the log was trimmed after the write began', async () => {
-    if (!subject.trim) return;
+  // The log of the memory replica is never trimmed.
+  const onPostgres = name === 'Postgres' ? test : test.skip;
+  onPostgres('is not complete once the log was trimmed after the write began', async () => {
     await logged(cellOf(version(1, 'w1')));
     const begunUs = nowUs();
-    await subject.trim();
+    await subject.trim!();
     expect((await history('w1', [], ref, begunUs)).complete).toBe(false);
     // Clocks may differ by a minute; what began later than that is all there.
     const later = await history('w1', [], ref, nowUs() + 61_000_000);

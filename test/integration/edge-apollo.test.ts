@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { build } from 'esbuild';
 import { WebSocket } from 'ws';
 import { apolloTour } from '../support/apollo-tour.ts';
-import { hasBrowser, launchBrowser, openPage } from '../support/browser.ts';
+import { browserTest, launchBrowser, openPage } from '../support/browser.ts';
 import { send } from '../support/edge.ts';
 import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 
@@ -35,8 +35,7 @@ test('Apollo Client in Node: query, mutation, subscription, and a cache that the
   );
 });
 
-test('Apollo Client in Chromium: the same', async () => {
-  if (!hasBrowser()) return;
+browserTest('Apollo Client in Chromium: the same', async () => {
   const bundle = await build({
     stdin: {
       contents: "export { apolloTour } from './test/support/apollo-tour.ts';",

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Page } from 'playwright-core';
-import { hasBrowser, launchBrowser, openPage } from '../support/browser.ts';
+import { browserTest, launchBrowser, openPage } from '../support/browser.ts';
 import { send } from '../support/edge.ts';
 import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 
@@ -8,30 +8,35 @@ let edge: RealEdge;
 beforeAll(async () => void (edge = await startRealEdge()));
 afterAll(() => edge.close());
 
-test('GraphiQL writes, shows a conflict and follows changes, with every other host out of reach', async () => {
-  if (!hasBrowser()) return;
-  const browser = await launchBrowser();
-  try {
-    const { page, blocked, problems } = await openPage(browser, edge);
-    const sockets: string[] = [];
-    page.on('websocket', (socket) => sockets.push(socket.url()));
-    await page.goto(edge.url);
+browserTest(
+  'GraphiQL writes, shows a conflict and follows changes, with every other host out of reach',
+  async () => {
+    const browser = await launchBrowser();
+    try {
+      const { page, blocked, problems } = await openPage(browser, edge);
+      const sockets: string[] = [];
+      page.on('websocket', (socket) => sockets.push(socket.url()));
+      await page.goto(edge.url);
 
-    await run(page, 'PutThenGet');
-    await shows(page, '"value": {', '"hello": "world"', '"level": "QUORUM"');
-    await run(page, 'Conflict');
-    await shows(page, '"inConflict": true', '"apples"', '"pears"');
-    await run(page, 'Changes');
-    await shows(page, '"__typename": "FeedBookmark"');
-    await send(edge, 'mutation { put(keyspace: "demo", key: "seen-live", value: 42) { writeId } }');
-    await shows(page, '"key": "seen-live"', '"value": 42');
+      await run(page, 'PutThenGet');
+      await shows(page, '"value": {', '"hello": "world"', '"level": "QUORUM"');
+      await run(page, 'Conflict');
+      await shows(page, '"inConflict": true', '"apples"', '"pears"');
+      await run(page, 'Changes');
+      await shows(page, '"__typename": "FeedBookmark"');
+      await send(
+        edge,
+        'mutation { put(keyspace: "demo", key: "seen-live", value: 42) { writeId } }',
+      );
+      await shows(page, '"key": "seen-live"', '"value": 42');
 
-    expect(sockets).toEqual([edge.socketUrl]);
-    expect({ blocked, problems }).toEqual({ blocked: [], problems: [] });
-  } finally {
-    await browser.close();
-  }
-});
+      expect(sockets).toEqual([edge.socketUrl]);
+      expect({ blocked, problems }).toEqual({ blocked: [], problems: [] });
+    } finally {
+      await browser.close();
+    }
+  },
+);
 
 test('the page is small, and its files are kept by the browser for good', async () => {
   const page = await fetch(edge.url, { headers: { accept: 'text/html' } });

@@ -1,6 +1,6 @@
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
-import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { browserTest, hasBrowser, launchBrowser } from '../support/browser.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { altair, openExplorer, playground } from '../support/explorers.ts';
 import { until } from '../support/socket.ts';
@@ -28,11 +28,10 @@ const explorers = [
   { name: 'Altair', files: altair, editor: '.cm-content >> nth=1', documented: '@consistency' },
 ];
 
-test.each(explorers)(
+browserTest.each(explorers)(
   '$name, with its defaults, runs a query, shows the documentation and follows changes live',
   async ({ name, files, editor, documented }) => {
-    if (!browser) return;
-    const { page, close } = await openExplorer(browser, edge, files(edge));
+    const { page, close } = await openExplorer(browser!, edge, files(edge));
     const run = async (text: string): Promise<void> => {
       await page.locator(editor).first().click();
       await page.keyboard.press('Control+A');

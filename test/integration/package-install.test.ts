@@ -115,10 +115,7 @@ async function keepOnlyWhatBuilds(clone: string): Promise<void> {
   await run('git', commit, { cwd: clone, timeout: withinMs });
 }
 
-/** They install the packages of a project, which takes a minute: .ci/run does, and `CI=true npm test`. */
-const isWanted = process.env['CI'] === 'true';
-if (!isWanted) process.stderr.write('Installing the package is tested where CI=true is set.\n');
-const withRegistry = isWanted && (await hasRegistry()) ? test : test.skip;
+const withRegistry = (await hasRegistry()) ? test : test.skip;
 
 withRegistry(
   'a packed tarball gives a working "npx quorate dev"',
