@@ -25,7 +25,7 @@ export class Cluster {
   #replicas: ReadonlyMap<string, GuardedReplica>;
   #placements: Placements;
   /** Called when data has come to other replicas. */
-  #moved: () => void = () => undefined;
+  #moved: (before: Topology, after: Topology) => void = () => undefined;
   /** Looks for a newer topology. */
   #refresh: () => Promise<unknown> = () => Promise.resolve();
   /** Told what requests ask for of keyspaces that are cut by keys. */
@@ -57,18 +57,19 @@ export class Cluster {
   /** From now on keys lie where this topology has them, also if it corrects the present epoch; an older one changes nothing. */
   adopt(topology: Topology): void {
     if (topology.epoch < this.#topology.epoch) return;
-    const { move } = this.#topology;
+    const before = this.#topology;
+    const { move } = before;
     // Data may have moved in epochs that this gateway has not heard of.
     const hasMoved =
       (move !== undefined && move.stage !== 'FILL') || topology.epoch > this.#topology.epoch + 1;
     this.#topology = topology;
     this.#placements = placementsOf(topology);
     this.#recorders = undefined;
-    if (hasMoved) this.#moved();
+    if (hasMoved) this.#moved(before, topology);
   }
 
   /** Calls back whenever data has come to other replicas. */
-  onMoved(listener: () => void): void {
+  onMoved(listener: (before: Topology, after: Topology) => void): void {
     this.#moved = listener;
   }
 
