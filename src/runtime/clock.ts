@@ -11,6 +11,11 @@ export interface Clock {
   /** Wall-clock time in milliseconds since 1970, with fractions. May be skewed, may step. */
   nowMs(): number;
   /**
+   * Returns a promise while `nowMs` is in doubt, such as after the machine was suspended; otherwise
+   * undefined. A request awaits it before it reads the time. Never rejects. See `ClusterClock`.
+   */
+  resync?(): Promise<void> | undefined;
+  /**
    * Milliseconds from an arbitrary origin; never goes back. Deadlines and durations are measured
    * with it.
    */
