@@ -14,12 +14,16 @@ import { Wire, type LinkDeps } from './wire.ts';
 /** The register of a replica, over a connection of its own, and what this end of it remembers. */
 export class LinkRegister implements IdentityStore {
   examine: IdentityStore['examine'];
+  readClock?: (options: CallOptions) => Promise<number>;
   readonly #wire: Wire;
   #latest: ReplicaIdentity | undefined;
   #acknowledged = { incarnation: '', xid: 0n };
 
   constructor(deps: LinkDeps, process: Process, server: Server) {
     this.#wire = new Wire(deps, { process, server });
+    if (deps.options.readsClocks)
+      this.readClock = (options) =>
+        this.#ask('clock', async () => server.process.clock.nowMs(), options);
   }
 
   get latest(): ReplicaIdentity | undefined {

@@ -28,6 +28,7 @@ export interface LinkDeps {
   readonly options: {
     readonly defects: Pick<Defects, 'trustsStandbys'>;
     readonly founders?: number | undefined;
+    readonly readsClocks?: boolean | undefined;
   };
 }
 

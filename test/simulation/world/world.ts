@@ -34,6 +34,8 @@ export interface WorldOptions {
   readonly weather: Weather;
   /** Wall clocks of gateways are up to this far from the truth, either way. */
   readonly skewMaxMs: number;
+  /** Gateways read the replicas' clocks and use their median. Default: each uses its own clock, the worst case. */
+  readonly readsClocks?: boolean;
   /** So many times longer do clients think. */
   readonly slowness: number;
   readonly requestMs: number;
