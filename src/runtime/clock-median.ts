@@ -1,0 +1,52 @@
+/** Clocks that are at most this far apart count as agreeing; a larger skew is reported. */
+export const skewToleranceMs = 500;
+
+/**
+ * Bounds on a remote clock's offset: its wall time minus this process's monotonic time, in ms.
+ * The remote clock is read at an unknown moment of a round trip, so a reading yields an interval.
+ */
+export interface OffsetBounds {
+  readonly minMs: number;
+  readonly maxMs: number;
+}
+
+/** The rate at which two healthy clocks can drift apart: 100 parts per million. */
+const maxDrift = 1e-4;
+/** The resolution of the system's wall clock. */
+const resolutionMs = 1;
+
+/**
+ * Combines a new reading with the bounds known `elapsedMs` ago, so that a slow round trip loses no
+ * precision. Returns undefined if they contradict each other: one of the clocks has stepped.
+ */
+export function narrowBounds(
+  known: OffsetBounds,
+  reading: OffsetBounds,
+  elapsedMs: number,
+): OffsetBounds | undefined {
+  const driftMs = elapsedMs * maxDrift;
+  const minMs = Math.max(known.minMs - driftMs, reading.minMs);
+  const maxMs = Math.min(known.maxMs + driftMs, reading.maxMs);
+  return minMs <= maxMs ? { minMs, maxMs } : undefined;
+}
+
+/** Estimates an offset. It stays at `currentMs` unless the bounds exclude that, so noise moves nothing. */
+export function estimateOffset({ minMs, maxMs }: OffsetBounds, currentMs: number): number {
+  const isPossible = currentMs >= minMs - resolutionMs && currentMs <= maxMs + resolutionMs;
+  return isPossible ? currentMs : (minMs + maxMs) / 2;
+}
+
+/**
+ * Returns the median offset of at least one clock. With an even count `currentMs` is the deciding
+ * vote, so one wrong clock out of two cannot move the result.
+ */
+export function medianOffset(clocks: readonly OffsetBounds[], currentMs: number): number {
+  const votes = clocks.map((bounds) => estimateOffset(bounds, currentMs));
+  if (votes.length % 2 === 0) votes.push(currentMs);
+  return votes.toSorted((a, b) => a - b)[votes.length >> 1] ?? currentMs;
+}
+
+/** Whether the clock is certain to be within the tolerance of `offsetMs`. */
+export function agreesWith({ minMs, maxMs }: OffsetBounds, offsetMs: number): boolean {
+  return minMs >= offsetMs - skewToleranceMs && maxMs <= offsetMs + skewToleranceMs;
+}
