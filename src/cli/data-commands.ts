@@ -114,7 +114,7 @@ export const dataCommands = {
   ...transferCommands,
   backup: {
     summary: 'write all that a cluster or a tenant holds to one file, while it serves',
-    takes: 'FILE',
+    takes: '[verify] FILE',
     options: {
       config: { ...configFile, help: `${configFile.help}; without it, the local cluster` },
       'data-dir': dataDir,
@@ -126,6 +126,9 @@ export const dataCommands = {
     notes: [
       'With conflicts, deletions, expiry, tenants and their API keys (as hashes). Every write that was',
       'acknowledged by a majority before it began is in it; each key is as of its own moment.',
+      '"backup verify FILE" checks the counts and checksums of a backup; it needs no database.',
+      'FILE "-" is standard output, or standard input for verify.',
+      'Exit code 5: the file is written or intact, but unavailable replicas left a keyspace incomplete.',
     ],
   },
   restore: {
@@ -137,6 +140,7 @@ export const dataCommands = {
       tenant: { value: 'TENANT', help: 'only this tenant' },
       keyspace: { value: 'NAME', help: 'only keyspaces of this name, and their tenants' },
       replace: { help: 'drop keyspaces that are there, and bring them back as they were' },
+      'accept-loss': { help: 'allow --replace with a backup that is marked as incomplete' },
       open: { help: 'let clients use keyspaces that are not whole yet' },
       'into-recreated': {
         help: 'bring data also to tenants created since under the same name; no old API keys',
@@ -148,6 +152,8 @@ export const dataCommands = {
       'A keyspace that is there is joined with the backup: what was written since stays. To go back',
       'in time, say --replace. A keyspace that is not there is closed to clients until it is whole.',
       'Repeated without --replace, it goes on where it was cut off.',
+      'The whole file is verified before anything is written. FILE "-" is standard input.',
+      'Exit code 5: the backup was restored, but it is marked as incomplete.',
     ],
   },
   completion: {

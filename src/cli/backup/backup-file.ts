@@ -1,119 +1,98 @@
-import {
-  createReadStream,
-  createWriteStream,
-  renameSync,
-  statSync,
-  type ReadStream,
-} from 'node:fs';
-import { Readable } from 'node:stream';
+import { constants } from 'node:buffer';
+import { createReadStream, createWriteStream, renameSync, rmSync } from 'node:fs';
+import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { decodeCell, encodeCell, type CellText } from '../../causality/cell-codec.ts';
-import type { KeyspaceSettings } from '../../consistency/keyspaces/keyspace.ts';
-import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
-import type { KeyedCell } from './every-cell.ts';
+import { InvalidBackup, PartChecker } from './part-checker.ts';
+import { Checksums, type Part } from './parts.ts';
 
-/** This version writes format 1. A later one that others could misread counts it up. */
-const format = 1;
+/** The header is one short line, so a file of another kind is refused without reading all of it. */
+const headCharsMax = 4_096;
 
-/** What a backup consists of, in this order: a line of JSON each. */
-export type Part =
-  | { readonly backup: { readonly format: number; readonly begunAt: string } }
-  | { readonly tenant: { readonly name: string; readonly record: TenantRecord } }
-  | { readonly apiKey: { readonly prefix: string; readonly record: ApiKeyRecord } }
-  | {
-      readonly keyspace: {
-        readonly tenant: string;
-        readonly name: string;
-        readonly settings: KeyspaceSettings;
-      };
-    }
-  /** A cell of the keyspace before it. */
-  | { readonly key: string; readonly cell: CellText }
-  /** The last line: without it, something is missing. */
-  | { readonly end: { readonly cells: number; readonly endedAt: string } };
-
-export function headOf(begunAt: string): Part {
-  return { backup: { format, begunAt } };
-}
-
-export function partOfCell({ key, cell }: KeyedCell): Part {
-  return { key, cell: encodeCell(cell) };
-}
-
-export function cellOfPart({ key, cell }: Extract<Part, { key: string }>): KeyedCell {
-  return { key, cell: decodeCell(cell) };
-}
-
-/** Writes a backup; it appears under its name when it is whole. */
-export async function writeParts(file: string, parts: AsyncIterable<Part>): Promise<void> {
+/** Writes a backup to a stream, with its checksums. The stream is ended unless `end` is false. */
+export async function streamParts(
+  target: Writable,
+  parts: AsyncIterable<Part>,
+  { end = true } = {},
+): Promise<void> {
+  const checksums = new Checksums();
   const lines = async function* () {
-    for await (const part of parts) yield `${JSON.stringify(part)}\n`;
+    for await (const part of parts) {
+      const isEnd = 'keyspaceEnd' in part || 'end' in part;
+      const line = JSON.stringify(isEnd ? { ...part, sha256: checksums.close(part) } : part);
+      if (!isEnd) checksums.add(part, line);
+      yield `${line}\n`;
+    }
   };
+  await pipeline(Readable.from(lines()), createGzip({ level: 4 }), target, { end });
+}
+
+/** Writes a backup to a temporary file and renames it to `finalName()` when it is done. Returns that name. */
+export async function writeParts(
+  file: string,
+  parts: AsyncIterable<Part>,
+  finalName = (): string => file,
+): Promise<string> {
   const unfinished = `${file}.part`;
-  // On the disk before it has its name: otherwise a power failure could leave that to an empty file.
-  const target = createWriteStream(unfinished, { mode: 0o600, flush: true });
-  await pipeline(Readable.from(lines()), createGzip({ level: 4 }), target);
-  renameSync(unfinished, file);
+  try {
+    // On the disk before it has its name: otherwise a power failure could leave that to an empty file.
+    await streamParts(createWriteStream(unfinished, { mode: 0o600, flush: true }), parts);
+  } catch (error) {
+    rmSync(unfinished, { force: true });
+    throw error;
+  }
+  const name = finalName();
+  renameSync(unfinished, name);
+  return name;
 }
 
 /**
- * Reads a backup. Rejects when it is none, is of a later version, or has been cut off. `onRead` is told how much of the
- * file is read: 0 to 1.
+ * Reads and checks a backup; rejects with `InvalidBackup` at the first sign of damage. Checksums follow the data that
+ * they cover, so a caller must read to the end once before it uses any part.
  */
 export async function* readParts(
   file: string,
-  onRead?: (done: number) => void,
+  bytes: AsyncIterable<Uint8Array> = createReadStream(file),
 ): AsyncGenerator<Part, void, void> {
-  const source = createReadStream(file);
-  const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
-  source.on('data', () => onRead?.(source.bytesRead / size));
-  let count = 0;
-  let isWhole = false;
-  for await (const line of linesOf(source, () => count > 0)) {
-    const part = JSON.parse(line) as Part;
-    if (count === 0) checkHead(file, part);
-    isWhole = 'end' in part;
-    count += 1;
-    yield part;
-  }
-  if (!isWhole) throw new Error(`${file} ends before its end: it was cut off.`);
-}
-
-async function* linesOf(
-  source: ReadStream,
-  hasBegun: () => boolean,
-): AsyncGenerator<string, void, void> {
+  const checker = new PartChecker(file);
   const text = createGunzip().setEncoding('utf8');
-  // The reader of the lines is told of the same fault.
-  const unpacking = pipeline(source, text).catch(() => undefined);
+  // The loop below receives the same error.
+  const unpacking = pipeline(bytes, text).catch(() => undefined);
   try {
-    yield* cutIntoLines(text as AsyncIterable<string>);
+    for await (const line of cutIntoLines(text as AsyncIterable<string>)) yield checker.parse(line);
   } catch (error) {
-    const reason = (error as Error).message;
-    const said = hasBegun() ? 'ends before its end' : 'cannot be read as a backup';
-    throw new Error(`${String(source.path)} ${said}: ${reason}.`, { cause: error });
+    if (error instanceof InvalidBackup) throw error;
+    throw new InvalidBackup(`${file} ${faultOf(error as Error, checker)}.`, { cause: error });
   }
   await unpacking;
+  checker.finish();
+}
+
+function faultOf({ code, message }: NodeJS.ErrnoException, { hasStarted }: PartChecker): string {
+  if (code === 'Z_BUF_ERROR')
+    return hasStarted
+      ? 'ends before its end: it was cut off'
+      : 'cannot be read as a backup: it is empty or was cut off';
+  if (!hasStarted && message === 'incorrect header check')
+    return 'cannot be read as a backup: it is not gzip data. If it was decompressed, compress it again with gzip';
+  if (code === 'Z_DATA_ERROR') return `is damaged: it cannot be decompressed (${message})`;
+  return `cannot be read as a backup: ${message}`;
 }
 
 /** `node:readline` would also cut at U+2028 and U+2029, which JSON has within its texts. */
 async function* cutIntoLines(chunks: AsyncIterable<string>): AsyncGenerator<string, void, void> {
-  let begun: string[] = [];
+  let line = '';
+  let charsMax = headCharsMax;
   for await (const chunk of chunks) {
     const [first = '', ...others] = chunk.split('\n');
-    begun.push(first);
+    if (line.length + first.length > charsMax)
+      throw new Error(`a line is longer than ${charsMax} characters`);
+    line += first;
     for (const next of others) {
-      yield begun.join('');
-      begun = [next];
+      yield line;
+      line = next;
+      charsMax = constants.MAX_STRING_LENGTH;
     }
   }
-  const last = begun.join('');
-  if (last !== '') yield last;
-}
-
-function checkHead(file: string, part: Part): void {
-  if (!('backup' in part)) throw new Error(`${file} is no backup of Quorate.`);
-  if (part.backup.format > format)
-    throw new Error(`${file} was made by a later version of Quorate, which can read it.`);
+  if (line !== '') yield line;
 }

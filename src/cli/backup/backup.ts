@@ -1,16 +1,22 @@
+import { existsSync, statSync } from 'node:fs';
 import type { AssembledStore } from '../../assembly/store.ts';
 import type { Records } from '../../consistency/keyspaces/system-records.ts';
 import type { Keyspace, KeyspaceSettings } from '../../consistency/keyspaces/keyspace.ts';
 import type { Topology } from '../../placement/membership.ts';
+import { majority } from '../../placement/quorum.ts';
+import type { GuardedReplica } from '../../replica/guarded-replica.ts';
+import type { Replica } from '../../replica/replica.ts';
 import { filedAs, tenantNameOf } from '../../tenancy/principal.ts';
 import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
 import { rangesIn } from '../../topology/cutting.ts';
-import { numberOf, textOf, type GivenOptions } from '../command-line.ts';
+import { UsageError, numberOf, textOf, type GivenOptions } from '../command-line.ts';
 import { databasesOf, openDatabases } from '../databases.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { counted, progressLine } from '../transfer/progress.ts';
-import { headOf, partOfCell, writeParts, type Part } from './backup-file.ts';
-import { everyCell, uncovered } from './every-cell.ts';
+import { streamParts, writeParts } from './backup-file.ts';
+import { coverageOf, everyCell } from './every-cell.ts';
+import { headOf, partOfCell, type Coverage, type Part } from './parts.ts';
+import { BackupSummary, isIncomplete, reportCoverage, verifyCommand } from './verify.ts';
 
 /** Where a backup is read from, or restored to. */
 export interface Site {
@@ -32,35 +38,82 @@ export interface Selection {
 export async function backupCommand(
   given: GivenOptions,
   around: Surroundings,
-  [file = '']: readonly string[],
+  [first = '', second]: readonly string[],
 ): Promise<number> {
+  if (first === 'verify' && second !== undefined) return verifyCommand(second, around);
+  if (first === 'verify')
+    throw new UsageError(
+      '"backup verify" needs a FILE. To write a file of that name, use ./verify.',
+    );
+  if (second !== undefined) throw new UsageError(`"${second}" is one word too many after FILE.`);
+  checkTarget(first, around);
   const timeoutMs = numberOf(given, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;
   const selection = selectionOf(given);
   const site = await openDatabases(databasesOf(given, around), around, timeoutMs);
-  const line = progressLine(around);
-  let cells = 0;
-  const onCell = (): void => line.show({ rows: (cells += 1) });
   try {
-    const away = await awayAfter(timeoutMs, site);
+    const away = await unavailableAfter(timeoutMs, site, ({ votes }) => !votes);
     if (away.length > 0)
       around.tell(`What only these replicas hold is not in the backup: ${away.join(', ')}.\n`);
-    await writeParts(file, partsOf(site, selection, onCell));
-    line.clear();
-    around.print(`${counted(cells)} keys are in ${file}.\n`);
-    return 0;
+    return await writeBackup(first, { site, selection }, around);
   } finally {
     await site.assembled.close();
   }
 }
 
+function checkTarget(file: string, { streams }: Surroundings): void {
+  if (file === '-' && streams?.columns !== undefined)
+    throw new UsageError(
+      '"-" writes the backup to standard output; redirect it to a file or a pipe.',
+    );
+  // The finished backup is renamed to FILE, which would replace a device or a named pipe.
+  if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFile() === false)
+    throw new UsageError(`${file} is not a regular file. Use "-" to write to standard output.`);
+}
+
+/** Writes the backup to a file, or to standard output for `-`, and reports what it contains. Returns the exit code. */
+export async function writeBackup(
+  file: string,
+  { site, selection }: { readonly site: Site; readonly selection: Selection },
+  around: Surroundings,
+): Promise<number> {
+  const line = progressLine(around);
+  const summary = new BackupSummary();
+  let cells = 0;
+  const parts = async function* () {
+    for await (const part of partsOf(site, selection, () => line.show({ rows: (cells += 1) }))) {
+      summary.add(part);
+      yield part;
+    }
+  };
+  const output = file === '-' ? around.streams?.output : undefined;
+  if (output) await streamParts(output, parts(), { end: false });
+  // An incomplete backup never replaces an earlier one, which may be complete.
+  const finalName = (): string =>
+    summary.keyspaces.some(isIncomplete) && existsSync(file) ? `${file}.incomplete` : file;
+  const name = output ? 'standard output' : await writeParts(file, parts(), finalName);
+  line.clear();
+  (output ? around.tell : around.print)(`${counted(cells)} keys are in ${name}.\n`);
+  if (!output && name !== file)
+    around.tell(`${file} was kept, because this backup is incomplete.\n`);
+  return reportCoverage(summary.keyspaces, around);
+}
+
 const lookEveryMs = 50;
 
-/** The members that do not answer within this time, with the reason. */
-async function awayAfter(timeoutMs: number, { assembled }: Site): Promise<readonly string[]> {
+/** The members that are still unavailable after the timeout, each with the reason. */
+export async function unavailableAfter(
+  timeoutMs: number,
+  { assembled }: Site,
+  isUnavailable: (replica: GuardedReplica) => boolean,
+): Promise<readonly string[]> {
   const { clock } = assembled.deps;
   const untilMs = clock.monotonicMs() + timeoutMs;
+  // A replica counts as available until a call to it has failed.
+  await Promise.allSettled(
+    assembled.cluster.members.map((one) => one.ping({ deadlineMs: untilMs })),
+  );
   for (;;) {
-    const away = assembled.cluster.members.filter(({ votes }) => !votes);
+    const away = assembled.cluster.members.filter(isUnavailable);
     if (away.length === 0 || clock.monotonicMs() > untilMs)
       return away.map(({ id, reason }) => `${id} (${reason})`);
     await clock.sleep(lookEveryMs);
@@ -87,7 +140,7 @@ export async function* partsOf(
   selection: Selection,
   onCell: () => void,
 ): AsyncGenerator<Part, void, void> {
-  const { cluster, directory, deps } = assembled;
+  const { directory, deps } = assembled;
   const { clock } = deps;
   const now = (): string => new Date(clock.nowMs()).toISOString();
   yield headOf(now());
@@ -117,25 +170,39 @@ export async function* partsOf(
     if (isOwn(tenant) && isLive(tenant, filedAs(tenant, generation)))
       yield { apiKey: { prefix, record } };
   }
-  const { members } = cluster;
-  const replicas = members.filter(({ votes }) => votes);
   let cells = 0;
-  for (const keyspace of keyspaces) {
-    const { tenant, name } = keyspace;
-    yield { keyspace: { tenant, name, settings: settingsOf(keyspace, cluster.topology) } };
-    const view = cluster.repairView(keyspace);
-    if (uncovered(view, replicas) > 0) {
-      const away = members.filter((one) => !replicas.includes(one));
-      const reasons = away.map(({ id, reason }) => `${id} (${reason})`).join(', ');
-      throw new Error(`Too few replicas of ${tenant}/${name} answer: without ${reasons}`);
-    }
-    for await (const keyed of everyCell(view, replicas, clock)) {
-      onCell();
-      cells += 1;
-      yield partOfCell(keyed);
-    }
-  }
+  for (const keyspace of keyspaces) cells += yield* partsOfKeyspace(keyspace, assembled, onCell);
   yield { end: { cells, endedAt: now() } };
+}
+
+/** The parts of one keyspace, from the replicas that respond. Returns the number of cells. */
+async function* partsOfKeyspace(
+  keyspace: Keyspace,
+  { cluster, deps }: AssembledStore,
+  onCell: () => void,
+): AsyncGenerator<Part, number, void> {
+  const { tenant, name } = keyspace;
+  const { members } = cluster;
+  const view = cluster.repairView(keyspace);
+  const replicas = new Set<Replica>(members.filter(({ votes }) => votes));
+  const checkedCoverage = (): Coverage => {
+    const coverage = coverageOf(view, replicas);
+    if (coverage.incompletePartitions === 0 || replicas.size >= majority(members.length))
+      return coverage;
+    const away = members.filter((one) => !replicas.has(one));
+    const reasons = away.map(({ id, reason }) => `${id} (${reason || 'a read failed'})`).join(', ');
+    throw new Error(`Too few replicas of ${tenant}/${name} answer: without ${reasons}`);
+  };
+  checkedCoverage();
+  yield { keyspace: { tenant, name, settings: settingsOf(keyspace, cluster.topology) } };
+  let cells = 0;
+  for await (const keyed of everyCell(view, replicas, deps.clock)) {
+    onCell();
+    cells += 1;
+    yield partOfCell(keyed);
+  }
+  yield { keyspaceEnd: { cells, coverage: checkedCoverage() } };
+  return cells;
 }
 
 /** As it is now: one that has grown was cut many times since it was created, and would come back as a few large ranges. */

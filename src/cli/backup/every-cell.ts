@@ -1,14 +1,17 @@
 import { emptyCell, type Cell } from '../../causality/cell.ts';
 import { compareKeys } from '../../placement/key-order.ts';
+import { majority } from '../../placement/quorum.ts';
 import { tokenOf } from '../../placement/token.ts';
-import {
-  majorityOf,
-  refIn,
-  type RepairKeyspace,
-} from '../../repair/anti-entropy/repair-keyspace.ts';
+import { refIn, type RepairKeyspace } from '../../repair/anti-entropy/repair-keyspace.ts';
 import { wholeRing } from '../../replica/buckets.ts';
-import type { CallOptions, Replica } from '../../replica/replica.ts';
+import {
+  ReplicaError,
+  StaleTopology,
+  type CallOptions,
+  type Replica,
+} from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import type { Coverage } from './parts.ts';
 
 export interface KeyedCell {
   readonly key: string;
@@ -26,11 +29,11 @@ const readRows = 100;
  * the moment at which it is read.
  *
  * All replicas tell their keys in the same order, so that they can be gone through side by side, and no more is held
- * than a page of each. `replicas`: those that answer.
+ * than a page of each. `replicas`: those that respond. A replica that fails meanwhile is removed from the set.
  */
 export async function* everyCell(
   keyspace: RepairKeyspace,
-  replicas: readonly Replica[],
+  replicas: Set<Replica>,
   clock: Clock,
 ): AsyncGenerator<KeyedCell, void, void> {
   let keys: string[] = [];
@@ -43,22 +46,42 @@ export async function* everyCell(
   yield* cellsOf(keyspace, keys, { replicas, clock });
 }
 
-/** The partitions of which too few replicas answer for anything to be said of them. */
-export function uncovered(keyspace: RepairKeyspace, replicas: readonly Replica[]): number {
-  const all = Array.from({ length: keyspace.partitions }, (_, partition) => partition);
-  return all.filter((partition) => {
+/** Checks for each partition whether the replicas that were read hold every write that a majority acknowledged. */
+export function coverageOf(keyspace: RepairKeyspace, replicas: ReadonlySet<Replica>): Coverage {
+  const { partitions } = keyspace;
+  const read = new Set([...replicas].map(({ id }) => id));
+  const unavailable = new Set<string>();
+  let incompletePartitions = 0;
+  for (let partition = 0; partition < partitions; partition += 1) {
     const primaries = keyspace.primariesOf(partition);
-    const there = primaries.filter(({ id }) => replicas.some((replica) => replica.id === id));
-    return there.length < majorityOf({ ...keyspace, partitionOf: () => partition }, '');
-  }).length;
+    const missing = primaries.filter(({ id }) => !read.has(id));
+    for (const { id } of missing) unavailable.add(id);
+    // A write is lost only if a whole majority is missing: with 2 copies, either one has it. A new copy that is
+    // still being filled does not count towards that majority.
+    const copies = primaries.length - keyspace.newcomersTo(partition).length;
+    if (missing.length >= majority(copies)) incompletePartitions += 1;
+  }
+  return { unavailable: [...unavailable].sort(), partitions, incompletePartitions };
+}
+
+/** Removes a replica that failed from the set. Other errors end the backup. */
+function giveUp(replica: Replica, replicas: Set<Replica>, error: unknown): void {
+  if (!(error instanceof ReplicaError) || error instanceof StaleTopology) throw error;
+  replicas.delete(replica);
 }
 
 async function* keysOfAll(
   keyspace: RepairKeyspace,
-  replicas: readonly Replica[],
+  replicas: Set<Replica>,
   clock: Clock,
 ): AsyncGenerator<string, void, void> {
-  const streams = replicas.map((replica) => keysOf(keyspace, replica, clock));
+  const streams = [...replicas].map(async function* (replica) {
+    try {
+      yield* keysOf(keyspace, replica, clock);
+    } catch (error) {
+      giveUp(replica, replicas, error);
+    }
+  });
   const heads = await Promise.all(streams.map((stream) => stream.next()));
   for (;;) {
     const keys = heads.flatMap(({ value }) => (typeof value === 'string' ? [value] : []));
@@ -93,16 +116,20 @@ function byToken(a: string, b: string): number {
 async function* cellsOf(
   keyspace: RepairKeyspace,
   keys: readonly string[],
-  { replicas, clock }: { readonly replicas: readonly Replica[]; readonly clock: Clock },
+  { replicas, clock }: { readonly replicas: Set<Replica>; readonly clock: Clock },
 ): AsyncGenerator<KeyedCell, void, void> {
   const held = new Map(keys.map((key) => [key, emptyCell]));
   await Promise.all(
-    replicas.map(async (replica) => {
+    [...replicas].map(async (replica) => {
       const own = keys.filter((key) =>
         keyspace.primariesOf(keyspace.partitionOf(key)).some(({ id }) => id === replica.id),
       );
       const refs = own.map((key) => refIn(keyspace, key));
-      const stored = refs.length === 0 ? [] : await replica.readMany(refs, inTime(clock));
+      if (refs.length === 0) return;
+      const stored = await replica.readMany(refs, inTime(clock)).catch((error: unknown) => {
+        giveUp(replica, replicas, error);
+        return [];
+      });
       for (const [at, key] of own.entries()) {
         const known = held.get(key) ?? emptyCell;
         held.set(key, keyspace.convergence.join(known, stored[at]?.cell ?? emptyCell));

@@ -1,32 +1,24 @@
-import type { Cell, Sibling } from '../../causality/cell.ts';
+import { keyspaceCacheMs } from '../../consistency/keyspaces/directory.ts';
 import type { Keyspace } from '../../consistency/keyspaces/keyspace.ts';
-import { finishRound } from '../../coordinator/finish-round.ts';
-import {
-  majorityOf,
-  refIn,
-  type RepairKeyspace,
-} from '../../repair/anti-entropy/repair-keyspace.ts';
-import { joinInto } from '../../repair/join-into.ts';
-import { ReplicaError, type Replica } from '../../replica/replica.ts';
 import { numberOf, type GivenOptions } from '../command-line.ts';
 import { databasesOf, openDatabases } from '../databases.ts';
 import type { Surroundings } from '../surroundings.ts';
-import { counted, progressLine } from '../transfer/progress.ts';
-import { cellOfPart, readParts, type Part } from './backup-file.ts';
-import { selectionOf, type Site } from './backup.ts';
-import type { KeyedCell } from './every-cell.ts';
+import { progressLine } from '../transfer/progress.ts';
+import { openBackup, type BackupSource } from './backup-source.ts';
+import { isMeant, selectionOf, unavailableAfter, type Site } from './backup.ts';
+import { CellLoader } from './cell-loader.ts';
+import { InvalidBackup } from './part-checker.ts';
+import type { Part } from './parts.ts';
+import { RestoreReport } from './restore-report.ts';
 import { emptyAll, keyspaceFor, leftClosed } from './restored-keyspace.ts';
 import { RestoredTenants, type TenantRules } from './restored-tenants.ts';
-
-/** So many cells are under way at once; calls of one turn of the event loop travel together. */
-const atOnce = 250;
-/** And no more than so many characters of values, of which one may have megabytes. */
-const charsAtOnce = 16_777_216;
-const callMs = 20_000;
-const attemptsMax = 5;
-const againMs = 500;
-const overtaken =
-  'a LINEARIZABLE call of this key came before it. With --replace no client can come before.';
+import {
+  isIncomplete,
+  labelOf,
+  reportCoverage,
+  verifyParts,
+  type KeyspaceSummary,
+} from './verify.ts';
 
 /**
  * `quorate restore`: brings a backup to databases that gateways serve, or will. Cells are joined with what is there,
@@ -39,29 +31,95 @@ export async function restoreCommand(
 ): Promise<number> {
   const timeoutMs = numberOf(given, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;
   const databases = databasesOf(given, around);
-  const site = await openDatabases(databases, around, timeoutMs);
+  const source = await openBackup(file, around);
+  try {
+    const open = (): Promise<Site> => openDatabases(databases, around, timeoutMs);
+    return await restoreBackup(
+      source,
+      { open, timeoutMs, configured: databases.tenants },
+      { given, around },
+    );
+  } finally {
+    await source.close();
+  }
+}
+
+/** The cluster that a backup is restored to. */
+export interface RestoreTarget extends Pick<TenantRules, 'configured'> {
+  /** Called only after the backup is verified, because opening a database can migrate it. */
+  readonly open: () => Promise<Site>;
+  readonly timeoutMs: number;
+}
+
+/** Verifies a backup, restores it, and prints the result when clients can use it. Returns the exit code. */
+export async function restoreBackup(
+  source: BackupSource,
+  { open, timeoutMs, ...tenantRules }: RestoreTarget,
+  { given, around }: { readonly given: GivenOptions; readonly around: Surroundings },
+): Promise<number> {
+  const keyspaces = await verifiedKeyspaces(source, given);
+  const site = await open();
   const line = progressLine(around);
   let done = 0;
   try {
     const rules = {
+      ...tenantRules,
       selection: selectionOf(given),
       intoRecreated: given['into-recreated'] === true,
-      configured: databases.tenants,
       staysOpen: given['open'] === true,
       onCells: (cells: number): void => line.show({ rows: cells, done }),
     };
-    if (given['replace'] === true) await emptyAll(readParts(file), site, rules);
-    const cells = await restoreParts(
-      readParts(file, (part) => (done = part)),
+    const replaces = given['replace'] === true;
+    if (replaces) {
+      await requireAllReplicas(site, timeoutMs);
+      await emptyAll(source.parts(), site, rules);
+    }
+    const report = await restoreParts(
+      source.parts((part) => (done = part)),
       site,
       rules,
     );
+    // Until their caches expire, gateways may refuse clients or write to a keyspace that was replaced.
+    if (replaces || report.hasChangedRecords) await around.clock.sleep(keyspaceCacheMs);
     line.clear();
-    around.print(`${counted(cells)} keys are restored.\n`);
-    return 0;
+    around.print(report.text());
+    return reportCoverage(keyspaces, around);
   } finally {
     await site.assembled.close();
   }
+}
+
+/** Verifies the whole file and returns the selected keyspaces. */
+async function verifiedKeyspaces(
+  source: BackupSource,
+  given: GivenOptions,
+): Promise<readonly KeyspaceSummary[]> {
+  const selection = selectionOf(given);
+  const summary = await verifyParts(source.parts()).catch((error: unknown) => {
+    if (!(error instanceof InvalidBackup)) throw error;
+    throw new InvalidBackup(`${error.message} Nothing was changed.`, { cause: error });
+  });
+  const keyspaces = summary.keyspaces.filter((one) => isMeant(selection, one));
+  const { tenant = '', keyspace } = selection;
+  if (keyspaces.length === 0 && (keyspace !== undefined || !summary.tenants.includes(tenant)))
+    throw new Error(
+      'Nothing was restored: no keyspace in the backup matches --tenant and --keyspace. "quorate backup verify FILE" lists its keyspaces.',
+    );
+  const incomplete = keyspaces.filter(isIncomplete).map(labelOf);
+  if (incomplete.length > 0 && given['replace'] === true && given['accept-loss'] !== true)
+    throw new Error(
+      `Nothing was changed: the backup of ${incomplete.join(', ')} is incomplete, so --replace would drop keys that it cannot restore. Restore without --replace, select other keyspaces, or add --accept-loss.`,
+    );
+  return keyspaces;
+}
+
+/** A restore writes to every replica of a key. It must not drop data that it then cannot write back. */
+async function requireAllReplicas(site: Site, timeoutMs: number): Promise<void> {
+  const down = await unavailableAfter(timeoutMs, site, ({ state }) => state === 'DOWN');
+  if (down.length > 0)
+    throw new Error(
+      `Nothing was changed: --replace needs every replica, and these are unavailable: ${down.join(', ')}. Start them, or remove them with "quorate topology plan --remove".`,
+    );
 }
 
 export interface RestoreRules extends TenantRules {
@@ -70,23 +128,26 @@ export interface RestoreRules extends TenantRules {
   readonly onCells: (cells: number) => void;
 }
 
-/** Resolves with the number of cells that every replica of their keys has. */
+/** Writes verified parts to every replica of their keys, and reports the outcome. */
 export async function restoreParts(
   parts: AsyncIterable<Part>,
   site: Site,
   rules: RestoreRules,
-): Promise<number> {
+): Promise<RestoreReport> {
   const tenants = new RestoredTenants(site, rules);
-  const cells = new CellLoader(site, rules.onCells);
+  const report = new RestoreReport();
   const { assembled } = site;
+  const { staysOpen = false } = rules;
   let keyspace: Keyspace | undefined;
+  let cells: CellLoader | undefined;
   try {
     for await (const part of parts) {
       if ('key' in part) {
-        await cells.add(part);
+        await cells?.add(part);
+        rules.onCells(report.total);
         continue;
       }
-      await cells.flush();
+      await cells?.flush();
       // What comes next says that all of it was there.
       if (keyspace?.isBeingRestored) await assembled.directory.open(keyspace.tenant, keyspace.name);
       keyspace = undefined;
@@ -95,113 +156,14 @@ export async function restoreParts(
       if ('keyspace' in part) {
         const tenant = await tenants.filedFor(part.keyspace);
         const meant = tenant !== undefined && { ...part.keyspace, tenant };
-        keyspace = meant
-          ? await keyspaceFor(meant, assembled, rules.staysOpen ?? false)
-          : undefined;
+        keyspace = meant ? await keyspaceFor(meant, assembled, staysOpen) : undefined;
       }
-      cells.target = keyspace && viewOf(keyspace, site);
+      if (keyspace && (keyspace.isBeingRestored || staysOpen)) report.hasChangedRecords = true;
+      cells = keyspace && new CellLoader(keyspace, site, report);
     }
   } catch (error) {
     throw keyspace?.isBeingRestored ? leftClosed(keyspace, error) : error;
   }
-  return cells.count;
-}
-
-/** Brings cells to the keyspace that they are of, many at once. */
-class CellLoader {
-  readonly #site: Site;
-  readonly #onCells: (cells: number) => void;
-  #held: KeyedCell[] = [];
-  #chars = 0;
-  /** Undefined: cells of a keyspace that is not meant. */
-  target: RepairKeyspace | undefined;
-  count = 0;
-
-  constructor(site: Site, onCells: (cells: number) => void) {
-    this.#site = site;
-    this.#onCells = onCells;
-  }
-
-  async add(part: Extract<Part, { key: string }>): Promise<void> {
-    if (!this.target) return;
-    const keyed = cellOfPart(part);
-    this.#held.push(keyed);
-    for (const { value } of keyed.cell.siblings) this.#chars += value?.length ?? 0;
-    if (this.#held.length >= atOnce || this.#chars >= charsAtOnce) await this.flush();
-  }
-
-  async flush(): Promise<void> {
-    const { target } = this;
-    if (target) await Promise.all(this.#held.map((keyed) => bring(keyed, target, this.#site)));
-    this.count += this.#held.length;
-    [this.#held, this.#chars] = [[], 0];
-    this.#onCells(this.count);
-  }
-}
-
-function viewOf(keyspace: Keyspace, { assembled: { cluster, deps } }: Site): RepairKeyspace {
-  const settle = (key: string, above: number): Promise<void> =>
-    finishRound(deps, cluster.placeKey(keyspace, key), { above });
-  return { ...cluster.repairView(keyspace), settle };
-}
-
-/** Brings one cell to every replica of its key. */
-async function bring(
-  { key, cell: given }: KeyedCell,
-  keyspace: RepairKeyspace,
-  { assembled }: Site,
-): Promise<void> {
-  const cell = withoutDependencies(given);
-  const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
-  const holders = new Set<Replica>();
-  await Promise.all(
-    primaries.map((primary) => bringTo(primary, { key, cell, keyspace, assembled, holders })),
-  );
-}
-
-async function bringTo(
-  primary: Replica,
-  what: KeyedCell &
-    Pick<Site, 'assembled'> & {
-      readonly keyspace: RepairKeyspace;
-      /** The replicas that have the cell by now. */
-      readonly holders: Set<Replica>;
-    },
-): Promise<void> {
-  const { key, cell, keyspace, assembled, holders } = what;
-  const { clock } = assembled.deps;
-  const { convergence } = keyspace;
-  const ref = refIn(keyspace, key);
-  for (let attempt = 1; ; attempt++) {
-    let reason = overtaken;
-    try {
-      const options = { deadlineMs: clock.monotonicMs() + callMs };
-      const outcome = await joinInto(primary, { ref, cell, convergence }, options);
-      if (outcome.status === 'joined') {
-        holders.add(primary);
-        return;
-      }
-      // Rule A: a later ballot was promised for this key. A round of ours brings the value above it, but only once a
-      // majority has that: before, the round could choose that there is none.
-      if (holders.size >= majorityOf(keyspace, key))
-        await keyspace.settle?.(key, outcome.promised).catch(() => undefined);
-    } catch (error) {
-      if (!(error instanceof ReplicaError)) throw error;
-      reason = `${error.message}. Restoring again goes on from there.`;
-    }
-    if (attempt === attemptsMax)
-      throw new Error(`Replica ${primary.id} does not take "${key}": ${reason}`);
-    await clock.sleep(againMs * attempt);
-  }
-}
-
-/**
- * A version may ask for others of other keys to be shown with it. Those may have been read a moment before they were
- * written, and are in no backup: a session would wait for them for ever.
- */
-function withoutDependencies(cell: Cell): Cell {
-  const siblings = cell.siblings.map(
-    ({ dependencies: _, dependsOnQuorum: __, ...sibling }): Sibling => sibling,
-  );
-  return { ...cell, siblings };
+  report.hasChangedRecords ||= tenants.hasChanged;
+  return report;
 }

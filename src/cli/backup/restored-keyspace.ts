@@ -1,5 +1,5 @@
 import type { Keyspace, KeyspaceSettings } from '../../consistency/keyspaces/keyspace.ts';
-import type { Part } from './backup-file.ts';
+import type { Part } from './parts.ts';
 import type { Site } from './backup.ts';
 import { RestoredTenants, type TenantRules } from './restored-tenants.ts';
 

@@ -1,6 +1,6 @@
 import { filedAs, tenantNameOf } from '../../tenancy/principal.ts';
 import type { TenantRecord } from '../../tenancy/tenant-record.ts';
-import type { Part } from './backup-file.ts';
+import type { Part } from './parts.ts';
 import { isMeant, type Selection, type Site } from './backup.ts';
 
 type TenantPart = Extract<Part, { tenant: unknown }>['tenant'];
@@ -26,6 +26,8 @@ export class RestoredTenants {
   readonly #apiKeys: ApiKeyPart[] = [];
   /** What the data of each one that is restored is filed under here. */
   readonly #filed = new Map<string, string>();
+  /** Whether a tenant or an API key was written. */
+  hasChanged = false;
 
   constructor(site: Site, rules: TenantRules) {
     this.#site = site;
@@ -77,7 +79,7 @@ export class RestoredTenants {
 
   /** The tenant as it was, unless it is there, with its credentials. */
   async #bring(name: string, record: TenantRecord): Promise<void> {
-    await this.#site.tenants.change(name, (before) => {
+    const created = await this.#site.tenants.change(name, (before) => {
       if (before && !before.isDropped) return undefined;
       // What clears away the dropped one must not take the credentials that come back.
       const left = (before?.left ?? []).map((one) => {
@@ -88,6 +90,7 @@ export class RestoredTenants {
       });
       return { ...record, generation: (before?.generation ?? 0) + 1, version: 1, left };
     });
+    if (created) this.hasChanged = true;
     for (const part of this.#apiKeys)
       if (part.record.tenant === name && part.record.generation === record.generation)
         await this.#bringApiKey(part);
@@ -99,9 +102,10 @@ export class RestoredTenants {
     const tenant = await tenants.find(record.tenant);
     if (!tenant) return;
     const { generation } = tenant;
-    await apiKeys.change(prefix, (before) =>
+    const created = await apiKeys.change(prefix, (before) =>
       before?.generation === generation ? undefined : { ...record, ...before, generation },
     );
+    if (created) this.hasChanged = true;
     await tenants.change(record.tenant, (before) =>
       !before || before.apiKeys.includes(prefix)
         ? undefined

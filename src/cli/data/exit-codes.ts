@@ -5,4 +5,6 @@ export const exitCodes = {
   notSo: 3,
   /** The key has several versions, and one was needed. */
   inConflict: 4,
+  /** A backup was written or read, but it may lack keys because replicas were unavailable. */
+  incomplete: 5,
 } as const;

@@ -30,6 +30,9 @@ const keeping: Keeping = {
   entriesMax: 100_000,
 };
 
+/** How long a gateway may use a cached keyspace record without waiting for a new read. */
+export const keyspaceCacheMs = keeping.freshMs + keeping.behindMs;
+
 /**
  * Which keyspaces there are. The directory lives in the replicas themselves (see `SystemRecords`);
  * each gateway keeps what it has read for a bounded time, and goes on with it while no quorum can
@@ -53,6 +56,7 @@ export class Directory {
       name: 'keyspaces',
       decode: currentRecord,
       isShown: ({ dropped }) => !dropped,
+      isTransient: ({ restoring }) => restoring === true,
       keeping,
     });
     this.dropped = new DroppedKeyspaces({ ...deps, cluster, records: this.#records });

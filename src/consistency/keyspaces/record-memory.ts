@@ -44,11 +44,14 @@ interface Loading<R> {
 export class RecordMemory<R extends object> {
   readonly #clock: Clock;
   readonly #keeping: Keeping;
+  readonly #isTransient: (record: R) => boolean;
   readonly #kept = new Map<string, Kept<R>>();
   readonly #absentUntilMs = new Map<string, number>();
   readonly #loading = new Map<string, Loading<R>>();
 
-  constructor(clock: Clock, keeping: Keeping) {
+  /** Once a transient record is no longer fresh, callers wait for the new read, up to their deadline. */
+  constructor(clock: Clock, keeping: Keeping, isTransient: (record: R) => boolean = () => false) {
+    this.#isTransient = isTransient;
     this.#clock = clock;
     this.#keeping = keeping;
   }
@@ -92,13 +95,15 @@ export class RecordMemory<R extends object> {
     const { readMs, answer } = this.#load(key, load);
     const loading = answer.catch((error: unknown) => this.#goOn(kept, error));
     if (!isUsable) return loading;
-    if (kept.isCutOff || staleMs <= this.#keeping.behindMs) {
+    const isTransient = this.#isTransient(kept.record);
+    if (kept.isCutOff || (staleMs <= this.#keeping.behindMs && !isTransient)) {
       // A failure that no request waits for: the record is still good for now.
       loading.catch(() => undefined);
       return Promise.resolve(kept.record);
     }
     // One request may ask for a record several times, and many do: they wait together, and once.
-    const untilMs = Math.min(readMs + this.#keeping.patienceMs, deadlineMs);
+    const waitMs = isTransient ? this.#keeping.freshMs : this.#keeping.patienceMs;
+    const untilMs = Math.min(readMs + waitMs, deadlineMs);
     const leftMs = Math.max(0, untilMs - nowMs);
     return Promise.race([loading, this.#clock.sleep(leftMs, loading).then(() => kept.record)]);
   }

@@ -21,6 +21,8 @@ export interface RecordKind<R extends object> {
   readonly decode: (cell: Cell) => R | undefined;
   /** Whether `find` shows it: a record that only says that something is gone may be hidden. */
   readonly isShown: (record: R) => boolean;
+  /** Whether the record is about to change, so that a stale copy of it should not be used. Default: false. */
+  readonly isTransient?: (record: R) => boolean;
   readonly keeping: Keeping;
   /** So long after its last change a record may be forgotten; left out, never. */
   readonly lifeMs?: number;
@@ -93,7 +95,7 @@ export class SystemRecords<R extends object> implements Records<R> {
     this.#deps = deps;
     this.#cluster = cluster;
     this.#kind = kind;
-    this.#memory = new RecordMemory(deps.clock, kind.keeping);
+    this.#memory = new RecordMemory(deps.clock, kind.keeping, kind.isTransient);
     this.#keyspace = systemKeyspace(cluster, kind.name);
   }
 

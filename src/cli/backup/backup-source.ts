@@ -1,0 +1,90 @@
+import { hash } from 'node:crypto';
+import { createReadStream, statSync } from 'node:fs';
+import { open, unlink, type FileHandle } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { UsageError } from '../command-line.ts';
+import type { Surroundings } from '../surroundings.ts';
+import { readParts } from './backup-file.ts';
+import { InvalidBackup } from './part-checker.ts';
+import type { Part } from './parts.ts';
+
+const blockBytes = 262_144;
+
+/** A backup that can be read several times. Every pass yields the same parts, or fails. */
+export interface BackupSource {
+  /** `onProgress` receives the fraction of the file that has been read, from 0 to 1. */
+  parts(onProgress?: (done: number) => void): AsyncIterable<Part>;
+  close(): Promise<void>;
+}
+
+/** The name of a backup in messages. `-` is standard input. */
+export function inputName(file: string): string {
+  return file === '-' ? 'Standard input' : file;
+}
+
+/** The bytes of a backup, for one pass. */
+export function inputOf(file: string, { streams }: Surroundings): Readable {
+  if (file !== '-') {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (!stats) throw new Error(`Cannot read the backup ${file}: the file does not exist.`);
+    if (stats.isDirectory()) throw new Error(`Cannot read the backup ${file}: it is a directory.`);
+    return createReadStream(file);
+  }
+  if (!streams || streams.isTyped)
+    throw new UsageError('"-" reads the backup from standard input, but nothing is piped to it.');
+  return streams.input;
+}
+
+/**
+ * Opens a backup for a restore, which reads it once to verify it and again to write it. It works on a private copy,
+ * because a pipe can be read only once and a file can change in between. If there is no space for a copy, it reads a
+ * regular file in place.
+ */
+export async function openBackup(file: string, around: Surroundings): Promise<BackupSource> {
+  const input = inputOf(file, around);
+  const folder = around.env['TMPDIR'] ?? tmpdir();
+  const path = join(folder, `quorate-restore-${around.random.hex(8)}`);
+  const handle = await privateCopy(input, path).catch((error: unknown) => {
+    input.destroy();
+    if (file !== '-' && statSync(file).isFile()) return open(file);
+    throw new Error(
+      `Cannot copy the backup to ${folder} to verify it: ${(error as Error).message}. Set TMPDIR to a directory with enough space, or restore from a file.`,
+      { cause: error },
+    );
+  });
+  const { size } = await handle.stat();
+  const name = inputName(file);
+  const digests: string[] = [];
+  const blocks = async function* (onProgress?: (done: number) => void) {
+    for (let nth = 0; nth * blockBytes < size; nth += 1) {
+      const position = nth * blockBytes;
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(blockBytes), { position });
+      const block = buffer.subarray(0, bytesRead);
+      const digest = hash('sha256', block);
+      // Compared before the block is used, so a later pass never yields bytes that the first did not verify.
+      if ((digests[nth] ??= digest) !== digest)
+        throw new InvalidBackup(`${name} changed after it was verified.`);
+      onProgress?.((position + bytesRead) / size);
+      yield block;
+    }
+  };
+  return {
+    parts: (onProgress) => readParts(name, blocks(onProgress)),
+    close: () => handle.close(),
+  };
+}
+
+async function privateCopy(input: Readable, path: string): Promise<FileHandle> {
+  const handle = await open(path, 'wx+', 0o600);
+  try {
+    // Without a name, no other process can change the copy, and it disappears even if this one is killed.
+    await unlink(path);
+    for await (const chunk of input) await handle.appendFile(chunk as Uint8Array);
+    return handle;
+  } catch (error) {
+    await handle.close();
+    throw error;
+  }
+}

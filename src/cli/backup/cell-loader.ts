@@ -1,0 +1,129 @@
+import type { Cell, Sibling } from '../../causality/cell.ts';
+import type { Keyspace } from '../../consistency/keyspaces/keyspace.ts';
+import { finishRound } from '../../coordinator/finish-round.ts';
+import {
+  majorityOf,
+  refIn,
+  type RepairKeyspace,
+} from '../../repair/anti-entropy/repair-keyspace.ts';
+import { joinInto } from '../../repair/join-into.ts';
+import { ReplicaError, type Replica } from '../../replica/replica.ts';
+import type { Site } from './backup.ts';
+import type { KeyedCell } from './every-cell.ts';
+import { cellOfPart, type Part } from './parts.ts';
+import type { Joined, RestoreReport } from './restore-report.ts';
+
+/** So many cells are under way at once; calls of one turn of the event loop travel together. */
+const atOnce = 250;
+/** And no more than so many characters of values, of which one may have megabytes. */
+const charsAtOnce = 16_777_216;
+const callMs = 20_000;
+const attemptsMax = 5;
+const againMs = 500;
+const overtaken =
+  'a LINEARIZABLE call of this key came before it. With --replace no client can come before.';
+
+/** Writes the cells of one keyspace in batches, and counts their outcomes in a report. */
+export class CellLoader {
+  readonly #keyspace: Keyspace;
+  readonly #view: RepairKeyspace;
+  readonly #site: Site;
+  readonly #report: RestoreReport;
+  #held: KeyedCell[] = [];
+  #chars = 0;
+
+  constructor(keyspace: Keyspace, site: Site, report: RestoreReport) {
+    this.#keyspace = keyspace;
+    this.#view = viewOf(keyspace, site);
+    this.#site = site;
+    this.#report = report;
+  }
+
+  async add(part: Extract<Part, { key: string }>): Promise<void> {
+    const keyed = cellOfPart(part);
+    this.#held.push(keyed);
+    for (const { value } of keyed.cell.siblings) this.#chars += value?.length ?? 0;
+    if (this.#held.length >= atOnce || this.#chars >= charsAtOnce) await this.flush();
+  }
+
+  async flush(): Promise<void> {
+    const all = await Promise.all(this.#held.map((keyed) => bring(keyed, this.#view, this.#site)));
+    const nowMs = this.#site.assembled.deps.clock.nowMs();
+    for (const joined of all) this.#report.add(this.#keyspace, joined, nowMs);
+    [this.#held, this.#chars] = [[], 0];
+  }
+}
+
+function viewOf(keyspace: Keyspace, { assembled: { cluster, deps } }: Site): RepairKeyspace {
+  const settle = (key: string, above: number): Promise<void> =>
+    finishRound(deps, cluster.placeKey(keyspace, key), { above });
+  return { ...cluster.repairView(keyspace), settle };
+}
+
+/** Brings one cell to every replica of its key, and returns what they hold afterwards. */
+async function bring(
+  { key, cell: given }: KeyedCell,
+  keyspace: RepairKeyspace,
+  { assembled }: Site,
+): Promise<Joined> {
+  const cell = withoutDependencies(given);
+  const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
+  const holders = new Set<Replica>();
+  const results = await Promise.all(
+    primaries.map((primary) => bringTo(primary, { key, cell, keyspace, assembled, holders })),
+  );
+  const stored = results.reduce((all, one) => keyspace.convergence.join(all, one.cell), cell);
+  return { key, backup: cell, stored, wrote: results.some(({ wrote }) => wrote) };
+}
+
+async function bringTo(
+  primary: Replica,
+  what: KeyedCell &
+    Pick<Site, 'assembled'> & {
+      readonly keyspace: RepairKeyspace;
+      /** The replicas that have the cell by now. */
+      readonly holders: Set<Replica>;
+    },
+): Promise<{ readonly cell: Cell; readonly wrote: boolean }> {
+  const { key, cell, keyspace, assembled, holders } = what;
+  const { clock } = assembled.deps;
+  const { convergence } = keyspace;
+  const ref = refIn(keyspace, key);
+  for (let attempt = 1; ; attempt++) {
+    let reason = overtaken;
+    try {
+      const options = { deadlineMs: clock.monotonicMs() + callMs };
+      const outcome = await joinInto(primary, { ref, cell, convergence }, options);
+      if (outcome.status === 'joined') {
+        holders.add(primary);
+        if (outcome.wrote || !convergence.timed) return outcome;
+        // Where the last write wins, the join does not return the version that won.
+        return {
+          cell: (await primary.read(ref, { ...options, forRepair: true })).cell,
+          wrote: false,
+        };
+      }
+      // Rule A: a later ballot was promised for this key. A round of ours brings the value above it, but only once a
+      // majority has that: before, the round could choose that there is none.
+      if (holders.size >= majorityOf(keyspace, key))
+        await keyspace.settle?.(key, outcome.promised).catch(() => undefined);
+    } catch (error) {
+      if (!(error instanceof ReplicaError)) throw error;
+      reason = `${error.message}. Restoring again goes on from there.`;
+    }
+    if (attempt === attemptsMax)
+      throw new Error(`Replica ${primary.id} does not take "${key}": ${reason}`);
+    await clock.sleep(againMs * attempt);
+  }
+}
+
+/**
+ * A version may ask for others of other keys to be shown with it. Those may have been read a moment before they were
+ * written, and are in no backup: a session would wait for them for ever.
+ */
+function withoutDependencies(cell: Cell): Cell {
+  const siblings = cell.siblings.map(
+    ({ dependencies: _, dependsOnQuorum: __, ...sibling }): Sibling => sibling,
+  );
+  return { ...cell, siblings };
+}
