@@ -21,7 +21,6 @@ export const attemptControls: readonly Control[] = [
     name: 'the record of a write does not tell of its attempts',
     scenario: 'retried',
     within: 100,
-    caughtBy: 7,
     defects: () => ({ link: (link) => new ForgettingAttempts(link) }),
   },
 ];

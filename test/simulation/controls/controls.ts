@@ -69,8 +69,6 @@ export interface Control {
   readonly scenario: string;
   /** Seeds within which it must be caught. */
   readonly within: number;
-  /** A seed that caught it when this was written: where `npm test` begins, which cannot try hundreds. */
-  readonly caughtBy?: number;
   /** Made anew for every run: some remember things. */
   readonly defects: () => Defects;
 }
@@ -95,7 +93,6 @@ export const controls: readonly Control[] = [
     name: 'repair overwrites instead of joining',
     scenario: 'one-siblings',
     within: 20,
-    caughtBy: 3,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? link : new OverwritingLink(link)),
     }),
@@ -104,7 +101,6 @@ export const controls: readonly Control[] = [
     name: 'dots minted in the name of the gateway',
     scenario: 'one-siblings',
     within: 20,
-    caughtBy: 2,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new GatewayNamedLink(link, process.name) : link,
@@ -114,7 +110,6 @@ export const controls: readonly Control[] = [
     name: 'statements act after their deadline',
     scenario: 'one-siblings',
     within: 200,
-    caughtBy: 68,
     defects: () => ({ replica: (options) => new ZombieReplica(options) }),
   },
   {
@@ -127,21 +122,18 @@ export const controls: readonly Control[] = [
     name: 'tombstones are forgotten at once',
     scenario: 'one-siblings',
     within: 20,
-    caughtBy: 3,
     defects: () => ({ replica: (options) => new ForgetfulReplica(options) }),
   },
   {
     name: 'a wiped replica comes back under its old name',
     scenario: 'one-siblings',
     within: 100,
-    caughtBy: 5,
     defects: () => ({ keepsIncarnation: true, unnoticed: true, wipes: true }),
   },
   {
     name: 'a replica does not check in whose name a dot is minted',
     scenario: 'one-siblings',
     within: 600,
-    caughtBy: 15,
     defects: () => ({
       replica: (options) => new AnyNameReplica(options),
       unnoticed: true,
@@ -170,14 +162,12 @@ export const controls: readonly Control[] = [
     name: 'no write-back: repair in the background only',
     scenario: 'quorum',
     within: 50,
-    caughtBy: 2,
     defects: () => ({ store: withoutWriteBack }),
   },
   {
     name: 'hints counted as acknowledgements',
     scenario: 'quorum',
     within: 50,
-    caughtBy: 3,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new HintingLink(link, process.clock) : link,
@@ -187,35 +177,30 @@ export const controls: readonly Control[] = [
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'quorum-disks',
     within: 50,
-    caughtBy: 24,
     defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a standby is taken for its primary',
     scenario: 'quorum-standbys',
     within: 50,
-    caughtBy: 2,
     defects: () => ({ trustsStandbys: true }),
   },
   {
     name: 'hints counted as acknowledgements without "sloppy"',
     scenario: 'handoff',
     within: 50,
-    caughtBy: 7,
     defects: () => ({ store: withHintsCounted }),
   },
   {
     name: 'hints that are acknowledged, and not kept',
     scenario: 'sloppy',
     within: 20,
-    caughtBy: 2,
     defects: () => ({ replica: (options) => new CarelessReplica(options) }),
   },
   {
     name: 'a row that was handed over goes on under its old name',
     scenario: 'outages',
     within: 500,
-    caughtBy: 18,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
@@ -223,7 +208,6 @@ export const controls: readonly Control[] = [
     name: 'no anti-entropy: what a gateway minted elsewhere before it died stays there',
     scenario: 'strays',
     within: 300,
-    caughtBy: 50,
     defects: () => ({ parts: { repair: { antiEntropyEveryMs: 0 } } }),
   },
   {
@@ -242,7 +226,6 @@ export const controls: readonly Control[] = [
     name: 'what a token lists of a key is taken for all that was seen of it',
     scenario: 'session-bulk',
     within: 400,
-    caughtBy: 129,
     defects: () => ({ store: withWholeTokens }),
   },
   {
@@ -255,77 +238,66 @@ export const controls: readonly Control[] = [
     name: 'SESSION writes store no dependencies',
     scenario: 'session',
     within: 100,
-    caughtBy: 4,
     defects: () => ({ link: (link) => new TruncatingLink(link, 0) }),
   },
   {
     name: 'dependency list truncated to one',
     scenario: 'causal',
     within: 2000,
-    caughtBy: 133,
     defects: () => ({ link: (link) => new TruncatingLink(link, 1) }),
   },
   {
     name: 'causal token not looked at',
     scenario: 'causal',
     within: 100,
-    caughtBy: 15,
     defects: () => ({ store: withoutSession }),
   },
   {
     name: 'rule A off: repair goes past a promise',
     scenario: 'linearizable',
     within: 500,
-    caughtBy: 192,
     defects: () => ruleAOff(),
   },
   {
     name: 'rule B off: a round that changes nothing does not re-tag',
     scenario: 'linearizable',
     within: 500,
-    caughtBy: 14,
     defects: () => ({ parts: { rules: { ...consensusRules, retag: false } } }),
   },
   {
     name: 'a refused compare-and-set does not finish its round',
     scenario: 'linearizable',
     within: 200,
-    caughtBy: 24,
     defects: () => ({ parts: { rules: { ...consensusRules, finishRefused: false } } }),
   },
   {
     name: 'amnesia: a wiped replica takes part at once',
     scenario: 'linearizable',
     within: 2_000,
-    caughtBy: 352,
     defects: () => ({ unnoticed: true, wipes: true }),
   },
   {
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'linearizable-disks',
     within: 400,
-    caughtBy: 15,
     defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a promise that came with an accept serves twice',
     scenario: 'linearizable-alone',
     within: 50,
-    caughtBy: 6,
     defects: () => ({ parts: { rules: { ...consensusRules, keptOnce: false } } }),
   },
   {
     name: 'an accept goes through although another proposer was met since',
     scenario: 'linearizable-alone',
     within: 300,
-    caughtBy: 14,
     defects: () => ({ replica: (options) => new ObligingReplica(options) }),
   },
   {
     name: 'a refusal is answered on a promise that came with an accept',
     scenario: 'linearizable-alone',
     within: 300,
-    caughtBy: 14,
     defects: () => ({ parts: { rules: { ...consensusRules, lookAnew: false } } }),
   },
   {
@@ -338,7 +310,6 @@ export const controls: readonly Control[] = [
     name: 'a retry is applied again',
     scenario: 'linearizable',
     within: 50,
-    caughtBy: 3,
     defects: () => ({ store: withoutIdempotency }),
   },
   {
@@ -351,14 +322,12 @@ export const controls: readonly Control[] = [
     name: 'a re-tagged version is new to those who have replaced it',
     scenario: 'mixed',
     within: 400,
-    caughtBy: 2,
     defects: () => ({ link: (link) => new ForgettingLink(link) }),
   },
   {
     name: 'a proposal removes what it has read before it is chosen',
     scenario: 'mixed',
     within: 2000,
-    caughtBy: 176,
     // A hint would bring back what it has kept.
     defects: () => ({
       link: (link) => new HastyAccepts(link),
@@ -369,7 +338,6 @@ export const controls: readonly Control[] = [
     name: 'a fence is not looked at by reads',
     scenario: 'resolve',
     within: 40,
-    caughtBy: 7,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new UnsettledReads(link, ['fenced']) : link,
@@ -379,7 +347,6 @@ export const controls: readonly Control[] = [
     name: 'a fence is forgotten',
     scenario: 'resolve',
     within: 40,
-    caughtBy: 34,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new ForgottenFences(link) : link),
     }),
@@ -388,7 +355,6 @@ export const controls: readonly Control[] = [
     name: 'a read does not look whether what it shows is doubted',
     scenario: 'resolve',
     within: 400,
-    caughtBy: 333,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new UnsettledReads(link, ['doubted', 'condemned']) : link,
@@ -398,7 +364,6 @@ export const controls: readonly Control[] = [
     name: 'what a fenced write had replaced is not brought back',
     scenario: 'resolve',
     within: 60,
-    caughtBy: 11,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnrenewedLink(link) : link),
     }),
@@ -413,7 +378,6 @@ export const controls: readonly Control[] = [
     name: 'a fence leaves the stamp of what stands as it is',
     scenario: 'resolve-newest',
     within: 1000,
-    caughtBy: 330,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnstampedFences(link) : link),
     }),
@@ -428,7 +392,6 @@ export const controls: readonly Control[] = [
     name: 'pages that differ sum up to the same',
     scenario: 'quorum',
     within: 50,
-    caughtBy: 4,
     defects: () => ({ link: (link) => new SilentSumsLink(link) }),
   },
   {
@@ -456,14 +419,12 @@ export const controls: readonly Control[] = [
     name: 'a write does not end the retirement of its key',
     scenario: 'range',
     within: 20,
-    caughtBy: 3,
     defects: () => ({ replica: (options) => new StubbornReplica(options) }),
   },
   {
     name: 'ranges pass over a deletion that a minority holds',
     scenario: 'deletions',
     within: 100,
-    caughtBy: 6,
     // A hint would tell the others of it.
     defects: () => ({
       replica: (options) => new HastyReplica(options),
@@ -492,7 +453,6 @@ export const controls: readonly Control[] = [
     name: 'the last event before a reconnect is lost',
     scenario: 'changes',
     within: 50,
-    caughtBy: 4,
     defects: () => ({ feed: unsteadyFeed }),
   },
   {
@@ -505,28 +465,24 @@ export const controls: readonly Control[] = [
     name: 'the log is read past the oldest running transaction',
     scenario: 'changes-of-keys',
     within: 200,
-    caughtBy: 24,
     defects: () => ({ log: readingPastTheOldestRunning }),
   },
   {
     name: 'a trimmed log is passed over without a gap',
     scenario: 'changes',
     within: 100,
-    caughtBy: 2,
     defects: () => ({ log: silentAboutTrimming }),
   },
   {
     name: 'what was not followed at the first read of a log is never sent',
     scenario: 'changes-of-keys',
     within: 60,
-    caughtBy: 18,
     defects: () => ({ log: withTheFirstSieve }),
   },
   {
     name: 'a log that came with a dump is read as if its server had written it',
     scenario: 'changes-moved',
     within: 20,
-    caughtBy: 3,
     defects: () => ({ trustsDumps: true }),
   },
   {

@@ -32,14 +32,12 @@ export const cuttingControls: readonly Control[] = [
     name: 'requests go to the new place of a range before its data',
     scenario: 'quorum-cutting',
     within: 100,
-    caughtBy: 2,
     defects: () => ({ operator: atOnce }),
   },
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'linearizable-cutting',
     within: 60,
-    caughtBy: 3,
     defects: () => ({ operator: farAtOnce }),
   },
 ];

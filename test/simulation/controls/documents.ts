@@ -36,7 +36,6 @@ export const documentControls: readonly Control[] = [
     name: 'a reset drops totals, and does not say what it had seen of them',
     scenario: 'merging',
     within: 200,
-    caughtBy: 21,
     defects: () => ({ link: (link) => new ForgettingParts(link, 'taken') }),
   },
   {

@@ -98,87 +98,76 @@ function reapingTheOldPlace({ store, deps, repair }: AssembledStore, world: Worl
   return store;
 }
 
-const atOnceIn = (scenario: string, caughtBy: number): Control => ({
+const atOnceIn = (scenario: string): Control => ({
   name: 'requests go to the new place of a key before its data',
   scenario,
   within: 60,
-  caughtBy,
   defects: () => ({ operator: atOnce }),
 });
 
 /** Controls of changes of the topology; the storms themselves have theirs without them. */
 export const movingControls: readonly Control[] = [
-  atOnceIn('quorum-moving', 6),
+  atOnceIn('quorum-moving'),
   {
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 24,
     defects: () => ({ link: (link) => new OpenLink(link) }),
   },
   {
     name: 'a key in two places is read and written as if it were in one',
     scenario: 'quorum-moving',
     within: 100,
-    caughtBy: 3,
     defects: () => ({ store: countingAsEver }),
   },
   {
     name: 'a row that was emptied goes on under its old name',
     scenario: 'outages-moving',
     within: 100,
-    caughtBy: 4,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'an old member that is there is left out of the copy',
     scenario: 'single-moving',
     within: 40,
-    caughtBy: 2,
     defects: () => ({ operator: leavingOneOut }),
   },
   {
     name: 'what was written while the new replicas were filled is not brought to them',
     scenario: 'quorum-moving',
     within: 200,
-    caughtBy: 20,
     defects: () => ({ store: withoutComparing }),
   },
   {
     name: 'closing a replica does not wait for the writes under way',
     scenario: 'stalls-moving',
     within: 150,
-    caughtBy: 37,
     defects: () => ({ closesAtOnce: true }),
   },
   {
     name: 'a round takes its promises along into a later topology',
     scenario: 'stalls-moving',
     within: 150,
-    caughtBy: 1,
     defects: () => ({ store: followingTheKey }),
   },
   {
     name: 'a mover that comes late empties a row that has come back',
     scenario: 'stalls-moving',
     within: 150,
-    caughtBy: 13,
     defects: () => ({ link: (link) => new LateLink(link) }),
   },
   {
     name: 'the old place keeps its rows',
     scenario: 'repair-moving',
     within: 150,
-    caughtBy: 1,
     defects: () => ({ link: (link) => new KeepingLink(link) }),
   },
   {
     name: 'deletions are forgotten by the old place alone',
     scenario: 'repair-moving',
     within: 150,
-    caughtBy: 82,
     defects: () => ({ store: reapingTheOldPlace }),
   },
-  atOnceIn('linearizable-moving', 24),
-  atOnceIn('range-moving', 3),
+  atOnceIn('linearizable-moving'),
+  atOnceIn('range-moving'),
 ];
