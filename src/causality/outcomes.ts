@@ -30,6 +30,8 @@ export interface OutcomeRecord {
   /** Hash of the arguments: the same key with other arguments is a mistake, not a retry. */
   readonly fingerprint: string;
   readonly applied: boolean;
+  /** For a consensus write: how many live versions it replaced unseen, if any. */
+  readonly overwritten?: number;
   /** µs since 1970. */
   readonly atUs: number;
   /**

@@ -41,6 +41,7 @@ export const keyspaceSchema = z
     splitKeys: z.array(splitKey).max(1_000).readonly().optional(),
     replicationFactor: count(64),
     replication: z.enum(['LEADERLESS', 'LEADER']).optional(),
+    strictContext: z.boolean().optional(),
     defaultReadLevel: level,
     defaultWriteLevel: level,
     minimumReadLevel: level,
@@ -110,6 +111,11 @@ function problemsOf(
       isBroken: keyspace.replication === 'LEADER' && conflicts === 'LAST_WRITE_WINS',
       field: 'replication',
       message: 'LEADER needs conflicts SIBLINGS or MERGE, and they are LAST_WRITE_WINS',
+    },
+    {
+      isBroken: keyspace.strictContext === true && conflicts === 'LAST_WRITE_WINS',
+      field: 'strictContext',
+      message: 'needs conflicts SIBLINGS or MERGE; got LAST_WRITE_WINS',
     },
     ...levelFields.map((field) => ({
       isBroken: needsConsensus(field),

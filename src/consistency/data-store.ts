@@ -43,7 +43,7 @@ import type {
   WriteOptions,
 } from './store.ts';
 import { openExpectation, writeOrder } from './write-order.ts';
-import { compareAndSet, writeVersion, type Written } from './writer.ts';
+import { compareAndSet, writeVersion } from './writer.ts';
 
 export interface DataStoreDeps {
   readonly coordinator: Deps;
@@ -278,11 +278,11 @@ export class DataStore implements Store {
   ): Promise<{ answer: Omit<WriteAnswer, 'session'>; after: (session: Session) => Session }> {
     const { keyspace, granted } = begun;
     const order = writeOrder(this.#deps, begun, { what, ...content, says: [] });
-    const { cell, receipt }: Written = await writeVersion(this.#deps.coordinator, order);
+    const { cell, receipt, overwritten = 0 } = await writeVersion(this.#deps.coordinator, order);
     const entry = this.#reader.entry({ keyspace, key: what.key }, cell);
     const { writeId } = order.change;
     return {
-      answer: { entry, writeId, receipt: levelled(keyspace, granted, receipt) },
+      answer: { entry, writeId, overwritten, receipt: levelled(keyspace, granted, receipt) },
       after: (session) => this.#requests.afterWrite(begun, session, { entry, writeId, receipt }),
     };
   }

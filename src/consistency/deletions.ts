@@ -130,7 +130,8 @@ async function deleteFound(
 ): Promise<DeleteManyAnswer> {
   const { keyspace, entries, asked } = what;
   const items = entries.map((entry) => {
-    return { key: entry.key, value: null, context: store.contextOf(entry) };
+    // `overwrite`: the caller named no context, so `strictContext` has none to check.
+    return { key: entry.key, value: null, context: store.contextOf(entry), overwrite: true };
   });
   const { results, session } = await store.putMany(caller, { keyspace, items }, asked);
   const failed = results.filter((item) => 'error' in item);

@@ -1,5 +1,6 @@
 import {
   emptyCell,
+  join,
   ordinaryPart,
   seenOf,
   type Cell,
@@ -37,34 +38,41 @@ export async function writeDocument(
     readonly key: PlacedKey;
     readonly plan: Plan;
     readonly change: Change;
-    /** Of a change that removes something: what there is to remove. */
-    readonly present: (() => Promise<Cell>) | undefined;
+    /** For `overwrite` and removals without a context: the state that they replace. */
+    readonly replaced: Cell | undefined;
+    /** For `keepExpiry`: the state whose expiry is kept, which the minting replica may lack. */
+    readonly current: Cell | undefined;
   },
 ): Promise<WriteResult> {
-  const { key, plan } = order;
-  const change = order.present ? asFound(order.change, await order.present()) : order.change;
+  const { key, plan, replaced, current } = order;
+  let change = replaced ? asFound(order.change, replaced) : order.change;
+  if (current) {
+    // Only a majority read shows that a consensus version was chosen.
+    const isChosen = plan.need >= majority(key.replicationFactor);
+    change = withFound(change, isChosen ? current : ordinaryPart(current));
+  }
   for (let next = change; ;) {
     try {
       return await write(deps, key, { plan, change: next });
     } catch (error) {
       if (!(error instanceof KnowsTooLittle)) throw error;
       const { cell } = await read(deps, key, joinedOn(plan, majority(key.replicationFactor)));
-      const found = key.convergence.join(cell, next.merging?.found ?? emptyCell);
       // What no majority knows of, the writer was shown by a replica that may be gone for good.
-      next = {
-        ...next,
-        ...mergingWith(next, { found }),
-        seen: { ...next.seen, context: new Map() },
-      };
+      next = { ...withFound(next, cell), seen: { ...next.seen, context: new Map() } };
     }
   }
 }
 
-/** A change that removes something: what was found just before is what it removes. */
+function withFound(change: Change, cell: Cell): Change {
+  const found = join(cell, change.merging?.found ?? emptyCell);
+  return { ...change, ...mergingWith(change, { found }) };
+}
+
+/** The change as if its writer had just read `cell`. */
 function asFound(change: Change, cell: Cell): Change {
   const seen = seenOf(ordinaryPart(cell));
-  const isDeletion = change.merging?.edits === 'PUT';
-  const basis = isDeletion ? { seen: seenOf(cell).context, ...shownOf(cell) } : undefined;
+  const isPut = change.merging?.edits === 'PUT';
+  const basis = isPut ? { seen: seenOf(cell).context, ...shownOf(cell) } : undefined;
   return { ...change, seen, ...mergingWith(change, { found: ordinaryPart(cell), basis }) };
 }
 
@@ -75,20 +83,19 @@ function mergingWith(
   return merging ? { merging: { ...merging, ...more } } : {};
 }
 
-/** A version of a document that a round writes, on all that it has read. Errors: BAD_USER_INPUT. */
+/**
+ * The version of a document that a round of consensus writes. With `isWhole`, a put or delete replaces the
+ * whole document; otherwise it changes only what differs from what its writer read. Errors: BAD_USER_INPUT.
+ */
 export function draftOfDocument(
-  state: Cell,
-  change: Change & { readonly merging: MergingChange },
   { hybridClock, clock }: Deps,
+  state: Cell,
+  { change, isWhole }: { change: Change & { readonly merging: MergingChange }; isWhole: boolean },
 ): Pick<Draft, 'version' | 'seen'> {
   const nowUs = hybridClock.tick();
   const known = seenOf(state).context.get(ROUND) ?? 0;
   const dot = { actor: ROUND, counter: Math.max(nowUs, known + 1) };
-  const { edits } = change.merging;
-  // A round replaces all that it has read, whatever its writer had seen.
-  const isWhole = edits === 'PUT' && change.value !== null;
-  const whole = [{ kind: 'set', path: '', value: change.value ?? '' }] as const;
-  const merging = { ...change.merging, edits: isWhole ? whole : edits, basis: undefined };
+  const merging = isWhole ? { ...change.merging, isWhole, basis: undefined } : change.merging;
   const made = documentVersion(state, { ...change, merging }, { dot, nowUs, nowMs: clock.nowMs() });
   const seen: Seen = {
     ...change.seen,

@@ -69,6 +69,7 @@ class SealedAnswer {
   readonly entry: Answered['entry'];
   readonly receipt: Answered['receipt'];
   readonly applied: boolean;
+  readonly overwritten: number;
   readonly #plain: Answered;
   readonly #sealer: Sealer;
 
@@ -76,6 +77,7 @@ class SealedAnswer {
     this.entry = plain.entry;
     this.receipt = plain.receipt;
     this.applied = !('applied' in plain) || plain.applied;
+    this.overwritten = 'overwritten' in plain ? plain.overwritten : 0;
     this.#plain = plain;
     this.#sealer = sealer;
   }

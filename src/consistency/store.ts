@@ -81,6 +81,8 @@ export interface RangeAnswer extends Answer {
 }
 export interface WriteAnswer extends EntryAnswer {
   readonly writeId: string;
+  /** Live versions that a LINEARIZABLE write replaced although its context had not seen them. */
+  readonly overwritten: number;
 }
 export interface CompareAndSetAnswer extends EntryAnswer {
   readonly applied: boolean;
@@ -123,7 +125,11 @@ export interface ConflictsArguments {
 export interface WriteOptions {
   /** Sealed: what the caller has seen of this key. */
   readonly context?: string | undefined;
+  /** Also replaces what a read at the write's level finds. A deletion without a context always does. */
+  readonly overwrite?: boolean | undefined;
   readonly ttlSeconds?: number | undefined;
+  /** An existing key keeps its expiry; `ttlSeconds` then applies only to a new one. */
+  readonly keepExpiry?: boolean | undefined;
   readonly sloppy?: boolean | undefined;
   readonly idempotencyKey?: string | undefined;
   /** Where documents merge: what the caller's quota lets one grow to, if that is less than its keyspace does. */
@@ -145,7 +151,9 @@ export interface PutManyArguments {
     /** Null deletes what the context has seen. */
     value: string | null;
     context?: string | undefined;
+    overwrite?: boolean | undefined;
     ttlSeconds?: number | undefined;
+    keepExpiry?: boolean | undefined;
     idempotencyKey?: string | undefined;
     documentBytesMax?: number | undefined;
   }[];
@@ -181,6 +189,7 @@ export interface CompareAndSetArguments extends KeyRef {
   /** Undefined deletes. */
   readonly value: string | undefined;
   readonly ttlSeconds?: number | undefined;
+  readonly keepExpiry?: boolean | undefined;
   readonly idempotencyKey?: string | undefined;
 }
 

@@ -1,18 +1,20 @@
-import type { Seen } from '../causality/cell.ts';
+import type { Cell, Seen } from '../causality/cell.ts';
 import { merge } from '../causality/version-vector.ts';
 import { newWriteId } from '../causality/write-id.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import type { Change, MergingChange } from '../coordinator/write/change.ts';
-import type { Plan } from '../coordinator/plan.ts';
+import type { PlacedKey, Plan } from '../coordinator/plan.ts';
+import type { Receipt } from '../coordinator/receipt.ts';
 import type { Edit } from '../merging/edit.ts';
 import type { Shown } from '../merging/prints.ts';
 import { StoreError } from '../errors.ts';
 import { checkKey, expiryOf } from './arguments.ts';
 import type { RequestScope } from './request-scope.ts';
 import type { Cluster } from './cluster.ts';
+import type { OpenedExpectation } from './consensus-write.ts';
 import { retryable, writeIdOf, type Retryable } from './idempotency.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
-import { levels } from './levels.ts';
+import { levels, type Level } from './levels.ts';
 import { openContext } from './opaque.ts';
 import { policies } from './policies.ts';
 import type { Reader } from './reader.ts';
@@ -20,7 +22,32 @@ import { levelsThat, type ResolvedLevel } from './request-plan.ts';
 import type { Sealer } from './seal.ts';
 import { dependenciesOf, floorOf, type Session } from './sessions/session.ts';
 import type { CompareAndSetArguments, KeyRef, WriteOptions } from './store.ts';
-import type { OpenedExpectation, WriteOrder } from './writer.ts';
+
+/** One write, with its arguments opened and checked. */
+export interface WriteOrder {
+  readonly keyspace: Keyspace;
+  readonly key: PlacedKey;
+  readonly level: Level;
+  readonly plan: Plan;
+  readonly change: Change;
+  /** µs since 1970: no trace of this write is older. */
+  readonly begunUs: number;
+  /** Set when the write carries an idempotency key. */
+  readonly retryable: Retryable | undefined;
+  /** Whether the caller passed a context. */
+  readonly hasContext: boolean;
+  /** Whether a LINEARIZABLE write must leave alone what its context has not seen (`strictContext`). */
+  readonly isStrict: boolean;
+  /** Set for `overwrite` and for removals without a context: reads what they replace, as the session sees it. */
+  readonly readReplaced: (() => Promise<Cell>) | undefined;
+}
+
+export interface Written {
+  readonly cell: Cell;
+  readonly receipt: Receipt;
+  /** Live versions that a LINEARIZABLE write replaced unseen; absent for other writes. */
+  readonly overwritten?: number;
+}
 
 interface OrderDeps {
   readonly coordinator: Deps;
@@ -58,15 +85,19 @@ export function writeOrder(
   const begunUs = coordinator.hybridClock.tick();
   const seen = openContext(sealer, { keyspace, key }, what.context);
   const merging = mergingOf(keyspace, { what, seen, edits });
+  const hasContext = what.context !== undefined;
   const isRemoving = edits
     ? edits.some(({ kind }) => kind === 'unset' || kind === 'remove')
     : value === null;
+  const isDeletion = value === null && !edits;
+  const replacesCurrent = isRemoving ? !hasContext : what.overwrite === true;
   const change: Change = {
     writeId: retry ? writeIdOf(retry) : newWriteId(begunUs, coordinator.random.uuid()),
     value,
     seen: policies[keyspace.conflicts].timed ? withFloor(seen, session, { keyspace, key }) : seen,
     ...(merging ? { merging } : {}),
-    expiresAtMs: value === null && !edits ? undefined : expiryOf(keyspace, what.ttlSeconds, nowMs),
+    expiresAtMs: isDeletion ? undefined : expiryOf(keyspace, what.ttlSeconds, nowMs),
+    keepExpiry: what.keepExpiry === true && !isDeletion ? true : undefined,
     siblingsMax: keyspace.maxSiblings,
     dependencies: level.storesDependencies ? dependenciesOf(session) : undefined,
     dependsOnQuorum: level.storesDependencies && session.isPartial ? true : undefined,
@@ -80,10 +111,11 @@ export function writeOrder(
     change,
     begunUs,
     retryable: retry,
-    present:
-      isRemoving && what.context === undefined
-        ? async () => (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell
-        : undefined,
+    hasContext,
+    isStrict: keyspace.strictContext && !replacesCurrent && what.overwrite !== true,
+    readReplaced: replacesCurrent
+      ? async () => (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell
+      : undefined,
   };
 }
 
@@ -100,6 +132,8 @@ function retryOf(
     what.ttlSeconds,
     level,
     ...(what.sloppy === true ? ['sloppy'] : []),
+    ...(what.overwrite === true ? ['overwrite'] : []),
+    ...(what.keepExpiry === true ? ['keepExpiry'] : []),
     ...says,
     ...edits.flatMap((edit) => [edit.kind, edit.path, edit.value]),
   ]);
@@ -123,7 +157,6 @@ function mergingOf(
   return {
     edits,
     basis: shown && { seen: context, ...shown },
-    keepsExpiry: edits !== 'PUT',
     valueBytesMax: Math.min(keyspace.maxValueBytes, what.documentBytesMax ?? Infinity),
     keyspace: keyspace.name,
   };

@@ -43,6 +43,7 @@ export interface Draft {
     readonly id: string;
     readonly fingerprint: string;
     readonly applied: boolean;
+    readonly overwritten?: number;
   };
 }
 
@@ -181,10 +182,10 @@ function stepOf<Answer>(
   const outcome = wrote ? decision.draft.outcome : operation.remember?.(answer);
   const isNew = outcome !== undefined && !state.outcomes?.has(outcome.id);
   if (isNew) {
-    const { id, fingerprint, applied } = outcome;
+    const { id, ...result } = outcome;
     // A reserved ballot has the time of the write before.
     const atUs = ballotTimeUs(at.reserves?.ballot ?? ballot);
-    state = withOutcome(state, id, { fingerprint, applied, atUs, ballot });
+    state = withOutcome(state, id, { ...result, atUs, ballot });
   }
   const settled = operation.settle?.(answer);
   if (settled) state = withSettlement(state, settled, ballot);

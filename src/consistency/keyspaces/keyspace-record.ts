@@ -17,6 +17,7 @@ const settingsSchema = z.object({
   splitKeys: z.array(z.string()),
   replicationFactor: z.int(),
   replication: z.enum(['LEADERLESS', 'LEADER']).default('LEADERLESS'),
+  strictContext: z.boolean().default(false),
   conflicts: z.enum(Object.keys(policies) as [keyof typeof policies]),
   resolve: z.enum(Object.keys(resolutions) as [ResolveRule, ...ResolveRule[]]).default('NONE'),
   defaultReadLevel: levelName,
@@ -129,6 +130,8 @@ export function checkSettings(name: string, settings: KeyspaceSettings, replicas
   }
   if (settings.resolve !== 'NONE' && settings.conflicts !== 'SIBLINGS')
     throw refuse('resolve', 'is for conflicts SIBLINGS', settings.resolve);
+  if (settings.strictContext && !policies[settings.conflicts].consensus)
+    throw refuse('conflicts', 'must be SIBLINGS or MERGE with strictContext', settings.conflicts);
   if (settings.replication === 'LEADER') {
     const { conflicts, minimumWriteLevel } = settings;
     if (!policies[conflicts].consensus)

@@ -20,6 +20,8 @@ export interface Keyspace {
   readonly replicationFactor: number;
   /** LEADER: one replica of each partition orders its writes, which are all LINEARIZABLE. */
   readonly replication: 'LEADERLESS' | 'LEADER';
+  /** A LINEARIZABLE put or delete never replaces a version that its context has not seen. */
+  readonly strictContext: boolean;
   /** Only those of the system: each member has a copy where there are fewer. */
   readonly mayHaveFewer?: true;
   /** Only that of the topology: see `RepairKeyspace`. */
@@ -51,6 +53,7 @@ export const keyspaceDefaults: KeyspaceSettings = {
   splitKeys: [],
   replicationFactor: 3,
   replication: 'LEADERLESS',
+  strictContext: false,
   conflicts: 'SIBLINGS',
   resolve: 'NONE',
   defaultReadLevel: 'QUORUM',

@@ -15,10 +15,10 @@ export interface MergingChange {
   readonly edits: readonly Edit[] | 'PUT';
   /** What the writer of a whole value had been shown. */
   readonly basis: Basis | undefined;
+  /** A put replaces the whole document, including parts that its writer has not seen. */
+  readonly isWhole?: boolean;
   /** What a majority holds, where the replica that mints may not know enough. */
   readonly found?: Cell;
-  /** Whether the document keeps its time to live, if `Change` names none. */
-  readonly keepsExpiry: boolean;
   readonly valueBytesMax: number;
   readonly keyspace: string;
 }
@@ -30,6 +30,8 @@ export interface Change {
   readonly value: string | null;
   readonly seen: Seen;
   readonly expiresAtMs?: number | undefined;
+  /** An existing key keeps its expiry; `expiresAtMs` then applies only to a new one. */
+  readonly keepExpiry?: true | undefined;
   readonly dependencies?: readonly Dependency[] | undefined;
   readonly dependsOnQuorum?: true | undefined;
   /** Set when the write carries an idempotency key: a second one with this id changes nothing. */

@@ -16,7 +16,7 @@ import { includes } from '../../causality/version-vector.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import type { EditBy } from '../../merging/desk.ts';
 import type { MergingDocument } from '../../merging/document.ts';
-import { edited } from '../../merging/edit.ts';
+import { edited, type Edit } from '../../merging/edit.ts';
 import { documentOf, lastingUntil, versionsOf } from '../../merging/merged-cell.ts';
 import { checkPathChars } from '../../merging/pointer.ts';
 import { withPut } from '../../merging/put.ts';
@@ -100,17 +100,24 @@ export function documentVersion(
   // What has expired was removed by no writer: a whole value that comes back then is written whole.
   const hasExpired = isOver && versions.every((version) => version.value !== null);
   const basis = hasExpired ? undefined : merging.basis;
-  const after =
-    merging.edits === 'PUT'
-      ? withPut(before, value, { by, basis })
-      : edited(before, merging.edits, by);
+  const edits = merging.isWhole && value !== null ? setAll(value) : merging.edits;
+  const after = edits === 'PUT' ? withPut(before, value, { by, basis }) : edited(before, edits, by);
   const next = versionOfDocument(after, at.dot);
   checkSize(next.value, merging);
   // A deletion always fits.
   if (next.value !== null) checkPathChars(after.parts.reduce((sum, { at }) => sum + at.length, 0));
-  const kept = merging.keepsExpiry && !isOver ? lastingUntil(versions) : {};
-  const { expiresAtMs, ...version } = { ...kept, ...versionOf(change, at), ...next };
+  const { expiresAtMs } = !isOver && keepsExpiry(change) ? lastingUntil(versions) : change;
+  const version = { ...versionOf({ ...change, expiresAtMs: undefined }, at), ...next };
   return next.value === null || expiresAtMs === undefined ? version : { ...version, expiresAtMs };
+}
+
+function setAll(value: string): readonly Edit[] {
+  return [{ kind: 'set', path: '', value }];
+}
+
+/** A partial update keeps the document's expiry unless it sets a new one. */
+function keepsExpiry({ keepExpiry, expiresAtMs, merging }: DocumentChange): boolean {
+  return keepExpiry ?? (merging.edits !== 'PUT' && expiresAtMs === undefined);
 }
 
 /** One that has expired is gone, and what was counted in it, too. */

@@ -27,7 +27,9 @@ export function writeOptions(
 ): WriteOptions {
   return {
     context: given(args.context),
+    overwrite: given(args.overwrite),
     ttlSeconds: given(args.ttlSeconds),
+    keepExpiry: given(args.keepExpiry),
     sloppy: given(args.sloppy),
     idempotencyKey: given(args.idempotencyKey),
   };

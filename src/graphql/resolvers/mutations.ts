@@ -42,6 +42,7 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         expect: expectationFrom(args.expect),
         value: args.value?.text,
         ttlSeconds: given(args.ttlSeconds),
+        keepExpiry: given(args.keepExpiry),
         idempotencyKey: given(args.idempotencyKey),
       };
       // Always LINEARIZABLE: what the operation or the headers prefer is meant for other writes.
@@ -56,7 +57,9 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         key: item.key,
         value: item.value.text,
         context: given(item.context),
+        overwrite: given(item.overwrite),
         ttlSeconds: given(item.ttlSeconds),
+        keepExpiry: given(item.keepExpiry),
         idempotencyKey: given(item.idempotencyKey),
       }));
       return store.putMany(principal, { keyspace, items: each }, asked);
