@@ -209,8 +209,9 @@ export const commands = {
     },
   },
   keyspace: {
-    summary: 'create, list and drop keyspaces at a running gateway, as an ADMIN of their tenant',
-    words: ['list', 'create NAME', 'drop NAME'],
+    summary:
+      'create, update, list and drop keyspaces at a running gateway, as an ADMIN of their tenant',
+    words: ['list', 'create NAME', 'update NAME', 'drop NAME'],
     options: {
       url: gateway.url,
       'api-key': { ...apiKey, help: 'of an ADMIN; better in QUORATE_API_KEY' },
@@ -232,6 +233,10 @@ export const commands = {
         help: 'copies of each key; default: that of the cluster',
       },
       replication: { value: 'KIND', help: 'LEADERLESS (default) or LEADER' },
+      'strict-context': {
+        help: 'refuse a LINEARIZABLE write that would replace a version its context has not seen',
+      },
+      'no-strict-context': { help: 'let a LINEARIZABLE write replace every version (default)' },
       'default-read-level': { value: 'LEVEL', help: `for reads that name none: ${level}` },
       'default-write-level': { value: 'LEVEL', help: 'for writes that name none' },
       'minimum-read-level': { value: 'LEVEL', help: 'weaker reads are refused' },
@@ -243,6 +248,10 @@ export const commands = {
       'timeout-ms': gateway['timeout-ms'],
       help,
     },
+    notes: [
+      'update changes only the settings that you give. It cannot change --conflicts, --partitioner or',
+      '--split-keys. A new --replication-factor starts a move; "quorate topology watch" shows its progress.',
+    ],
   },
   ...dataCommands,
 } as const satisfies Record<string, CommandSpec>;
