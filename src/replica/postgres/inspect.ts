@@ -1,4 +1,5 @@
 import type pg from 'pg';
+import type { OffsetBounds } from '../../runtime/clock-median.ts';
 import { openSession } from './session.ts';
 
 /** What an operator sees of one replica, read from it directly. */
@@ -13,6 +14,10 @@ export type ReplicaReport =
       readonly hints: readonly HintsKept[];
       /** What it has of the record that says which replicas hold the data: JSON, one text a version. */
       readonly topologies: readonly string[];
+      /** Whether it holds any key besides the topology record. */
+      readonly holdsKeys: boolean;
+      /** Its wall time minus our monotonic time. */
+      readonly clockOffset: OffsetBounds;
       /** Of a few small statements in a row. */
       readonly p50Ms: number;
       readonly p99Ms: number;
@@ -52,7 +57,9 @@ export async function inspect(url: string, options: InspectOptions): Promise<Rep
     if (identity === undefined) return { state: 'DOWN', reason: 'not migrated: no identity' };
     const hints = await client.query<{ target: string; hints: number; age: number }>(keptHints);
     const records = await client.query<{ record: string }>(topologyRecord);
+    const keys = await client.query(anyKey);
     return {
+      holdsKeys: keys.rows.length > 0,
       topologies: records.rows.map(({ record }) => record),
       ...(identity.state === 'repairing'
         ? { state: 'REPAIRING', reason: 'it is being brought up to date' }
@@ -76,6 +83,11 @@ const topologyRecord = `
   select version ->> 'value' as record from cells, json_array_elements(siblings::json) as version
   where tenant = '$system' and keyspace = 'topology' and key = 'current' and version ->> 'value' <> ''`;
 
+const anyKey = `
+  select 1 from cells where digest <> 0 and (tenant, keyspace) <> ('$system', 'topology') limit 1`;
+
+const serverTime = 'select extract(epoch from clock_timestamp())::float8 * 1000 as ms from replica';
+
 const keptHints = `
   select target, count(*)::float8 as hints,
     extract(epoch from clock_timestamp() - min(created_at))::float8 * 1000 as age
@@ -85,15 +97,19 @@ const keptHints = `
 async function measure(
   client: pg.Client,
   { monotonicMs }: InspectOptions,
-): Promise<{ p50Ms: number; p99Ms: number }> {
+): Promise<{ p50Ms: number; p99Ms: number; clockOffset: OffsetBounds }> {
   const taken: number[] = [];
+  const clockOffset = { minMs: -Infinity, maxMs: Infinity };
   for (let trip = 0; trip < trips; trip += 1) {
     const startMs = monotonicMs();
-    await client.query('select incarnation from replica');
-    taken.push(monotonicMs() - startMs);
+    const { rows } = await client.query<{ ms: number }>(serverTime);
+    const [endMs, serverMs] = [monotonicMs(), Number(rows[0]?.ms)];
+    taken.push(endMs - startMs);
+    clockOffset.minMs = Math.max(clockOffset.minMs, serverMs - endMs);
+    clockOffset.maxMs = Math.min(clockOffset.maxMs, serverMs - startMs);
   }
   taken.sort((a, b) => a - b);
-  return { p50Ms: taken[trips >> 1] ?? 0, p99Ms: taken.at(-1) ?? 0 };
+  return { p50Ms: taken[trips >> 1] ?? 0, p99Ms: taken.at(-1) ?? 0, clockOffset };
 }
 
 function refusal(error: unknown): string {

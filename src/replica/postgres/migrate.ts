@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import { systemClock } from '../../runtime/clock.ts';
 import type { Log } from '../../runtime/log.ts';
+import { faultOf } from './faults.ts';
 import { openSession } from './session.ts';
 
 export interface MigrateOptions {
@@ -22,6 +23,16 @@ export class MigrationError extends Error {
   constructor(sentence: string) {
     super(sentence);
     this.name = 'MigrationError';
+  }
+}
+
+/** No session could be opened: the database is down or cannot be reached, and nothing is wrong with its schema. */
+export class UnreachableError extends MigrationError {
+  readonly reason: string;
+
+  constructor(replica: string, reason: string) {
+    super(`Replica ${replica} is unreachable: ${reason}.`);
+    this.reason = reason;
   }
 }
 
@@ -81,7 +92,7 @@ export async function migrate(url: string, options: MigrateOptions): Promise<rea
     return applied;
   } catch (error) {
     void client?.end().catch(() => undefined); // not awaited: a frozen server never says goodbye
-    throw explain(error, options);
+    throw explain(error, options, client !== undefined);
   }
 }
 
@@ -250,10 +261,12 @@ function ownMigrations(): string {
   return join(directory, 'migrations');
 }
 
-function explain(error: unknown, { replica }: MigrateOptions): Error {
+function explain(error: unknown, { replica }: MigrateOptions, wasConnected: boolean): Error {
   if (error instanceof MigrationError) return error;
   const { code, message } = error as { code?: string; message: string };
   // An AggregateError (every address refused) has a code and no message.
   const reason = message === '' ? String(code) : message;
+  if (!wasConnected && faultOf(error).fault === 'DOWN')
+    return new UnreachableError(replica, reason);
   return new MigrationError(`Cannot migrate ${replica}: ${reason}.`);
 }
