@@ -36,14 +36,6 @@ export class Links {
     return places !== undefined && !replicas.some((replica) => places.has(replica));
   }
 
-  /**
-   * Whether the cursor was made where keys lay on other replicas: earlier, or at a gateway that is ahead of this one.
-   * No data moves before epoch 2.
-   */
-  isOfAnother(epoch: number): boolean {
-    return this.#after !== undefined && Math.max(this.#after.epoch, 1) !== Math.max(epoch, 1);
-  }
-
   /** A replica that is there from the start of a new subscription: there is nothing to catch up with. */
   joinedAtStart(replica: string, position: ChangePosition): ReplicaProgress {
     return this.#links.get(replica) ?? this.#keep(replica, linkAt(position));

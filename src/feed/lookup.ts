@@ -1,4 +1,6 @@
+import type { Keyspace } from '../consistency/keyspaces/keyspace.ts';
 import type { Caller, ConsistencyOptions, Store } from '../consistency/store.ts';
+import { cellIn } from './generations.ts';
 import type { SubscriptionOptions } from './told.ts';
 
 const wholeReadMs = 500;
@@ -10,13 +12,15 @@ const wholeReadMs = 500;
  */
 export function lookupOf(
   { store, isClearing }: { store: Pick<Store, 'get'>; isClearing?: () => boolean },
-  { caller, keyspace, level }: { caller: Caller; keyspace: string; level: 'QUORUM' | 'ALL' },
+  { caller, keyspace, level }: { caller: Caller; keyspace: Keyspace; level: 'QUORUM' | 'ALL' },
 ): SubscriptionOptions<unknown>['lookup'] {
   return async (key) => {
-    const read = (asked: ConsistencyOptions) => store.get(caller, { keyspace, key }, asked);
+    const read = (asked: ConsistencyOptions) =>
+      store.get(caller, { keyspace: keyspace.name, key }, asked);
     const wasClearing = isClearing?.();
     const whole = await read({ level: 'ALL', timeoutMs: wholeReadMs }).catch(() => undefined);
     const isWhole = whole !== undefined && !wasClearing && !isClearing?.();
-    return { cell: (whole ?? (await read({ level }))).entry.cell, isWhole };
+    const { entry } = whole ?? (await read({ level }));
+    return { cell: cellIn(keyspace.storageName, entry), isWhole };
   };
 }

@@ -1,5 +1,6 @@
 import type { Caller, Store } from '../consistency/store.ts';
 import type { ChangesArguments } from './change-event.ts';
+import { cellIn } from './generations.ts';
 import type { Present } from './told.ts';
 
 const pageEntries = 100;
@@ -17,12 +18,13 @@ export async function* presentEntries(parts: {
   readonly caller: Caller;
   readonly what: ChangesArguments;
   readonly level: 'QUORUM' | 'ALL';
+  readonly storageName: string;
 }): AsyncGenerator<Present> {
-  const { store, caller, what, level } = parts;
+  const { store, caller, what, level, storageName } = parts;
   const { keyspace, key, prefix, from, to } = what;
   if (typeof key === 'string') {
     const { entry, receipt } = await store.get(caller, { keyspace, key }, { level });
-    yield { key, cell: entry.cell, confirmedBy: receipt.answered };
+    yield { key, cell: cellIn(storageName, entry), confirmedBy: receipt.answered };
     return;
   }
   const bounds = {
@@ -35,7 +37,11 @@ export async function* presentEntries(parts: {
   for (let after: string | undefined, more = true; more;) {
     const page = await store.range(caller, { ...bounds, after }, { level });
     for (const { entry } of page.edges)
-      yield { key: entry.key, cell: entry.cell, confirmedBy: page.receipt.answered };
+      yield {
+        key: entry.key,
+        cell: cellIn(storageName, entry),
+        confirmedBy: page.receipt.answered,
+      };
     after = page.endCursor ?? page.edges.at(-1)?.cursor;
     more = page.hasNextPage && after !== undefined;
   }

@@ -37,6 +37,7 @@ export const gapReasons: Readonly<Record<string, string>> = {
   trimmed: 'The change log does not reach back that far any more',
   incarnation: 'A replica was wiped, restored or moved, and its change log with it',
   foreign: 'The cursor was given out over other databases than these',
+  replaced: 'The keyspace was restored from a backup, or dropped and created again',
   slow: 'The subscriber was too slow, and its queue was dropped',
   moved: 'Data was moved to other replicas, and what only some had confirmed by then is not told',
   unread: 'A key has changed, and too few replicas answered to tell its present state',

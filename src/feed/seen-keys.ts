@@ -10,8 +10,8 @@ import { newestDotOf, newestOf } from './newest.ts';
 export interface SeenRules {
   /** The keyspace's policy. */
   readonly join: (a: Cell, b: Cell) => Cell;
-  /** Replicas that must report a state before it is emitted; 1 emits on the first report. */
-  readonly need: number;
+  /** How many of a key's holders must report a state before it is emitted; undefined emits on the first report. */
+  readonly need: ((holders: number) => number) | undefined;
   /** Whose reports count, when more than one is needed: those that hold the key. */
   readonly holders: (key: string) => readonly string[];
   readonly keysMax: number;
@@ -100,7 +100,7 @@ export class SeenKeys {
 
   /** Whether states are told only when several replicas have reported them. */
   get waits(): boolean {
-    return this.#rules.need > 1;
+    return this.#rules.need !== undefined;
   }
 
   /** How many keys are remembered. */
@@ -250,9 +250,9 @@ export class SeenKeys {
 
   #isConfirmed(key: string, by: ReadonlySet<string>): boolean {
     const { need, holders } = this.#rules;
-    if (need === 1) return true;
+    if (!need) return true;
     const own = holders(key);
-    return [...by].filter((replica) => own.includes(replica)).length >= need;
+    return [...by].filter((replica) => own.includes(replica)).length >= need(own.length);
   }
 
   /** An event about it says from now on that it has expired. */

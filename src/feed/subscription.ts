@@ -52,8 +52,8 @@ export class Subscription<T> implements Subscriber {
    * Resolves when the feed is live and the first bookmark is sent; false when no replica could be
    * reached.
    */
-  async start(readyMs: number): Promise<boolean> {
-    const { hub, after, seen, epoch } = this.#options;
+  async start(readyMs: number, { bookmark = true } = {}): Promise<boolean> {
+    const { hub, after } = this.#options;
     hub.attach(this);
     // Before anything is delivered: `attach` only asks. Replicas that are gone from the cluster are
     // left out.
@@ -62,15 +62,21 @@ export class Subscription<T> implements Subscriber {
     if (joined === 0 || this.queue.closed) return false;
     for (const replica of hub.replicas) this.#links.of(replica);
     this.#started = true;
-    const hasMoved = seen.waits && this.#links.isOfAnother(epoch());
-    const gap = this.#links.areForeign(hub.replicas) ? 'foreign' : hasMoved && 'moved';
+    const gap = this.#openingGap();
     // A client that takes the bookmark and not the gap is told the gap next time.
-    this.#tell({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
+    if (bookmark) this.#tell({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
     if (gap) this.#tellGap(gap);
     this.#recalling = this.#logs.recallAll();
     void this.#settle(this.#links.in('catching'), true);
     this.#bookmarks();
     return true;
+  }
+
+  #openingGap(): string | undefined {
+    const { hub, after, seen, isReplacement, hasMovedSince } = this.#options;
+    if (isReplacement) return 'replaced';
+    if (this.#links.areForeign(hub.replicas)) return 'foreign';
+    return after && seen.waits && hasMovedSince(after.epoch) ? 'moved' : undefined;
   }
 
   joined(replica: string, position: ChangePosition): void {
@@ -88,11 +94,12 @@ export class Subscription<T> implements Subscriber {
   }
 
   /**
-   * Its keys are held by others by now, to which they were copied: what waits for as many reports as its level asks
-   * for would wait for ever, since a copy is no change.
+   * Sends a gap if its own keys were copied to other replicas. Copies are not logged, so a state that waits for more
+   * reports would wait forever. Before the start, `#openingGap` decides instead for a resumed subscription.
    */
-  moved(): void {
-    if (this.#options.seen.waits) this.#tellGap('moved');
+  moved(isAffected: () => boolean): void {
+    const { seen, after } = this.#options;
+    if (seen.waits && (this.#started || !after) && isAffected()) this.#tellGap('moved');
   }
 
   gap(replica: string, reason: string, position: ChangePosition): void {
@@ -163,7 +170,7 @@ export class Subscription<T> implements Subscriber {
 
   /** Ends with a bookmark: without it, a reader of a quiet feed could not tell that nothing more is there. */
   async #tellPresent(): Promise<void> {
-    const { snapshot, seen } = this.#options;
+    const { snapshot, seen, isDropped } = this.#options;
     if (!snapshot) return;
     try {
       for await (const { key, cell, confirmedBy } of snapshot()) {
@@ -177,6 +184,8 @@ export class Subscription<T> implements Subscriber {
       this.#hasToldPresent = true;
       if (!this.queue.closed) this.#tell({ kind: 'bookmark', cursor: this.#cursor() });
     } catch (error) {
+      // After a drop the snapshot stays without its closing bookmark, and `KeyspaceFollower` reports the drop.
+      if (await isDropped().catch(() => false)) return;
       this.queue.fail(error instanceof Error ? error : new Error(String(error)));
     }
   }
@@ -305,7 +314,6 @@ export class Subscription<T> implements Subscriber {
   #end(): void {
     this.#cancelBookmark?.();
     this.#options.hub.detach(this);
-    this.#options.onClose();
   }
 
   /**

@@ -34,6 +34,10 @@ export interface SubscriptionOptions<T> {
   readonly bornMs: number;
   /** Of the topology by which this gateway places keys. */
   readonly epoch: () => number;
+  /** Whether any of the selected keys may have moved to other replicas since that epoch. */
+  readonly hasMovedSince: (epoch: number) => boolean;
+  /** The subscriber comes from another keyspace of the same name. */
+  readonly isReplacement: boolean;
   readonly limits: SubscriptionLimits;
   /** Makes the event of it, when the client takes it. */
   readonly make: (told: Told) => T;
@@ -41,7 +45,8 @@ export interface SubscriptionOptions<T> {
   readonly lookup: (key: string) => Promise<{ readonly cell: Cell; readonly isWhole: boolean }>;
   /** Present entries to tell first, if they were asked for. */
   readonly snapshot: (() => AsyncIterable<Present>) | undefined;
-  readonly onClose: () => void;
+  /** Whether the directory no longer has this generation of the keyspace. */
+  readonly isDropped: () => Promise<boolean>;
 }
 
 /** Bounds and times of one subscription. */

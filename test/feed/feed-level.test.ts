@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { feedLevelOf } from '../../src/feed/feed.ts';
+import { feedLevelOf } from '../../src/feed/feed-level.ts';
 
 const keyspace = { name: 'carts', minimumReadLevel: 'ONE' } as const;
 

@@ -76,17 +76,17 @@ test.each([
   ['QUORUM', 'FeedGap'],
   ['ONE', 'FeedBookmark'],
 ] as const)('a subscription at %s is told %s when data has moved', async (consistency, name) => {
-  const moved: (() => void)[] = [];
-  const feed = feedThat({ onMoved: (listener: () => void) => moved.push(listener) });
+  const moved = [];
+  const feed = feedThat({ onMoved: (listener) => moved.push(listener) });
   const events = await feed.subscribe({ tenant: 't' }, { keyspace: 'k', consistency });
   await events.next();
-  for (const tell of moved) tell();
+  for (const tell of moved) tell({ epoch: 1 }, { epoch: 9 });
   expect((await events.next()).value.__typename).toBe(name);
   await events.return?.();
   await feed.close();
 });
 
-// Guard: `Links.isOfAnother`. What was confirmed by the replicas that held a key before says nothing to those that do now.
+// Guard: `MoveHistory`. What was confirmed by the replicas that held a key before says nothing to those that do now.
 test.each([
   { from: 0, to: 1, told: 'FeedBookmark' }, // the first gateway has written the topology down
   { from: 3, to: 3, told: 'FeedBookmark' },

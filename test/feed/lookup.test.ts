@@ -7,8 +7,9 @@ test.each([
   ['as it begins', [true, false], false],
   ['as it ends', [false, true], false],
 ])('a look-up that all replicas answer, with old places cleared %s', async (_, stages, isWhole) => {
-  const store = { get: async () => ({ entry: { cell: emptyCell } }) };
-  const asked = { caller: { tenant: 't' }, keyspace: 'k', level: 'QUORUM' };
+  const keyspace = { name: 'k', storageName: 'k' };
+  const store = { get: async () => ({ entry: { keyspace, cell: emptyCell } }) };
+  const asked = { caller: { tenant: 't' }, keyspace, level: 'QUORUM' };
   const lookup = lookupOf({ store, isClearing: () => stages.shift() }, asked);
   expect(await lookup('key')).toEqual({ cell: emptyCell, isWhole });
 });

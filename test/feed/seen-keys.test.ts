@@ -6,7 +6,7 @@ import { chain, valuesOf, written } from './support.ts';
 
 const rules = {
   join,
-  need: 1,
+  need: undefined,
   holders: () => ['A', 'B', 'C'],
   keysMax: 100,
   charsMax: 1_000_000,
@@ -71,18 +71,18 @@ describe('what a subscriber is told', () => {
       ['C', 'x', v1],
       ['C', 'x', v2],
     ] as const;
-    expect(transcript(new SeenKeys({ ...rules, need: 2 }), reports)).toEqual([
+    expect(transcript(new SeenKeys({ ...rules, need: () => 2 }), reports)).toEqual([
       'x=v1(2)',
       'x=v2(2)',
     ]);
-    expect(transcript(new SeenKeys({ ...rules, need: 3 }), reports)).toEqual([
+    expect(transcript(new SeenKeys({ ...rules, need: () => 3 }), reports)).toEqual([
       'x=v1(3)',
       'x=v2(3)',
     ]);
   });
 
   test('a report from a replica that does not hold the key confirms nothing', () => {
-    const told = transcript(new SeenKeys({ ...rules, need: 2 }), [
+    const told = transcript(new SeenKeys({ ...rules, need: () => 2 }), [
       ['A', 'x', v1],
       ['D', 'x', v1],
       ['B', 'x', v1],
@@ -153,7 +153,7 @@ describe('what a subscriber is told', () => {
         ['B', 'x', v2],
       ]),
     ).toEqual(['x=v2(1)']);
-    const quorum = new SeenKeys({ ...rules, need: 2 });
+    const quorum = new SeenKeys({ ...rules, need: () => 2 });
     quorum.offer('A', 'x', { cell: v1, before: true });
     expect(transcript(quorum, [['B', 'x', v1]])).toEqual(['x=v1(2)']);
   });
@@ -184,7 +184,7 @@ describe('what a subscriber is told', () => {
   });
 
   test('a key that was forgotten while others were recalled is looked up, and not remembered by halves', () => {
-    const seen = new SeenKeys({ ...rules, need: 2, keysMax: 1 });
+    const seen = new SeenKeys({ ...rules, need: () => 2, keysMax: 1 });
     for (const replica of ['A', 'B']) seen.offer(replica, 'x', { cell: v2, before: true });
     seen.offer('A', 'y', {
       cell: written(emptyCell, { actor: 'b', at: 900, value: 'w' }),
@@ -229,7 +229,7 @@ describe('what a subscriber is told', () => {
   });
 
   test('hundreds of unconfirmed states of one key are given up for a later look-up', () => {
-    const seen = new SeenKeys({ ...rules, need: 3 });
+    const seen = new SeenKeys({ ...rules, need: () => 3 });
     const many = chain(
       'a',
       Array.from({ length: 201 }, (_, n) => `v${n}`),

@@ -13,7 +13,13 @@ async function subscribed(need: number) {
   const position = { incarnation: 'i', seen: '1:1:' };
   const clock = { nowMs: () => 10 };
   const bounds = { keysMax: 10, charsMax: 1000, bornUs: 0 };
-  const seen = new SeenKeys({ join, need, holders: () => replicas, ...bounds, ...clock });
+  const seen = new SeenKeys({
+    join,
+    need: need > 1 ? () => need : undefined,
+    holders: () => replicas,
+    ...bounds,
+    ...clock,
+  });
   const subscription = new Subscription({
     hub: {
       replicas,

@@ -1,0 +1,29 @@
+import type { Keyspace } from '../consistency/keyspaces/keyspace.ts';
+import { levels } from '../consistency/levels.ts';
+import { StoreError } from '../errors.ts';
+import type { ChangesArguments } from './change-event.ts';
+
+const feedLevels = ['ONE', 'QUORUM', 'ALL'] as const;
+
+/**
+ * The level of a subscription: what was asked for, else the weakest that the keyspace and the
+ * caller's quota allow (ONE, unless its minimum is higher). A wish below the keyspace's minimum is refused like every weaker
+ * read, and so is a level that a feed cannot have.
+ */
+export function feedLevelOf(
+  keyspace: Pick<Keyspace, 'name' | 'minimumReadLevel'>,
+  { consistency, usable = feedLevels }: Pick<ChangesArguments, 'consistency' | 'usable'>,
+): (typeof feedLevels)[number] {
+  const asked = consistency ?? undefined;
+  const minimum = levels[keyspace.minimumReadLevel].strength;
+  const allowed = feedLevels.filter(
+    (name) => levels[name].strength >= minimum && usable.includes(name),
+  );
+  const level = allowed.find((name) => asked === undefined || name === asked);
+  if (level) return level;
+  throw new StoreError(
+    'LEVEL_NOT_ALLOWED',
+    `Cannot subscribe to "${keyspace.name}" at ${asked ?? 'any level'}: allowed are ${allowed.join(', ') || 'none'}`,
+    { asked, allowed },
+  );
+}

@@ -1,0 +1,54 @@
+import type { Cell } from '../causality/cell.ts';
+import type { Keyspace } from '../consistency/keyspaces/keyspace.ts';
+import type { Sealer } from '../consistency/seal.ts';
+import type { Entry } from '../consistency/store.ts';
+import { decodeFeedCursor, type FeedCursor } from './feed-cursor.ts';
+import { bindingOf, type Selector } from './selector.ts';
+
+/** A cursor from before this many drops of its keyspace is refused as invalid. */
+const earlierMax = 100;
+/** Another gateway may already know a generation that this one does not. */
+const laterMax = 2;
+
+/** How often a keyspace of this name has been created: its storage name is `name`, then `name@2`, and so on. */
+export function generationOf({ storageName }: Pick<Keyspace, 'storageName'>): number {
+  return Number(storageName.split('@')[1] ?? 1);
+}
+
+/** The cell of an entry that was read by keyspace name. Throws if the name now belongs to another generation. */
+export function cellIn(storageName: string, { keyspace, cell }: Entry): Cell {
+  if (keyspace.storageName === storageName) return cell;
+  throw new Error(`Keyspace "${keyspace.name}" was replaced during the read`);
+}
+
+/**
+ * Opens the cursor of a resumed subscription. Returns 'replaced' if it was issued for the same keys in another
+ * generation of the keyspace, and throws BAD_USER_INPUT if it was issued for anything else.
+ */
+export function openFeedCursor(
+  sealer: Sealer,
+  token: string,
+  { keyspace, selector }: { readonly keyspace: Keyspace; readonly selector: Selector },
+): FeedCursor | 'replaced' {
+  const open = (storageName: string): string =>
+    sealer.open('bookmark', bindingOf({ ...selector, storageName }), token, 'after');
+  try {
+    return decodeFeedCursor(open(keyspace.storageName));
+  } catch (refusal) {
+    for (const storageName of otherStorageNames(keyspace)) {
+      try {
+        open(storageName);
+        return 'replaced';
+      } catch {
+        // The cursor does not belong to this generation either.
+      }
+    }
+    throw refusal;
+  }
+}
+
+function* otherStorageNames(keyspace: Keyspace): Iterable<string> {
+  const own = generationOf(keyspace);
+  for (let other = own + laterMax; other >= Math.max(1, own - earlierMax); other--)
+    if (other !== own) yield other === 1 ? keyspace.name : `${keyspace.name}@${other}`;
+}
