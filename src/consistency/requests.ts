@@ -36,6 +36,9 @@ export class Requests {
     // Its time runs from here, not from when the directory has answered.
     const written = path === 'write' && keys.length > 1 ? keys.length : 0;
     const times = timesOf(asked, coordinator.clock, timeouts, written);
+    // After a suspend or a clock step, the time is measured again before it is used.
+    const resync = coordinator.clock.resync?.();
+    if (resync) await resync;
     const keyspace =
       directory.fresh(caller.tenant, name) ??
       (await directory.require(caller.tenant, name, times.deadlineMs));

@@ -294,6 +294,8 @@ export interface ClusterView {
   readonly epoch: number;
   readonly partitions: number;
   readonly replicas: readonly ReplicaView[];
+  /** How far this gateway's clock is ahead of the median of the replicas' clocks; undefined until measured. */
+  readonly clockSkewMs?: number | undefined;
 }
 export interface ReplicaView {
   readonly id: string;
@@ -318,4 +320,6 @@ export interface ReplicaView {
   readonly readLatencyMs: number | undefined;
   readonly readLatencyP50Ms: number | undefined;
   readonly readLatencyP99Ms: number | undefined;
+  /** How far its clock is ahead of the median of the replicas' clocks; undefined without a recent reading. */
+  readonly clockSkewMs?: number | undefined;
 }

@@ -1275,6 +1275,8 @@ export type ReplicaInfo = {
   readonly slow: Scalars['Boolean']['output'];
   /** Whether it is reachable, as this gateway sees it. */
   readonly state: ReplicaState;
+  /** How many keys a replica that is not a member still holds, such as one that was replaced and has returned. It can be added only if this is 0. Null for members, and if it cannot be counted. */
+  readonly strayKeys?: Maybe<Scalars['Float']['output']>;
   /** Its zone, if it has one. */
   readonly zone?: Maybe<Scalars['String']['output']>;
 };
@@ -2263,6 +2265,7 @@ export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extend
   reason?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   slow?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   state?: Resolver<ResolversTypes['ReplicaState'], ParentType, ContextType>;
+  strayKeys?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   zone?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
 };
 
