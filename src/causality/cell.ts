@@ -2,10 +2,10 @@ import { prepended } from '../runtime/prepended.ts';
 import { withoutReplacedAttempts } from './attempts.ts';
 import { ballotTimeUs } from './ballot.ts';
 import { compareDots, dotName, PI, type Dot } from './dot.ts';
+import { mergeOutcomes } from './merge-outcomes.ts';
 import {
   isFenced,
   isUnsettled,
-  mergeOutcomes,
   noOutcomes,
   type OutcomeRecord,
   type Outcomes,

@@ -1,7 +1,8 @@
 import { isTombstone, seenNothing, type Cell, type Seen, type Sibling } from './cell.ts';
 import { compareDots, dotName, PI, type Dot } from './dot.ts';
 import { fencesOf } from './outcomes.ts';
-import { including } from './version-vector.ts';
+import { protectedAttempts } from './record-retention.ts';
+import { covers, including } from './version-vector.ts';
 
 /**
  * The counter of the next dot that `actor` may mint on `cell`.
@@ -37,12 +38,16 @@ export function renewed(cell: Cell, old: Dot, mint: { actor: string; nowUs: numb
  * still covers them, so nothing that they replaced comes back. What a reader must still be told of
  * stays: consensus versions, and those with dependencies, or that keep another version out. One that
  * was renewed (coordinator/in-doubt/renew) may still be on its way, under a dot that the context lacks: so
- * young deletions stay, and in a key where a write has been settled the old ones too.
+ * young deletions stay, and in a key where a write has been settled the old ones too. So does a deletion that may
+ * have to hide another attempt of the write that it replaced (see `attempts`).
  */
 export function withoutGone(cell: Cell, beforeMs: number): Cell {
   const mayBeRenewed = fencesOf(cell.outcomes) > 0;
-  const keepsOut = (one: Sibling): boolean =>
-    one.past !== undefined && (mayBeRenewed || one.writtenAtUs > beforeMs * 1_000);
+  const keepsOut = ({ past, writtenAtUs }: Sibling): boolean =>
+    past !== undefined &&
+    (mayBeRenewed ||
+      writtenAtUs > beforeMs * 1_000 ||
+      protectedAttempts(cell.outcomes).some((dot) => covers(past, dot)));
   const isGone = (one: Sibling): boolean =>
     isTombstone(one, beforeMs) &&
     one.dot.actor !== PI &&

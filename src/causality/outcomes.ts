@@ -42,6 +42,11 @@ export interface OutcomeRecord {
   readonly ballot?: number;
   /** The dots of its attempts, sorted; of puts, where versions are kept side by side. See `attempts`. */
   readonly minted?: Attempts;
+  /**
+   * The same for a change of a document that merges. It is a separate field, because earlier releases hide a whole
+   * version by `minted`, and such a version holds other writes too. See `merging/duplicates`.
+   */
+  readonly edited?: Attempts;
   /** The same key came with other arguments elsewhere: neither caller is told that it was its own. */
   readonly disputed?: true;
   /** Of `settlementId`: the record says this, and nothing about a retry. */
@@ -57,6 +62,11 @@ export function settlementId(writeId: string): string {
 
 /** Under which id a cell without a consensus version tells the line of its ballot. */
 export const lineId = 'line';
+
+/** The dots under which a write was minted; none for consensus writes, deletions and last-write-wins. */
+export function attemptsOf({ minted, edited }: OutcomeRecord): Attempts {
+  return minted ?? edited ?? [];
+}
 
 export function settlementOf(
   { outcomes }: { readonly outcomes?: Outcomes },
@@ -106,130 +116,12 @@ export type Outcomes = ReadonlyMap<string, OutcomeRecord>;
 
 export const noOutcomes: Outcomes = new Map();
 
-/**
- * Retries are answered for ten minutes; kept a little longer, so that no clock's skew cuts that
- * short.
- */
-const keptUs = 15 * 60 * 1_000_000;
-
-/** So many idempotency keys are remembered of one key; of more, the latest. */
-export const outcomesMax = 1_000;
-
-/** The longest that a request may take: what is younger may still be under way, and is not forgotten. */
-export const youngUs = 30 * 1_000_000;
-
 /** More fences than this, and no further write of the key can be settled. */
 export const fencesMax = 1_000;
 
-/**
- * For how long the next idempotency key must wait: until then it would drive one out that is younger than
- * `youngUs`. 0 where there is room.
- */
-export function waitForRoomMs(outcomes: Outcomes | undefined, nowUs: number): number {
-  if (!outcomes || outcomes.size < outcomesMax) return 0;
-  const times = [...outcomes.values()].filter(isRetry).map(({ atUs }) => atUs);
-  if (times.length < outcomesMax) return 0;
-  const oldestUs = times.reduce((least, atUs) => Math.min(least, atUs));
-  return Math.max(0, Math.ceil((oldestUs + youngUs - nowUs) / 1_000));
-}
-
-function isRetry({ settlement, lineage }: OutcomeRecord): boolean {
+/** Whether the record is that of a write with an idempotency key. */
+export function isRetry({ settlement, lineage }: OutcomeRecord): boolean {
   return !settlement && !lineage;
-}
-
-/**
- * What both know, less what is too old, and of too many the oldest. A fence is kept for good: the version that it keeps out may
- * turn up at any time.
- *
- * Age is measured against the latest time in the joined cell, never against a clock, so that every
- * replica forgets alike.
- * Law: associative, commutative, idempotent.
- */
-export function mergeOutcomes(a: Outcomes, b: Outcomes, latestUs: number): Outcomes {
-  const [more, fewer] = a.size >= b.size ? [a, b] : [b, a];
-  if (more.size === 0) return noOutcomes;
-  // Most often one side knows all that the other does: then it is the answer, and its text is told already.
-  let merged: Map<string, OutcomeRecord> | undefined;
-  for (const [id, record] of fewer) {
-    const other = more.get(id);
-    const joined = other ? joinedRecord(other, record) : record;
-    if (joined !== other) (merged ??= new Map(more)).set(id, joined);
-  }
-  const all = merged ?? more;
-  const leaving = [...tooOld(all, latestUs - keptUs), ...beyondMax(all)];
-  if (leaving.length === 0) return all;
-  const kept = new Map(all);
-  for (const id of leaving) kept.delete(id);
-  return kept;
-}
-
-function tooOld(outcomes: Outcomes, beforeUs: number): readonly string[] {
-  const old: string[] = [];
-  for (const [id, { atUs, settlement }] of outcomes)
-    if (atUs <= beforeUs && settlement?.stage !== 'fenced') old.push(id);
-  return old;
-}
-
-/** The oldest idempotency keys, where there are too many. */
-function beyondMax(outcomes: Outcomes): readonly string[] {
-  if (outcomes.size <= outcomesMax) return [];
-  const retries = [...outcomes].filter(([, record]) => isRetry(record));
-  return retries
-    .sort(([idA, a], [idB, b]) => b.atUs - a.atUs || (idA < idB ? -1 : 1))
-    .slice(outcomesMax)
-    .map(([id]) => id);
-}
-
-/** Law: associative, commutative, idempotent. */
-function joinedRecord(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
-  if (isSame(a, b)) return a;
-  const kept = first(a, b);
-  const differ = a.fingerprint !== b.fingerprint || a.disputed || b.disputed;
-  const minted = joinedAttempts(a.minted, b.minted);
-  if (minted.length === (kept.minted?.length ?? 0))
-    return differ && !kept.disputed ? { ...kept, disputed: true } : kept;
-  // One of them is of an ordinary write, and so is the first. In this order: the text is part of the digest.
-  const { fingerprint, applied, atUs } = kept;
-  return { fingerprint, applied, atUs, minted, ...(differ && { disputed: true }) };
-}
-
-/** Whether they say the same; of records that say more than what became of a write, they may all the same. */
-function isSame(a: OutcomeRecord, b: OutcomeRecord): boolean {
-  if (a === b) return true;
-  const isPlain = isRetry(a) && isRetry(b) && a.disputed === b.disputed;
-  const isOne = a.fingerprint === b.fingerprint && a.applied === b.applied && a.atUs === b.atUs;
-  return isPlain && isOne && a.ballot === b.ballot && areSame(a.minted, b.minted);
-}
-
-function areSame(a: Attempts = [], b: Attempts = []): boolean {
-  return a.length === b.length && a.every((dot) => isAmong(dot, b));
-}
-
-function joinedAttempts(a: Attempts = [], b: Attempts = []): Attempts {
-  const all = [...a, ...b.filter((dot) => !isAmong(dot, a))];
-  return all.sort(([one, x], [other, y]) => x - y || (one < other ? -1 : 1));
-}
-
-function isAmong([actor, counter]: Attempts[number], dots: Attempts): boolean {
-  return dots.some((dot) => dot[0] === actor && dot[1] === counter);
-}
-
-/**
- * Of two attempts that were both recorded, the one that counts everywhere: the first, and of
- * consensus writes the one of the greater ballot, which fenced the other off or carried it on. A
- * fence goes before everything, and one with a verdict before one without.
- */
-function first(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
-  const byFence = finality(b) - finality(a);
-  if (byFence !== 0) return byFence < 0 ? a : b;
-  if (a.ballot !== b.ballot) return (b.ballot ?? Infinity) < (a.ballot ?? Infinity) ? a : b;
-  if (a.atUs !== b.atUs) return a.atUs < b.atUs ? a : b;
-  return JSON.stringify(a) < JSON.stringify(b) ? a : b;
-}
-
-function finality({ settlement }: OutcomeRecord): number {
-  if (settlement?.stage !== 'fenced') return 0;
-  return settlement.verdict === undefined ? 1 : 2;
 }
 
 const texts = new WeakMap<Outcomes, string>();

@@ -8,12 +8,18 @@
  *   outcome is unknown, the failure names it `retryable-…~time`.
  * - Where the last write wins, the failure adds the stamp: `id~time.gateway`; no other part could say
  *   above which stamp the write would be fenced.
+ * - Where documents merge, the failure adds the deadline of the write: `id~time`.
+ * - A successful response names its write `id~0`. Earlier releases read that as the plain id.
  */
 export interface WriteName {
   /** What the version carries. */
   readonly writeId: string;
   /** µs since 1970: no trace of the write is older. 0 where the name does not tell. */
   readonly sinceUs: number;
+  /** µs since 1970; in a MERGE keyspace, no replica takes the write after this. */
+  readonly untilUs?: number;
+  /** Whether the name is from a successful response. */
+  readonly isAcknowledged?: true;
   /** LAST_WRITE_WINS: the dot of the version. */
   readonly stamp?: { readonly actor: string; readonly counter: number };
 }
@@ -57,17 +63,32 @@ export function uncertainName(
   return `${writeId}~${at.atUs}${at.gateway === undefined ? '' : `.${at.gateway}`}`;
 }
 
+/** The name of an uncertain change of a document, which replicas may take until `untilUs`. */
+export function uncertainDocumentName(writeId: string, untilUs: number): string {
+  return `${writeId}~${untilUs}`;
+}
+
+/** The name of a write in a successful response. */
+export function acknowledgedName(writeId: string): string {
+  return `${writeId}~0`;
+}
+
 /** Reads a name as a client gave it. Anything else that it wrote is a write id without a time. */
 export function readWriteName(text: string): WriteName {
   const [, writeId = text, time, actor] =
     /^(.*)~(\d{1,16})(?:\.([0-9a-f]{1,64}))?$/.exec(text) ?? [];
   const counter = time === undefined ? undefined : Number(time);
-  const stamp = counter !== undefined && actor !== undefined ? { stamp: { actor, counter } } : {};
+  const suffix = counter === undefined ? {} : readSuffix(counter, actor);
   const [, high, low, fraction] = timed.exec(writeId) ?? [];
   if (high !== undefined && low !== undefined && fraction !== undefined) {
     const us = Number.parseInt(high + low, 16) * 1_000 + (Number.parseInt(fraction, 16) >> 2);
-    return { writeId, sinceUs: us, ...stamp };
+    return { writeId, sinceUs: us, ...suffix };
   }
   const isRetry = writeId.startsWith(retryablePrefix) && counter !== undefined;
-  return { writeId, sinceUs: isRetry ? Math.max(0, counter - retriesUs) : 0, ...stamp };
+  return { writeId, sinceUs: isRetry ? Math.max(0, counter - retriesUs) : 0, ...suffix };
+}
+
+function readSuffix(counter: number, actor: string | undefined): Partial<WriteName> {
+  if (actor !== undefined) return { stamp: { actor, counter } };
+  return counter === 0 ? { isAcknowledged: true } : { untilUs: counter };
 }

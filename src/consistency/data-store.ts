@@ -1,6 +1,7 @@
 import type { Deps } from '../coordinator/deps.ts';
 import { valueBytes } from '../coordinator/range/page-fill.ts';
 import { combineReceipts, receiptOfNone, type Receipt } from '../coordinator/receipt.ts';
+import { AttemptConfirmer } from '../coordinator/write/attempt-confirmer.ts';
 import { StoreError } from '../errors.ts';
 import { checkCount, checkEdits, checkKey, checkValue, checkWriteOptions } from './arguments.ts';
 import { afterMany, failedItem, type RequestScope } from './request-scope.ts';
@@ -59,12 +60,14 @@ export interface DataStoreDeps {
  */
 export class DataStore implements Store {
   readonly #deps: DataStoreDeps & { readonly reader: Reader };
+  readonly #confirmer: AttemptConfirmer;
   readonly #keeper: SessionKeeper;
   readonly #reader: Reader;
   readonly #requests: Requests;
   readonly #settler: Settler;
 
   constructor(deps: DataStoreDeps) {
+    this.#confirmer = new AttemptConfirmer(deps.coordinator);
     this.#keeper = new SessionKeeper(deps);
     this.#requests = new Requests({ ...deps, keeper: this.#keeper });
     this.#reader = new Reader({ ...deps, keeper: this.#keeper });
@@ -222,6 +225,7 @@ export class DataStore implements Store {
       order,
       openExpectation(this.#deps.sealer, keyspace, what),
     );
+    this.#confirmer.confirmIfDue(order.key, cell);
     const entry = this.#reader.entry({ keyspace, key: what.key }, cell);
     const { writeId } = order.change;
     const after = applied
@@ -279,6 +283,7 @@ export class DataStore implements Store {
     const { keyspace, granted } = begun;
     const order = writeOrder(this.#deps, begun, { what, ...content, says: [] });
     const { cell, receipt, overwritten = 0 } = await writeVersion(this.#deps.coordinator, order);
+    this.#confirmer.confirmIfDue(order.key, cell);
     const entry = this.#reader.entry({ keyspace, key: what.key }, cell);
     const { writeId } = order.change;
     return {

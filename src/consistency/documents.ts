@@ -23,7 +23,7 @@ import { viewOf } from '../merging/view.ts';
 
 /** What a reader of this cell is shown of its document. */
 export function shownOf(cell: Cell): Shown {
-  return shownIn(viewOf(documentOf(versionsOf(cell)).parts).root);
+  return shownIn(viewOf(documentOf(versionsOf(cell), cell).parts).root);
 }
 
 /**

@@ -1,13 +1,7 @@
 import { hash } from 'node:crypto';
 import type { Cell } from '../causality/cell.ts';
-import {
-  isFenced,
-  outcomesMax,
-  waitForRoomMs,
-  wasNever,
-  youngUs,
-  type OutcomeRecord,
-} from '../causality/outcomes.ts';
+import { isFenced, wasNever, type OutcomeRecord } from '../causality/outcomes.ts';
+import { outcomesMax, waitForRoomMs, youngUs } from '../causality/record-retention.ts';
 import { retryableId } from '../causality/write-id.ts';
 import { isDisputed } from '../coordinator/write/change.ts';
 import { fencedRetry, otherArguments, StoreError } from '../errors.ts';

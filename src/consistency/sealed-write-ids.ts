@@ -1,3 +1,4 @@
+import { acknowledgedName } from '../causality/write-id.ts';
 import { StoreError } from '../errors.ts';
 import { extendStore } from './extend-store.ts';
 import { openWriteId, sealWriteId } from './opaque.ts';
@@ -21,14 +22,14 @@ import type {
  * An id that was invented could be no harm by itself: nothing would be found under it. But a write that
  * is not there is fenced, and a fence is kept for good in the row of the key; so only what was
  * handed out is settled. This is the one place where ids cross: below it they are plain, and the
- * same on every replica.
+ * same on every replica. The id in a successful response is signed as acknowledged, and is never fenced.
  */
 export function sealWriteIds(store: Store, sealer: Sealer): Store {
   const rules = createRules(store, sealer);
   return extendStore(store, {
     put: (caller, what, asked) => rules.writing(caller, what, () => store.put(caller, what, asked)),
-    // For `awaitReplication`. The id of a failure stays unsigned: `resolveWrite` cannot settle a change of a document.
-    update: async (...request) => sealed(sealer, await store.update(...request)),
+    update: (caller, what, asked) =>
+      rules.writing(caller, what, () => store.update(caller, what, asked)),
     delete: (caller, what, asked) =>
       rules.writing(caller, what, () => store.delete(caller, what, asked)),
     compareAndSet: (caller, what, asked) =>
@@ -88,7 +89,7 @@ class SealedAnswer {
 
   get writeId(): string | undefined {
     const { writeId } = this.#plain;
-    return writeId && sealWriteId(this.#sealer, this.entry, writeId);
+    return writeId && sealWriteId(this.#sealer, this.entry, acknowledgedName(writeId));
   }
 }
 

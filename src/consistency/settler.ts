@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { readWriteName, type WriteName } from '../causality/write-id.ts';
 import { awaitVersion } from '../coordinator/in-doubt/await-version.ts';
 import type { Deps } from '../coordinator/deps.ts';
+import { resolveAcknowledged, resolveDocumentWrite } from '../coordinator/in-doubt/locate-write.ts';
 import { settle, type Doubt, type Resolution } from '../coordinator/in-doubt/resolve.ts';
 import { settleNewest, type Verdict } from '../coordinator/in-doubt/settle-newest.ts';
 import { badInput, failures, StoreError } from '../errors.ts';
@@ -66,12 +67,16 @@ export class Settler {
     const key = cluster.placeKey(keyspace, checkKey(what.key));
     const need = majority(keyspace.replicationFactor);
     const plan = { ...granted.plan, need, writeBack: true };
-    if (policies[keyspace.conflicts].mintsDots)
-      return settle(coordinator, key, { plan, doubt: what.name });
-    const write = hash('sha256', `${refName(key.ref)}/${what.name.writeId}`);
+    const { name } = what;
+    const { merges, mintsDots } = policies[keyspace.conflicts];
+    if (name.isAcknowledged) return resolveAcknowledged(coordinator, key, { plan, name });
+    // Without ordinary writes, nothing absorbs a change before consensus has chosen it.
+    if (merges && !key.isAgreedOnly) return resolveDocumentWrite(coordinator, key, { plan, name });
+    if (mintsDots) return settle(coordinator, key, { plan, doubt: name });
+    const write = hash('sha256', `${refName(key.ref)}/${name.writeId}`);
     const agree = (verdict: Verdict) =>
       firstVerdict(this.#verdicts, { write, verdict, deadlineMs: plan.deadlineMs });
-    return settleNewest(coordinator, key, { plan, name: what.name, agree });
+    return settleNewest(coordinator, key, { plan, name, agree });
   }
 
   /** Errors: those of `awaitVersion`; LEVEL_NOT_ALLOWED. */

@@ -1,6 +1,6 @@
 import { seenOf, type Cell } from '../causality/cell.ts';
 import { merge } from '../causality/version-vector.ts';
-import { uncertainName } from '../causality/write-id.ts';
+import { uncertainDocumentName, uncertainName } from '../causality/write-id.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import { joinedOn, type Plan } from '../coordinator/plan.ts';
 import { read } from '../coordinator/read/read.ts';
@@ -92,13 +92,19 @@ function readOne(deps: Deps, { key, plan }: WriteOrder): Promise<Cell | undefine
  * Adds to an uncertain write's error the id under which it can be resolved, with the time of the attempt
  * (a last-write-wins id has its stamp already), and the next step.
  */
-function failNamed({ change, begunUs, keyspace }: WriteOrder, error: unknown): never {
+function failNamed({ change, begunUs, keyspace, plan }: WriteOrder, error: unknown): never {
   if (!(error instanceof StoreError)) throw error;
   const { writeId: known } = error.details;
   if (typeof known !== 'string') throw error;
+  const fail = (writeId: string, advice: string): never => {
+    throw new StoreError(error.code, `${error.message}; ${advice}`, { ...error.details, writeId });
+  };
+  if (policies[keyspace.conflicts].merges) {
+    const untilUs = begunUs + Math.ceil((plan.deadlineMs - plan.startMs) * 1_000);
+    const advice =
+      'retry it if it has an idempotencyKey; otherwise its outcome is unknown until all replicas are reachable';
+    return fail(uncertainDocumentName(known, untilUs), advice);
+  }
   const writeId = known === change.writeId ? uncertainName(known, { atUs: begunUs }) : known;
-  const advice = policies[keyspace.conflicts].merges
-    ? 'retry if the write has an idempotencyKey; otherwise read the key once all replicas are reachable'
-    : 'resolveWrite(keyspace, key, writeId) settles which';
-  throw new StoreError(error.code, `${error.message}; ${advice}`, { ...error.details, writeId });
+  return fail(writeId, 'resolveWrite(keyspace, key, writeId) settles which');
 }

@@ -1,6 +1,7 @@
 import { isTombstone, shown, type Cell, type Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
 import { emptyDocument, joinDocuments, type MergingDocument } from './document.ts';
+import { withoutUndoneAttempts } from './duplicates.ts';
 import { documentIn } from './stored-document.ts';
 import { textOf, viewOf } from './view.ts';
 
@@ -16,8 +17,12 @@ export function versionsOf(cell: Cell): readonly Sibling[] {
 }
 
 /** All concurrent versions of a key as one document. */
-export function documentOf(versions: readonly Sibling[]): MergingDocument {
-  return versions.map(documentIn).reduce(joinDocuments, emptyDocument);
+export function documentOf(
+  versions: readonly Sibling[],
+  { outcomes }: Pick<Cell, 'outcomes'> = {},
+): MergingDocument {
+  const documents = withoutUndoneAttempts(versions.map(documentIn), outcomes);
+  return documents.reduce(joinDocuments, emptyDocument);
 }
 
 /**
@@ -29,7 +34,7 @@ export function mergedVersions(cell: Cell, nowMs: number): readonly Sibling[] {
   const [newest, another] = versions;
   if (!newest || versions.every((version) => isTombstone(version, nowMs))) return [];
   if (!another && !newest.parts?.hasLost) return versions;
-  const { parts } = documentOf(versions);
+  const { parts } = documentOf(versions, cell);
   const { root, lost } = viewOf(parts);
   if (!root) return [];
   const value = textOf(root);

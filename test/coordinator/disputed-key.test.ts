@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { seenNothing, visible } from '../../src/causality/cell.ts';
-import { mergeOutcomes, type OutcomeRecord } from '../../src/causality/outcomes.ts';
+import { mergeOutcomes } from '../../src/causality/merge-outcomes.ts';
+import type { OutcomeRecord } from '../../src/causality/outcomes.ts';
 import type { Change } from '../../src/coordinator/write/change.ts';
 import { write, writeNewest } from '../../src/coordinator/write/write.ts';
 import { type StoreError } from '../../src/errors.ts';

@@ -1,5 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { mergeOutcomes, outcomesMax, type OutcomeRecord } from '../../src/causality/outcomes.ts';
+import { mergeOutcomes } from '../../src/causality/merge-outcomes.ts';
+import type { OutcomeRecord } from '../../src/causality/outcomes.ts';
+import { outcomesMax } from '../../src/causality/record-retention.ts';
 import { Bench, me, refusal } from '../support/bench.ts';
 
 const at = { keyspace: 'orders', key: 'one' };

@@ -1,4 +1,4 @@
-import { emptyCell, visible, type Cell } from '../../causality/cell.ts';
+import { emptyCell, latestUs, visible, type Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import { PI } from '../../causality/dot.ts';
 import { isFenced } from '../../causality/outcomes.ts';
@@ -79,6 +79,9 @@ async function actorsOf(
   });
   const logged = logs.flatMap(({ versions }) => versions.filter(isOf(writeId)));
   if (logged.length > 0) return logged.map(({ dot }) => dot.actor);
+  // An acknowledged write that lost to a greater stamp on arrival is in no log.
+  const hasLost = key.convergence.timed && latestUs(cell.context) >= doubt.sinceUs;
+  if (doubt.isAcknowledged && hasLost && found.replies.length === key.targets.length) return [];
   // That a write was never there, only all primaries together can say.
   if (found.replies.length < key.targets.length) {
     const everyone = { ...plan, need: key.targets.length };

@@ -23,6 +23,7 @@ export type Resolution = 'APPLIED' | 'SUPERSEDED' | 'NEVER';
 export interface Doubt {
   readonly writeId: string;
   readonly sinceUs: number;
+  readonly isAcknowledged?: true;
   /** All databases whose logs may tell of it: a fallback may have minted it, and a replica that has left since. */
   readonly witnesses: readonly Target[];
 }

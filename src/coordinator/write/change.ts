@@ -46,11 +46,15 @@ export interface Change {
   readonly siblingsMax: number;
 }
 
-/** The cell with the outcome of an idempotent write; any other write leaves no record. `minted`: see `OutcomeRecord`. */
-export function recorded(cell: Cell, { retryable }: Change, atUs: number, minted?: Attempts): Cell {
-  if (!retryable) return cell;
-  const { id, fingerprint } = retryable;
-  return withOutcome(cell, id, { fingerprint, applied: true, atUs, ...(minted && { minted }) });
+/** The cell with the record of a write that has an idempotency key. `dot`: where a replica minted it. */
+export function recorded(cell: Cell, change: Change, atUs: number, dot?: Attempts[number]): Cell {
+  if (!change.retryable) return cell;
+  const { id, fingerprint } = change.retryable;
+  const record = { fingerprint, applied: true, atUs };
+  if (dot && change.merging) return withOutcome(cell, id, { ...record, edited: [dot] });
+  // A second attempt of a deletion adds no value, so nothing has to recognize it later.
+  const isPut = dot && change.value !== null;
+  return withOutcome(cell, id, isPut ? { ...record, minted: [dot] } : record);
 }
 
 /** Whether the idempotency key of this change came with other arguments too. */

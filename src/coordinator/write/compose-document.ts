@@ -96,7 +96,8 @@ export function documentVersion(
   };
   const versions = versionsOf(cell);
   const isOver = versions.every((version) => isTombstone(version, at.nowMs));
-  const before = isOver ? emptied(documentOf(versions), by) : documentOf(versions);
+  const document = documentOf(versions, cell);
+  const before = isOver ? emptied(document, by) : document;
   // What has expired was removed by no writer: a whole value that comes back then is written whole.
   const hasExpired = isOver && versions.every((version) => version.value !== null);
   const basis = hasExpired ? undefined : merging.basis;

@@ -88,10 +88,7 @@ export function compose<One extends Composed>(
     if (next instanceof Error) refused.push([waiting, next]);
     else {
       placed.push(waiting);
-      // Attempts that change a document, or delete, may each have met other versions: none stands for another.
-      const isPut = !change.merging && change.value !== null;
-      const dot = [actor, next.context.get(actor) ?? 0] as const;
-      cell = recorded(next, change, nowUs, isPut ? [dot] : undefined);
+      cell = recorded(next, change, nowUs, [actor, next.context.get(actor) ?? 0]);
     }
   }
   return { cell, placed, refused };

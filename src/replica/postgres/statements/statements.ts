@@ -58,7 +58,7 @@ export const unlessClosed = (inTime: string, oldest: string): string =>
 export const closedBefore = `(select (-epoch)::text from replica)`;
 
 /** The outcomes of a cell go into the log where they may hide a version: with a fence, or a write that was minted twice. */
-export const loggedOutcomes = `case when outcomes <> '' and outcomes ~ '"stage":"fenced"|"minted":[^]]*],[[]' then outcomes else '' end`;
+export const loggedOutcomes = `case when outcomes <> '' and outcomes ~ '"stage":"fenced"|"(minted|edited)":[^]]*],[[]' then outcomes else '' end`;
 
 /**
  * Gives a proposer number to `owner` unless another gateway has it and was seen within a day; answers

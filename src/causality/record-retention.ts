@@ -1,0 +1,105 @@
+import type { Dot } from './dot.ts';
+import { attemptsOf, isRetry, type OutcomeRecord, type Outcomes } from './outcomes.ts';
+
+/**
+ * How long a cell keeps the record of an idempotency key (docs/design/unknown-outcomes.md).
+ *
+ * A record has two jobs. It answers retries, which needs it for a limited time. It also identifies a second attempt
+ * of its write on a replica that was cut off, which needs it until that replica returns. So age and count
+ * expire a record only after it is *confirmed*: all primaries held it, and their attempts were joined.
+ */
+
+/** Retries are answered for 10 minutes; the rest allows for clock skew. */
+const keptUs = 15 * 60 * 1_000_000;
+
+/** The number of recent idempotency keys that a key remembers. */
+export const outcomesMax = 1_000;
+
+/** The maximum duration of a request. A younger record is never displaced. */
+export const youngUs = 30 * 1_000_000;
+
+/** A gateway starts a confirmation when a key has this many unconfirmed records. */
+const confirmAfter = 100;
+
+/**
+ * The number of unconfirmed records that are kept, oldest first. A retry follows its first attempt within
+ * `outcomesMax` writes, and confirmations stop when the replica with that attempt is cut off. So the retry's record
+ * is among these, however long the outage lasts.
+ */
+export const unconfirmedMax = outcomesMax + 2 * confirmAfter;
+
+/** The number of records with several attempts that are kept, newest first. They hide the surplus attempts. */
+const duplicatesMax = 100;
+
+/** The id of the record whose `atUs` says up to when the other records are confirmed. */
+export const confirmationId = 'confirmed';
+
+type Entry = readonly [id: string, record: OutcomeRecord];
+
+/** The record that confirms all others up to `atUs`. `lineage` makes earlier releases ignore it as a retry. */
+export function confirmation(atUs: number): OutcomeRecord {
+  return { fingerprint: '', applied: false, atUs, lineage: [] };
+}
+
+/**
+ * The ids of the records to drop. Age is measured against the latest time in the cell, not against a clock, so that
+ * all replicas drop the same ones. A fence never expires: the version that it hides may arrive at any time.
+ */
+export function expiredRecords(outcomes: Outcomes, latestUs: number): readonly string[] {
+  const expired: string[] = [];
+  for (const [id, { atUs, settlement }] of outcomes) {
+    const isPermanent = id === confirmationId || settlement?.stage === 'fenced';
+    if (atUs <= latestUs - keptUs && !isPermanent) expired.push(id);
+  }
+  if (outcomes.size > outcomesMax)
+    for (const [id] of retries(outcomes).slice(0, -outcomesMax)) expired.push(id);
+  if (expired.length === 0) return expired;
+  const kept = new Set(protectedRecords(outcomes).map(([id]) => id));
+  return expired.filter((id) => !kept.has(id));
+}
+
+/** The dots of writes that have, or may turn out to have, a second attempt. */
+export function protectedAttempts(outcomes: Outcomes | undefined): readonly Dot[] {
+  if (!outcomes) return [];
+  const attempts = protectedRecords(outcomes).flatMap(([, record]) => attemptsOf(record));
+  return attempts.map(([actor, counter]) => ({ actor, counter }));
+}
+
+/** The records of writes that may have an unknown second attempt. */
+export function unconfirmedRecords(outcomes: Outcomes): readonly Entry[] {
+  const confirmedUs = outcomes.get(confirmationId)?.atUs ?? 0;
+  const found: Entry[] = [];
+  for (const entry of outcomes)
+    if (entry[1].atUs > confirmedUs && attemptsOf(entry[1]).length > 0) found.push(entry);
+  return found;
+}
+
+/** Whether the unconfirmed records from before `untilUs` are numerous or old enough to be worth confirming. */
+export function isConfirmationDue(outcomes: Outcomes, untilUs: number): boolean {
+  const waiting = unconfirmedRecords(outcomes).filter(([, { atUs }]) => atUs <= untilUs);
+  return waiting.length >= confirmAfter || waiting.some(([, { atUs }]) => atUs <= untilUs - keptUs);
+}
+
+/** How long the next idempotency key must wait so as not to displace a young record; 0 if it need not. */
+export function waitForRoomMs(outcomes: Outcomes | undefined, nowUs: number): number {
+  if (!outcomes || outcomes.size < outcomesMax) return 0;
+  const [, displaced] = retries(outcomes).at(-outcomesMax) ?? [];
+  return displaced ? Math.max(0, Math.ceil((displaced.atUs + youngUs - nowUs) / 1_000)) : 0;
+}
+
+function protectedRecords(outcomes: Outcomes): readonly Entry[] {
+  const unconfirmed = unconfirmedRecords(outcomes).toSorted(oldestFirst);
+  const duplicates = [...outcomes].filter(([, record]) => attemptsOf(record).length > 1);
+  return [
+    ...unconfirmed.slice(0, unconfirmedMax),
+    ...duplicates.sort(oldestFirst).slice(-duplicatesMax),
+  ];
+}
+
+function retries(outcomes: Outcomes): readonly Entry[] {
+  return [...outcomes].filter(([, record]) => isRetry(record)).sort(oldestFirst);
+}
+
+function oldestFirst([idA, a]: Entry, [idB, b]: Entry): number {
+  return a.atUs - b.atUs || (idA < idB ? 1 : -1);
+}

@@ -1,0 +1,136 @@
+import { emptyCell, latestUs, visible, type Cell, type Sibling } from '../../causality/cell.ts';
+import { PI, type Dot } from '../../causality/dot.ts';
+import { settlementOf } from '../../causality/outcomes.ts';
+import type { WriteName } from '../../causality/write-id.ts';
+import type { LoggedWrites } from '../../replica/write-history.ts';
+import type { Deps } from '../deps.ts';
+import type { PlacedKey, Plan } from '../plan.ts';
+import { bringTo } from '../read/read-covering.ts';
+import { read } from '../read/read.ts';
+import { whereItLies } from '../where-it-lies.ts';
+import {
+  behindLocks,
+  everyLog,
+  settle,
+  uncertain,
+  type Doubt,
+  type Resolution,
+} from './resolve.ts';
+
+/** Resolves the writes that `settle` must not simply fence when it does not find them. */
+
+interface Request {
+  readonly plan: Plan;
+  readonly name: WriteName & Doubt;
+}
+
+/** What the reachable replicas know about a write. */
+interface Located {
+  /** Undefined unless a majority holds the write, its replacement or its fence. */
+  readonly resolution: Resolution | undefined;
+  /** The state of a majority. */
+  readonly cell: Cell;
+  /** The dots under which the change logs list the write. */
+  readonly dots: readonly Dot[];
+  readonly logs: readonly LoggedWrites[];
+  /** The ids of the primaries that did not respond. */
+  readonly unreachable: readonly string[];
+}
+
+/** The clocks of two gateways may differ by this much. */
+const clockMarginMs = 250;
+
+/**
+ * Resolves a write that was acknowledged. It took place, so it is never fenced.
+ *
+ * Errors: those of a quorum read; WRITE_UNCERTAIN while no reachable replica has the write.
+ */
+export function resolveAcknowledged(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, name }: Request,
+): Promise<Resolution> {
+  return whereItLies(deps, { key, plan }, async (at, plan) => {
+    const { resolution, cell, dots, unreachable } = await locate(deps, at, { plan, name });
+    if (resolution) return resolution;
+    // A majority accepted it, and no longer shows it.
+    if (dots.some(({ actor }) => actor === PI)) return 'SUPERSEDED';
+    // A write that lost to a greater stamp on arrival is in no log.
+    const hasLost = at.convergence.timed && latestUs(cell.context) >= name.sinceUs;
+    if (hasLost && unreachable.length === 0) return 'SUPERSEDED';
+    const holders = unreachable.length > 0 ? unreachable.join(', ') : 'a hint or a lost database';
+    const why = `it was acknowledged, but no reachable replica has it; it may be on ${holders}`;
+    throw uncertain(at, name, why);
+  });
+}
+
+/**
+ * Resolves an uncertain change of a document that merges. The next write on its replica absorbs the change, and a
+ * fence cannot take it out again. So it is fenced only when no replica has it and none can still take it.
+ *
+ * Errors: those of `settle`; WRITE_UNCERTAIN while a replica that may have the write is unreachable.
+ */
+export function resolveDocumentWrite(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, name }: Request,
+): Promise<Resolution> {
+  const { clock } = deps;
+  return whereItLies(deps, { key, plan }, async (at, plan) => {
+    for (;;) {
+      const inFlightMs = (name.untilUs ?? 0) / 1_000 + clockMarginMs - clock.nowMs();
+      const located = await locate(deps, at, { plan, name });
+      if (located.resolution) return located.resolution;
+      const doubt = reasonToDoubt(at, located);
+      if (doubt !== undefined) throw uncertain(at, name, doubt);
+      if (inFlightMs <= 0) return settle(deps, at, { plan, doubt: name });
+      if (clock.monotonicMs() + inFlightMs >= plan.deadlineMs)
+        throw uncertain(at, name, 'it may still be in flight. Ask again after its timeout');
+      await clock.sleep(inFlightMs);
+    }
+  });
+}
+
+/** Why a document may contain a write that no majority shows; undefined if it cannot. */
+function reasonToDoubt(key: PlacedKey, { dots, logs, unreachable }: Located): string | undefined {
+  const unread = [...key.targets, ...key.fallbacks].filter(
+    ({ replica }) =>
+      unreachable.includes(replica.id) ||
+      !logs.some(({ incarnation, complete }) => complete && incarnation === replica.incarnation),
+  );
+  if (dots.some(({ actor }) => actor !== PI))
+    return 'a replica has taken it, but a majority does not hold it yet. Do not repeat it; ask again';
+  if (unread.length === 0) return undefined;
+  const names = unread.map(({ replica }) => replica.id).join(', ');
+  return `it may be merged into the document on ${names}, whose change log cannot be read that far back. Ask again when all replicas are reachable, or retry the write if it has an idempotencyKey`;
+}
+
+/** Brings what the reachable primaries hold to a majority, and looks for the write there and in the logs. */
+async function locate(deps: Deps, key: PlacedKey, { plan, name }: Request): Promise<Located> {
+  const { writeId } = name;
+  const { attempts } = await behindLocks(deps, key, plan);
+  const unreachable = attempts.flatMap(({ target, reply }) => (reply ? [] : [target.replica.id]));
+  const joined = attempts
+    .flatMap(({ reply }) => (reply ? [reply.cell] : []))
+    .reduce(key.convergence.join, emptyCell);
+  // If this fails, the read fails too or shows less: either way nothing wrong is concluded.
+  await bringTo(deps, key, { plan, cell: joined }).catch(() => undefined);
+  const { cell } = await read(deps, key, plan);
+  const isOfWrite = (one: Pick<Sibling, 'writeId' | 'overtook'>): boolean =>
+    one.writeId === writeId || one.overtook?.includes(writeId) === true;
+  const found = { cell, unreachable, dots: [], logs: [] };
+  const { settlement } = settlementOf(cell, writeId) ?? {};
+  if (settlement?.verdict) return { ...found, resolution: settlement.verdict };
+  if (visible(cell).some((one) => one.writeId === writeId))
+    return { ...found, resolution: 'APPLIED' };
+  const dotsIn = (logs: readonly LoggedWrites[]): readonly Dot[] =>
+    logs.flatMap(({ versions }) => versions.filter(isOfWrite).map(({ dot }) => dot));
+  const isCovered = (logs: readonly LoggedWrites[]): boolean =>
+    dotsIn(logs).some(
+      ({ actor, counter }) =>
+        actor !== PI && key.convergence.reflects(cell, new Map([[actor, counter]])),
+    );
+  const logs = await everyLog(deps, key, { plan, doubt: name, ballots: [], enough: isCovered });
+  const resolution = isCovered(logs) ? 'SUPERSEDED' : undefined;
+  return { ...found, dots: dotsIn(logs), logs, resolution };
+}

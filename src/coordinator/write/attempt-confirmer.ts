@@ -1,0 +1,73 @@
+import { emptyCell, join, ordinaryPart, withOutcome, type Cell } from '../../causality/cell.ts';
+import { noOutcomes } from '../../causality/outcomes.ts';
+import {
+  confirmation,
+  confirmationId,
+  isConfirmationDue,
+  unconfirmedRecords,
+} from '../../causality/record-retention.ts';
+import { joinInto } from '../../repair/join-into.ts';
+import { refName } from '../../replica/cell-ref.ts';
+import type { Deps } from '../deps.ts';
+import type { PlacedKey } from '../plan.ts';
+
+const inFlightMax = 100;
+const timeoutMs = 4_000;
+/** Records younger than this are left unconfirmed: another gateway's clock may be behind. */
+const marginUs = 1_000_000;
+
+/**
+ * Confirms the idempotency records of a key in the background, so that they can expire (causality/record-retention).
+ *
+ * A replica that holds a record does not mint its write again. So once all primaries hold it, their joined state
+ * contains every attempt that there will ever be. The confirmation travels in that state.
+ */
+export class AttemptConfirmer {
+  readonly #deps: Deps;
+  readonly #inFlight = new Set<string>();
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** Called with the cell that a write has left. If the confirmation fails, a later write starts another. */
+  confirmIfDue(key: PlacedKey, { outcomes }: Cell): void {
+    if (!outcomes) return;
+    const { clock, hints, log } = this.#deps;
+    const untilUs = Math.floor(clock.nowMs() * 1_000) - marginUs;
+    if (!isConfirmationDue(outcomes, untilUs)) return;
+    if (!key.targets.every(({ replica }) => replica.state === 'UP' && replica.votes)) return;
+    const name = refName(key.ref);
+    if (this.#inFlight.has(name) || this.#inFlight.size >= inFlightMax) return;
+    this.#inFlight.add(name);
+    const work = this.#confirm(key, untilUs)
+      .catch((error: unknown) => log.debug({ error }, 'could not confirm idempotency records'))
+      .finally(() => this.#inFlight.delete(name));
+    hints.follow(work);
+  }
+
+  async #confirm(key: PlacedKey, untilUs: number): Promise<void> {
+    const options = { deadlineMs: this.#deps.clock.monotonicMs() + timeoutMs };
+    const copies = await Promise.all(
+      key.targets.map(({ replica }) => replica.read(key.ref, options)),
+    );
+    const cell = confirmed(
+      copies.map((copy) => copy.cell),
+      untilUs,
+    );
+    await Promise.all(
+      key.targets.map(({ replica }, index) =>
+        joinInto(replica, { ...key, cell, guess: copies[index] }, options),
+      ),
+    );
+  }
+}
+
+/** The join of all primaries' cells, confirmed up to `untilUs` or to the first record that one of them lacks. */
+function confirmed(cells: readonly Cell[], untilUs: number): Cell {
+  const joined = ordinaryPart(cells.reduce(join, emptyCell));
+  const atUs = unconfirmedRecords(joined.outcomes ?? noOutcomes)
+    .filter(([id]) => !cells.every(({ outcomes }) => outcomes?.has(id)))
+    .reduce((earliest, [, record]) => Math.min(earliest, record.atUs - 1), untilUs);
+  return withOutcome(joined, confirmationId, confirmation(atUs));
+}

@@ -1,0 +1,72 @@
+import { compareDots, dotName, type Dot } from '../causality/dot.ts';
+import type { Outcomes } from '../causality/outcomes.ts';
+import { covers } from '../causality/version-vector.ts';
+import type { MergingDocument, Part } from './document.ts';
+import { elementsOf } from './json-tree.ts';
+import { viewOf, type Node } from './view.ts';
+
+/**
+ * Removes from concurrent documents the parts of a duplicate attempt whose write was undone since.
+ *
+ * A write with an idempotency key is minted twice if its retry does not meet the first attempt. A later write that
+ * has seen one attempt removes only that attempt's parts. The other's would return with their replica.
+ */
+export function withoutUndoneAttempts(
+  documents: readonly MergingDocument[],
+  outcomes: Outcomes | undefined,
+): readonly MergingDocument[] {
+  if (documents.length < 2 || !outcomes) return documents;
+  const attempts = duplicateAttempts(outcomes);
+  if (attempts.size === 0) return documents;
+  const views = documents.map(({ parts, seen }) => ({ seen, nodes: nodesOf(viewOf(parts).root) }));
+  const isUndone = (part: Part): boolean =>
+    views.some(({ seen, nodes }) => {
+      if (covers(seen, part.dot)) return false;
+      const other = attempts.get(dotName(part.dot))?.find((dot) => covers(seen, dot));
+      return other !== undefined && wasRemoved(part, other, nodes.get(part.at));
+    });
+  return documents.map(({ parts, seen }) => ({
+    parts: parts.filter((part) => !isUndone(part)),
+    seen,
+  }));
+}
+
+/** All attempts of each write that has several, by the name of each attempt's dot. */
+function duplicateAttempts(outcomes: Outcomes): ReadonlyMap<string, readonly Dot[]> {
+  const attempts = new Map<string, readonly Dot[]>();
+  for (const { edited = [], disputed } of outcomes.values()) {
+    if (edited.length < 2 || disputed) continue;
+    const dots = edited.map(([actor, counter]) => ({ actor, counter }));
+    for (const dot of dots) attempts.set(dotName(dot), dots);
+  }
+  return attempts;
+}
+
+/**
+ * Whether a document that has seen `attempt` lacks what `part` would add. `node` is what it shows at the part's path.
+ * Two attempts may express one change by different parts, so this compares their effect.
+ */
+function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
+  switch (part.kind) {
+    case 'once':
+      return !node?.parts.some((other) => other.kind === 'once' && other.id === part.id);
+    case 'element':
+      return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
+    case 'leaf':
+      return !node || (node.base !== undefined && compareDots(node.base.dot, attempt) > 0);
+    case 'total':
+    case 'taken':
+    case 'gone':
+      return false;
+  }
+}
+
+function nodesOf(root: Node | undefined): ReadonlyMap<string, Node> {
+  const nodes = new Map<string, Node>();
+  const add = (node: Node): void => {
+    nodes.set(node.at, node);
+    node.members.forEach(add);
+  };
+  if (root) add(root);
+  return nodes;
+}
