@@ -91,6 +91,8 @@ export const memoryTopology: Services['topology'] = {
   change: () => Promise.resolve(undefined),
   pause: () => Promise.resolve(undefined),
   cancel: () => Promise.resolve(undefined),
+  targetCopies: () => undefined,
+  strayKeys: () => Promise.resolve(undefined),
   leaders: {
     view: () => Promise.resolve({ term: 1, replicas: [] }),
     move: refused,
