@@ -148,13 +148,13 @@ export function createMemoryStore(names: readonly string[] = ['demo', 'profiles'
       arrive('put', caller, { what, asked });
       const keyspace = keyspaceNamed(caller, what.keyspace);
       const writeId = change(keyspace, what);
-      return { ...answer(keyspace, what.key, asked), writeId };
+      return { ...answer(keyspace, what.key, asked), writeId, overwritten: 0 };
     },
     async delete(caller, what, asked) {
       arrive('delete', caller, { what, asked });
       const keyspace = keyspaceNamed(caller, what.keyspace);
       const writeId = change(keyspace, { ...what, value: null });
-      return { ...answer(keyspace, what.key, asked), writeId };
+      return { ...answer(keyspace, what.key, asked), writeId, overwritten: 0 };
     },
     async deleteMany(caller, what, asked) {
       arrive('deleteMany', caller, { what, asked });
@@ -177,7 +177,10 @@ export function createMemoryStore(names: readonly string[] = ['demo', 'profiles'
             error: { code: 'BAD_USER_INPUT', message: 'empty key', outcome: 'NONE' as const },
           };
         const writeId = change(keyspace, item);
-        return { key: item.key, answer: { ...answer(keyspace, item.key, asked), writeId } };
+        return {
+          key: item.key,
+          answer: { ...answer(keyspace, item.key, asked), writeId, overwritten: 0 },
+        };
       });
       return { results, session: 'session-token' };
     },

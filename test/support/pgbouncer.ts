@@ -20,7 +20,7 @@ export interface Pooler {
 
 export async function startPooler(
   behind: string,
-  mode: 'session' | 'transaction',
+  mode: 'session' | 'transaction' | 'statement',
 ): Promise<Pooler> {
   if (!pgbouncer) throw new Error('pgbouncer is not installed');
   const { hostname, port, username, password, pathname } = new URL(behind);
