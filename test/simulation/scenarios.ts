@@ -26,6 +26,9 @@ import { range } from './workloads/range.ts';
 import { repair } from './workloads/repair.ts';
 import { resolve, resolveLinearizable, resolveNewest } from './workloads/resolve.ts';
 import { retried } from './workloads/retried.ts';
+import { retriedLate } from './workloads/retried-late.ts';
+import { resolveSafely } from './workloads/resolve-safely.ts';
+import { strictContext } from './workloads/strict-context.ts';
 import { session } from './workloads/session.ts';
 import { sessionBulk } from './workloads/session-bulk.ts';
 import { sessionNewest } from './workloads/session-newest.ts';
@@ -38,6 +41,7 @@ export const scenarios: readonly Scenario[] = [
   repair,
   quorum,
   retried,
+  retriedLate,
   quorumDisks,
   quorumStandbys,
   handoff,
@@ -56,12 +60,14 @@ export const scenarios: readonly Scenario[] = [
   leaderDisks,
   leaderSwitched,
   followers,
+  strictContext,
   mixed,
   merging,
   resolve,
   resolveLinearizable,
   resolveLeader,
   resolveNewest,
+  resolveSafely,
   range,
   deletions,
   changes,

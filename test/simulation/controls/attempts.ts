@@ -1,18 +1,24 @@
 import type { Cell } from '../../../src/causality/cell.ts';
 import type { CallOptions, CellRef, SwapRequest } from '../../../src/replica/replica.ts';
 import type { Control } from './controls.ts';
+import type { Defects } from './defects.ts';
 import { PassingLink } from './links.ts';
 
-/** Stores the records of idempotent writes without the dots of their attempts. */
-class ForgettingAttempts extends PassingLink {
-  override swap(ref: CellRef, request: SwapRequest, options: CallOptions) {
-    return super.swap(ref, { ...request, next: withoutAttempts(request.next) }, options);
+/** Changes every cell on its way to a replica. */
+export function rewritingCells(rewrite: (cell: Cell) => Cell): Defects {
+  class RewritingLink extends PassingLink {
+    override swap(ref: CellRef, request: SwapRequest, options: CallOptions) {
+      return super.swap(ref, { ...request, next: rewrite(request.next) }, options);
+    }
   }
+  return { link: (link) => new RewritingLink(link) };
 }
 
 function withoutAttempts(cell: Cell): Cell {
   if (!cell.outcomes) return cell;
-  const records = [...cell.outcomes].map(([id, { minted: _, ...rest }]) => [id, rest] as const);
+  const records = [...cell.outcomes].map(
+    ([id, { minted: _, edited: __, ...rest }]) => [id, rest] as const,
+  );
   return { ...cell, outcomes: new Map(records) };
 }
 
@@ -21,6 +27,12 @@ export const attemptControls: readonly Control[] = [
     name: 'the record of a write does not tell of its attempts',
     scenario: 'retried',
     within: 100,
-    defects: () => ({ link: (link) => new ForgettingAttempts(link) }),
+    defects: () => rewritingCells(withoutAttempts),
+  },
+  {
+    name: 'the record of a document change does not list its attempts',
+    scenario: 'retried-late',
+    within: 100,
+    defects: () => rewritingCells(withoutAttempts),
   },
 ];

@@ -61,6 +61,7 @@ import {
   withWholeTokens,
 } from './stores.ts';
 import { attemptControls } from './attempts.ts';
+import { lossControls } from './losses.ts';
 import { leaderControls } from './leaders.ts';
 
 /** A product that is broken on purpose, and the scenario whose checker must notice. */
@@ -501,6 +502,7 @@ export const controls: readonly Control[] = [
   ...movingControls,
   ...documentControls,
   ...attemptControls,
+  ...lossControls,
   ...cuttingControls,
 ];
 

@@ -1,0 +1,68 @@
+import type { AssembledStore } from '../../../src/assembly/store.ts';
+import { latestUs, withOutcome, type Cell } from '../../../src/causality/cell.ts';
+import { confirmation, confirmationId } from '../../../src/causality/record-retention.ts';
+import { readWriteName } from '../../../src/causality/write-id.ts';
+import { extendStore } from '../../../src/consistency/extend-store.ts';
+import type { Store } from '../../../src/consistency/store.ts';
+import { settle } from '../../../src/coordinator/in-doubt/resolve.ts';
+import { StoreError } from '../../../src/errors.ts';
+import type { Control } from './controls.ts';
+import { rewritingCells } from './attempts.ts';
+
+/** Declares all records confirmed, as if age alone made them safe to forget. */
+function confirmedBlindly(cell: Cell): Cell {
+  return cell.outcomes
+    ? withOutcome(cell, confirmationId, confirmation(latestUs(cell.context)))
+    : cell;
+}
+
+/** Resolves writes in one keyspace as any uncertain put is resolved: by a fence, if a majority lacks them. */
+function fencingIn(name: string) {
+  return ({ store, cluster, deps }: AssembledStore): Store =>
+    extendStore(store, {
+      async resolveWrite(caller, what, asked) {
+        const write = readWriteName(what.writeId);
+        const isAffected = what.keyspace === name && (name === 'values' || !write.isAcknowledged);
+        if (!isAffected) return store.resolveWrite(caller, what, asked);
+        const keyspace = await store.keyspace(caller, name);
+        if (!keyspace) throw new StoreError('KEYSPACE_NOT_FOUND', name);
+        const startMs = deps.clock.monotonicMs();
+        const plan = { need: 2, writeBack: true, startMs, deadlineMs: startMs + 1_000 };
+        const key = cluster.placeKey(keyspace, what.key);
+        return settle(deps, key, { plan, doubt: { ...write, witnesses: key.targets } });
+      },
+    });
+}
+
+/** Controls of the promises that no write is overwritten unseen, repeated, or fenced by mistake. */
+export const lossControls: readonly Control[] = [
+  {
+    name: 'idempotency records expire without a confirmation',
+    scenario: 'retried-late',
+    within: 100,
+    defects: () => rewritingCells(confirmedBlindly),
+  },
+  {
+    name: 'strictContext is ignored',
+    scenario: 'strict-context',
+    within: 5,
+    defects: () => ({
+      store: ({ store }) =>
+        extendStore(store, {
+          put: (caller, what, asked) => store.put(caller, { ...what, overwrite: true }, asked),
+        }),
+    }),
+  },
+  {
+    name: 'an acknowledged write is fenced',
+    scenario: 'resolve-safely',
+    within: 200,
+    defects: () => ({ store: fencingIn('values') }),
+  },
+  {
+    name: 'a change of a document is fenced while a replica is unreachable',
+    scenario: 'resolve-safely',
+    within: 200,
+    defects: () => ({ store: fencingIn('documents') }),
+  },
+];

@@ -1,0 +1,62 @@
+import { emptyCell, join } from '../../../src/causality/cell.ts';
+import { entryOf } from '../../../src/consistency/entry.ts';
+import { sealWriteIds } from '../../../src/consistency/sealed-write-ids.ts';
+import type { Store } from '../../../src/consistency/store.ts';
+import { StoreError } from '../../../src/errors.ts';
+import { Client } from '../client.ts';
+import type { World } from '../world/world.ts';
+
+export const caller = { tenant: 't' };
+
+/** A client for workloads that keep their own records instead of a history. It sees signed write ids. */
+export class Writer extends Client {
+  constructor(world: World) {
+    super(world, { keyspace: '', read: 'QUORUM', write: 'QUORUM' });
+  }
+
+  /** Sends one request through any gateway, and returns its response or its error. */
+  async send<T>(what: string, request: (store: Store) => Promise<T>): Promise<T | StoreError> {
+    const gateway = this.gateway();
+    const result = await gateway
+      .ask((store) => request(sealWriteIds(store, gateway.assembled.sealer)))
+      .catch((error: unknown) => {
+        if (error instanceof StoreError) return error;
+        throw error;
+      });
+    const outcome = result instanceof StoreError ? result.code : 'ok';
+    this.world.note(`client ${this.process} ${what} at ${gateway.name}: ${outcome}`);
+    if (outcome === 'BAD_USER_INPUT') this.world.problems.push(`${what}: ${String(result)}`);
+    return result;
+  }
+
+  /** Repeats a request until it succeeds; undefined if it still fails after `attempts`. */
+  async retry<T>(what: string, request: (store: Store) => Promise<T>, attempts = 6) {
+    for (let attempt = 0; attempt < attempts; attempt += 1) {
+      const result = await this.send(what, request);
+      if (!(result instanceof StoreError)) return result;
+      await this.think(40);
+    }
+    return undefined;
+  }
+}
+
+/** The values of a key as all replicas together hold it. */
+export function finalValues(world: World, name: string, key: string): readonly unknown[] {
+  const keyspace = world.keyspaces.find((one) => one.name === name)!;
+  const cell = world.servers
+    .map(({ replica }) => replica.snapshot().get(`t\0${name}\0${key}`)?.cell ?? emptyCell)
+    .reduce(join);
+  return entryOf(keyspace, key, { cell, nowMs: 0 }).live.map(({ value }) => JSON.parse(value!));
+}
+
+/** What a workload has to check at the end of its run: each function returns a violation, or false. */
+export class Expectations {
+  readonly #checks = new WeakMap<World, (() => string | false)[]>();
+
+  add(world: World, check: () => string | false): void {
+    this.#checks.set(world, [...(this.#checks.get(world) ?? []), check]);
+  }
+
+  readonly violations = (world: World): readonly string[] =>
+    (this.#checks.get(world) ?? []).flatMap((check) => check() || []);
+}
