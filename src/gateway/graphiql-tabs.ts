@@ -5,14 +5,15 @@
 export const defaultTabs: readonly { readonly query: string }[] = [
   {
     query: `# Writes a value, reads it back, and shows
-# what each replica did for it. A put without a
-# context replaces nothing: run it again with
-# another value, and the key is in conflict.
+# what each replica did for it.
+# overwrite replaces the current value; without
+# it, a second put keeps both as a conflict.
 mutation PutThenGet {
   put(
     keyspace: "demo"
     key: "greeting"
     value: { hello: "world" }
+    overwrite: true
   ) {
     entry { current { inConflict context } }
     receipt {

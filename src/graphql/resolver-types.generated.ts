@@ -546,7 +546,7 @@ export type Mutation = {
   readonly createKeyspace: Keyspace;
   /** Creates a tenant. BAD_USER_INPUT when the name is taken. Operators only. */
   readonly createTenant: Tenant;
-  /** Deletes what `context` has seen; without a context, what a read of the same strength sees now. At LINEARIZABLE all that is there is deleted. */
+  /** Deletes what `context` has seen; without a context, what a read of the same strength sees now. A LINEARIZABLE delete removes everything, unless the keyspace has `strictContext`. */
   readonly delete: DeletePayload;
   /** Deletes many keys of one keyspace, each as `delete` does without a context. Not atomic. */
   readonly deleteMany: DeleteManyPayload;
@@ -575,7 +575,7 @@ export type Mutation = {
   readonly moveRange: ReadonlyArray<KeyRange>;
   /** Moves no more data until `resumeTopology`; requests go on. Null when no change is under way. Operators only. */
   readonly pauseTopology?: Maybe<TopologyChange>;
-  /** Writes a value. What `context` has seen is replaced; what it has not seen stays beside it, as a conflict. At LINEARIZABLE all that is there is replaced. */
+  /** Writes a value. What `context` has seen is replaced; what it has not seen stays beside it, as a conflict. A LINEARIZABLE put replaces everything, unless the keyspace has `strictContext`. */
   readonly put: PutPayload;
   /** Writes many keys of one keyspace. Not atomic: one outcome an item. */
   readonly putMany: PutManyPayload;
@@ -584,8 +584,7 @@ export type Mutation = {
   /**
    * Settles a write whose outcome was UNKNOWN: afterwards it is there, or it never will be. Needs a majority of the key's replicas.
    * While it cannot be settled, the failure says `outcome: UNKNOWN` and `retryable: true`: ask again, at any gateway, within a day of the write.
-   * Ask only about writes that failed: one that a single replica has acknowledged is lost if that cannot be reached.
-   * Where `conflicts` is MERGE, read the key instead: NEVER can be wrong there.
+   * A write that succeeded is never fenced. With `conflicts: MERGE`, NEVER needs all replicas to be reachable.
    */
   readonly resolveWrite: WriteResolution;
   /** Goes on moving data. Null when no change is under way. Operators only. */
@@ -1647,7 +1646,7 @@ export type WriteResolution =
   | 'APPLIED'
   /** It is kept out for good. A read at ONE may have shown it. A retry with its idempotency key is refused. */
   | 'NEVER'
-  /** It took place, and has been replaced since by a write that had seen it, or has expired. Where the last write wins: a later write stands. */
+  /** It took place, and has been replaced since by a write that had seen it, or has expired. Where the last write wins: a later write stands. With MERGE: later changes followed it. */
   | 'SUPERSEDED';
 
 

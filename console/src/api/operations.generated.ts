@@ -137,7 +137,7 @@ export type WriteResolution =
   | 'APPLIED'
   /** It is kept out for good. A read at ONE may have shown it. A retry with its idempotency key is refused. */
   | 'NEVER'
-  /** It took place, and has been replaced since by a write that had seen it, or has expired. Where the last write wins: a later write stands. */
+  /** It took place, and has been replaced since by a write that had seen it, or has expired. Where the last write wins: a later write stands. With MERGE: later changes followed it. */
   | 'SUPERSEDED';
 
 export type AuditQueryVariables = Exact<{
