@@ -1,5 +1,6 @@
 import { runInContext } from 'node:vm';
 import { TestEnvironment } from 'jest-environment-node';
+import { sharedServerUrls } from './test/support/jest/shared-servers.js';
 
 const builtIns =
   'Array BigInt Boolean Error JSON Map Math Number Object Promise Set String Symbol WeakMap'.split(
@@ -14,6 +15,7 @@ export default class QuickEnvironment extends TestEnvironment {
   /** @override */
   async setup() {
     await super.setup();
+    this.global.sharedServerUrls = sharedServerUrls;
     if (this.context) runInContext(`const { ${builtIns.join()} } = globalThis;`, this.context);
   }
 }

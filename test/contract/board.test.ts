@@ -14,7 +14,7 @@ let cluster: TestCluster | undefined;
 
 const memory = async (): Promise<TenantBoard> => new MemoryBoard(systemClock);
 const postgres = async (): Promise<TenantBoard> => {
-  cluster = await startTestCluster({ replicas: 1 });
+  cluster = await startTestCluster({ replicas: 1, shared: true });
   const [{ id, url } = { id: '', url: '' }] = cluster.replicas;
   await migrate(url, { replica: id, log: silentLog, timeoutMs: 20_000 });
   const metrics = createMetrics();
@@ -85,7 +85,7 @@ describe.each([
 });
 
 test('Postgres counts a tenant page by page: live keys only, and no other tenant’s', async () => {
-  cluster = await startTestCluster({ replicas: 1 });
+  cluster = await startTestCluster({ replicas: 1, shared: true });
   const [{ id, url } = { id: '', url: '' }] = cluster.replicas;
   await migrate(url, { replica: id, log: silentLog, timeoutMs: 20_000 });
   const board = postgresBoard({

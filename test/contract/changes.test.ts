@@ -51,7 +51,7 @@ const memory = async (): Promise<Subject> => {
 };
 
 const postgres = async (): Promise<Subject> => {
-  const cluster = await startTestCluster({ replicas: 1 });
+  const cluster = await startTestCluster({ replicas: 1, shared: true });
   const [first] = cluster.replicas;
   const replica = openReplica(first!);
   const times = { clock: systemClock, connectMs: 10_000, answerMs: 20_000 };

@@ -32,7 +32,7 @@ const memory = async (): Promise<Subject> => {
 };
 
 const postgres = async (): Promise<Subject> => {
-  const cluster = await startTestCluster({ replicas: 1 });
+  const cluster = await startTestCluster({ replicas: 1, shared: true });
   const replica = openReplica(cluster.replicas[0]!);
   return {
     replica,

@@ -15,7 +15,7 @@ const memory = async () => {
   return { replica, close: () => replica.close() };
 };
 const postgres = async () => {
-  const cluster = await startTestCluster({ replicas: 1 });
+  const cluster = await startTestCluster({ replicas: 1, shared: true });
   const replica = openReplica(cluster.replicas[0]!);
   const close = async () => {
     await replica.close();

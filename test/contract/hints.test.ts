@@ -22,7 +22,7 @@ const memory = async (): Promise<Subject> => {
 };
 
 const postgres = async (): Promise<Subject> => {
-  const cluster = await startTestCluster({ replicas: 1 });
+  const cluster = await startTestCluster({ replicas: 1, shared: true });
   const replica = openReplica(cluster.replicas[0]!);
   const batches = async (target: string) => {
     const sql = 'select count(distinct xmin::text)::int as batches from hints where target = $1';

@@ -21,7 +21,7 @@ const memory = async (): Promise<Subject> => {
 };
 
 const postgres = async (): Promise<Subject> => {
-  const cluster: TestCluster = await startTestCluster({ replicas: 1 });
+  const cluster: TestCluster = await startTestCluster({ replicas: 1, shared: true });
   const replica = openReplica(cluster.replicas[0]!);
   const run = (sql: string) => cluster.query('replica-1', sql);
   return {

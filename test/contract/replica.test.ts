@@ -47,7 +47,7 @@ const memory = async (): Promise<Subject> => {
 };
 
 const postgres = async (): Promise<Subject> => {
-  const cluster: TestCluster = await startTestCluster({ replicas: 1 });
+  const cluster: TestCluster = await startTestCluster({ replicas: 1, shared: true });
   const replica = openReplica(cluster.replicas[0]!);
   const changes = async (keyspace: string) => {
     const sql = 'select key, siblings from changes where keyspace = $1 order by seq';

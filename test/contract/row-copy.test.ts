@@ -17,7 +17,7 @@ const memory = async () => {
   return { replicas, logged, close: async () => undefined };
 };
 const postgres = async () => {
-  const cluster = await startTestCluster({ replicas: 2 });
+  const cluster = await startTestCluster({ replicas: 2, shared: true });
   const replicas = cluster.replicas.map((one) => openReplica(one));
   const logged = async () => {
     const found = await cluster.query('replica-2', 'select count(*)::int as n from changes');

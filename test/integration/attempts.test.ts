@@ -6,7 +6,7 @@ import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 import { eventually } from '../support/store.ts';
 
 let edge: RealEdge;
-beforeAll(async () => void (edge = await startRealEdge()));
+beforeAll(async () => void (edge = await startRealEdge({}, { shared: true })));
 afterAll(() => edge.close());
 
 const at = 'keyspace: "demo", key: "k", consistency: ALL';
@@ -29,8 +29,12 @@ test('a first attempt that turns up after its retry was deleted is not read, and
      update away set siblings = replace(siblings, '"dot":["', '"dot":["x'), context = replace(context, '{"', '{"x'),
        outcomes = replace(outcomes, '[["', '[["x')`,
   );
+  // The log rows go too, or the feed could learn of the first attempt before the test brings it back.
   for (const { id } of cluster.replicas)
-    await cluster.query(id, `delete from cells where key = 'k'`);
+    await cluster.query(
+      id,
+      `delete from cells where key = 'k'; delete from changes where key = 'k'`,
+    );
 
   const told = [];
   const client = createClient({ url: edge.socketUrl, webSocketImpl: WebSocket });

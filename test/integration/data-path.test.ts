@@ -5,6 +5,7 @@ import type { ConsistencyOptions, EntryAnswer, PutArguments } from '../../src/co
 import { revisionOf } from '../../src/consistency/entry.ts';
 import { refusal } from '../support/bench.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
+import { generousTimeouts } from '../support/shared-databases.ts';
 import { allWell, eventually, openStore, pause } from '../support/store.ts';
 
 const me = { tenant: 'acme' };
@@ -13,7 +14,7 @@ let one: AssembledStore;
 let two: AssembledStore;
 
 beforeAll(async () => {
-  cluster = await startTestCluster();
+  cluster = await startTestCluster({ shared: true });
   one = openStore(cluster.replicas);
   await allWell(one);
   two = openStore(cluster.replicas);
@@ -299,7 +300,7 @@ describe('levels', () => {
       })),
     );
     expect(receipt.elapsedMs).toBeGreaterThan(0);
-    expect(receipt.elapsedMs).toBeLessThan(2_000);
+    expect(receipt.elapsedMs).toBeLessThan(generousTimeouts.requestMs);
   });
 
   test.each([{ timeoutMs: 0 }, { timeoutMs: 30_001 }, { timeoutMs: 1.5 }])(

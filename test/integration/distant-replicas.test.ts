@@ -17,7 +17,7 @@ let behindProxies: readonly LocalReplica[];
 let gateway: AssembledStore;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ replicas: 3 });
+  cluster = await startTestCluster({ replicas: 3, shared: true });
   proxies = await Promise.all(cluster.replicas.map(({ url }) => startTcpProxy(url)));
   behindProxies = cluster.replicas.map((replica, nth) => ({
     ...replica,

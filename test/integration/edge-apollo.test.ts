@@ -7,7 +7,7 @@ import { send } from '../support/edge.ts';
 import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 
 let edge: RealEdge;
-beforeAll(async () => void (edge = await startRealEdge()));
+beforeAll(async () => void (edge = await startRealEdge({}, { shared: true })));
 afterAll(() => edge.close());
 
 const expected = {

@@ -7,7 +7,7 @@ import { connectSocket } from '../support/socket.ts';
 let edge: RealEdge;
 let other: Edge;
 beforeAll(async () => {
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   other = await edge.another();
 });
 afterAll(() => edge.close());

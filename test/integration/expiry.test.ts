@@ -8,7 +8,7 @@ import { eventually, pause } from '../support/store.ts';
 let edge: RealEdge;
 let other: Edge;
 beforeAll(async () => {
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   await eventually(() => put('ready', 1), 40_000);
   other = await edge.another();
   // Both gateways have found their replicas.

@@ -5,6 +5,7 @@ import type { ConsistencyOptions } from '../../src/consistency/store.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { refusal, statuses } from '../support/bench.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
+import { generousTimeouts } from '../support/shared-databases.ts';
 import { allWell, eventually, openReplica, openStore } from '../support/store.ts';
 
 /**
@@ -12,6 +13,8 @@ import { allWell, eventually, openReplica, openStore } from '../support/store.ts
  * anti-entropy is off, so what comes to a replica that was away comes by hints.
  */
 const repair = { antiEntropyEveryMs: 0 };
+// A killed replica refuses immediately, so no test waits for a timeout. A slow one must not count as down.
+const options = { repair, ...generousTimeouts };
 const me = { tenant: 'acme' };
 const longMs = 60_000;
 let cluster: TestCluster;
@@ -19,7 +22,7 @@ let gateway: AssembledStore;
 
 beforeAll(async () => {
   cluster = await startTestCluster({ replicas: 5 });
-  gateway = openStore(cluster.replicas, { repair });
+  gateway = openStore(cluster.replicas, options);
   await allWell(gateway);
   await gateway.store.createKeyspace(me, 'carts', { replicationFactor: 3 });
   const conflicts = 'LAST_WRITE_WINS';
@@ -74,23 +77,15 @@ describe('a replica that was killed while everybody wrote', () => {
   beforeAll(async () => {
     await Promise.all(names.map((key) => put(key, '"before"', { level: 'ALL' })));
     for (const key of names) if ((await holdersOf('carts', key)).includes(victim)) missed.push(key);
+    const plain = openStore(cluster.replicas, { ...options, hints: { enabled: false } });
+    await allWell(plain);
     await cluster.kill(victim);
-    const plain = openStore(cluster.replicas, { repair, hints: { enabled: false } });
     for (const [nth, key] of names.entries()) {
       const what = { keyspace: 'carts', key };
-      const asked: ConsistencyOptions = {
-        level: nth % 5 === 0 ? 'LINEARIZABLE' : 'QUORUM',
-        timeoutMs: 10_000,
-      };
-      const other = { keyspace: 'carts', key: `${key}-plain`, value: '1' };
-      const patient = { timeoutMs: 10_000 };
-      // On a busy machine a gateway may have found too few replicas yet, or take one that is slow to be down.
-      for (const write of [
-        () => (nth % 7 === 0 ? gateway.store.delete(me, what, asked) : put(key, '"during"', asked)),
-        () => gateway.store.put(me, { keyspace: 'profiles', key, value: '1' }, patient),
-        () => plain.store.put(me, other, patient),
-      ])
-        await eventually(write, longMs);
+      const asked: ConsistencyOptions = { level: nth % 5 === 0 ? 'LINEARIZABLE' : 'QUORUM' };
+      await (nth % 7 === 0 ? gateway.store.delete(me, what, asked) : put(key, '"during"', asked));
+      await gateway.store.put(me, { keyspace: 'profiles', key, value: '1' }, {});
+      await plain.store.put(me, { keyspace: 'carts', key: `${key}-plain`, value: '1' }, {});
       written.push(['carts', key], ['profiles', key]);
     }
     await plain.close();
@@ -147,10 +142,10 @@ test('two gateways that deliver at once share the work, and none of it is done t
   // Guard: the claim (`claimed_until` in `claimHints`); without it the sum below is greater.
   const [victim] = await holdersOf('carts', 'any');
   const hints = { replayPerSecond: 100, claimMs: 30_000 };
-  const others = [1, 2].map(() => openStore(cluster.replicas, { repair, hints }));
+  const others = [1, 2].map(() => openStore(cluster.replicas, { ...options, hints }));
   // One that is only slow, on a busy machine, is waited for: the hints below are the victim's alone.
   const patience = { mintMs: 15_000, hints: { lookEveryMs: 3_600_000 } };
-  const idle = openStore(cluster.replicas, { repair, ...patience });
+  const idle = openStore(cluster.replicas, { ...options, ...patience });
   const keyspace = 'shared';
   await allWell(idle, ...others);
   await idle.store.createKeyspace(me, keyspace, { replicationFactor: 5 });
@@ -174,7 +169,7 @@ test('two gateways that deliver at once share the work, and none of it is done t
     expect(await cluster.query(victim!, sql)).toEqual([{ changes: keys.length }]);
   } finally {
     await Promise.all(others.map((other) => other.close()));
-    gateway = openStore(cluster.replicas, { repair });
+    gateway = openStore(cluster.replicas, options);
   }
   await allWell(gateway);
 }, 120_000);
@@ -188,14 +183,14 @@ test('trap 11: a hint for an owner that has moved goes to those that hold the ke
   // Guard: `deliverKey` asks where the key lies, not whom the hint names.
   const holders = await holdersOf('carts', 'moved');
   const holder = cluster.replicas.find(({ id }) => !holders.includes(id))!;
-  const replica = openReplica(holder);
-  const options = { deadlineMs: systemClock.monotonicMs() + 20_000 };
+  const replica = openReplica(holder, generousTimeouts);
+  const call = { deadlineMs: systemClock.monotonicMs() + 20_000 };
   const dot = { actor: 'a', counter: 1 };
   const version = { dot, writeId: 'w', writtenAtUs: 1, value: '"late"' };
   const cell = write(emptyCell, seenNothing, version);
   const ref = { tenant: 'acme', storageName: 'carts', key: 'moved' };
   const common = { ref, cell, stamp: '', epoch: 0, lifeMs: 3_600_000 };
-  await replica.putHint({ ...common, target: 'replica-gone' }, options);
+  await replica.putHint({ ...common, target: 'replica-gone' }, call);
   await replica.close();
   await eventually(async () => expect(await kept()).toEqual({}), longMs);
   const found = await rows(holders, 'carts', 'moved');

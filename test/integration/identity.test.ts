@@ -7,6 +7,7 @@ import { systemClock } from '../../src/runtime/clock.ts';
 import { silentLog } from '../../src/runtime/log.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { addresses, send, type Edge, type Reply } from '../support/edge.ts';
+import { generousTimeouts } from '../support/shared-databases.ts';
 import { connectSocket, openSocket, type RawSocket } from '../support/socket.ts';
 import { eventually } from '../support/store.ts';
 
@@ -27,6 +28,7 @@ beforeAll(async () => {
       {
         replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
         signingKeys,
+        timeouts: generousTimeouts,
         listen: { port: 0, host: '127.0.0.1' },
         auth: {
           apiKeys: [{ tenant: 'house', role: 'OPERATOR', secretHash: operatorHash }],
@@ -192,14 +194,19 @@ describe('what belongs to one tenant', () => {
       get: { session: string; entry: { current: { context: string } } };
       range: { edges: { cursor: string }[] };
     }>(ask(one, query, bearer(secret)));
-    const socket = await connectSocket(one!, bearer(secret));
-    const payload = {
-      query: 'subscription { changes(keyspace: "carts") { ... on FeedBookmark { cursor } } }',
-    };
-    socket.send({ id: '1', type: 'subscribe', payload });
-    const { text } = await socket.next();
-    await socket.close();
-    const bookmark = /"cursor":"([^"]+)"/.exec(text)![1]!;
+    // A gateway refuses subscriptions until its feed has connected to the replicas.
+    const first = await eventually(async () => {
+      const socket = await connectSocket(one!, bearer(secret));
+      const query =
+        'subscription { changes(keyspace: "carts") { ... on FeedBookmark { cursor } } }';
+      socket.send({ id: '1', type: 'subscribe', payload: { query } });
+      const { text } = await socket.next();
+      await socket.close();
+      if (text.includes('QUORUM_UNAVAILABLE')) throw new Error(text);
+      return text;
+    }, 30_000);
+    expect(first).toContain('"cursor"');
+    const bookmark = /"cursor":"([^"]+)"/.exec(first)![1]!;
     return {
       context: get.entry.current.context,
       session: get.session,

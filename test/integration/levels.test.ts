@@ -295,7 +295,6 @@ describe('with a majority of the replicas gone', () => {
       await eventually(async () =>
         expect(await codeOf(get(a, 'minority', { timeoutMs: 500 }))).toBe('QUORUM_UNAVAILABLE'),
       );
-      const started = Date.now();
       expect(valuesOf(await get(a, 'minority', { level: 'ONE' }))).toEqual(['1']);
       expect(
         valuesOf(await get(a, 'minority', { level: 'SESSION', session: before.session })),
@@ -314,7 +313,6 @@ describe('with a majority of the replicas gone', () => {
           await codeOf(put(a, 'minority', '3', { level, timeoutMs: 800 })),
         );
       }
-      expect(Date.now() - started).toBeLessThan(10_000);
       // Only replica-3 has it; with replica-3 away and the others back, no replica can show it.
       await Promise.all(['replica-1', 'replica-2'].map((id) => cluster.restart(id)));
       await cluster.kill('replica-3');

@@ -24,7 +24,7 @@ let cluster, connection, other;
 const sql = (text, on = connection, values = []) => on.run({ name: '', text }, values);
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ replicas: 1 });
+  cluster = await startTestCluster({ replicas: 1, shared: true });
   const options = { url: cluster.replicas[0].url, clock, connectMs: 5_000, lane: 'write' };
   connection = await connect({ ...options, onLost() {} });
   other = await connect({ ...options, onLost() {} });

@@ -5,7 +5,7 @@ import { startTestCluster } from '../support/cluster.ts';
 
 let cluster, client, statements;
 beforeAll(async () => {
-  cluster = await startTestCluster({ replicas: 1 });
+  cluster = await startTestCluster({ replicas: 1, shared: true });
   client = new pg.Client(cluster.url('replica-1'));
   await client.connect();
   statements = new PreparedStatements(client);

@@ -15,7 +15,7 @@ let cluster: TestCluster;
 let [one, two]: Edge[] = [];
 
 beforeAll(async () => {
-  cluster = await startTestCluster();
+  cluster = await startTestCluster({ shared: true });
   const secretHash = createHash('sha256').update(secret).digest('hex');
   const start = async (): Promise<Edge> => {
     const config = checkConfig(

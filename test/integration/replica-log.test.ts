@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ConfigInput } from '../../src/config/config.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { Quorate } from '../support/quorate.ts';
+import { eventually } from '../support/store.ts';
 
 const quorate = new Quorate();
 let cluster: TestCluster;
@@ -32,40 +32,35 @@ function linesOf(output: string, replica: string): readonly string[] {
     .map(({ msg, reason }) => `${msg}: ${reason ?? ''}`);
 }
 
-/**
- * A gateway that has seen a replica freeze, thaw and die. A kill that meets a statement under way is no refusal: the
- * session says that its server is gone (57P01). Then it is done again.
- */
-async function afterFreezeAndKill(attempts = 4) {
-  const gateway = await quorate.serve(configure('well.json', (id) => cluster.url(id)));
-  const { program } = gateway;
-  expect(linesOf(program.output(), 'replica-2')).toEqual([]);
-  await cluster.freeze('replica-2');
-  await program.says(/"replica":"replica-2".*does not answer/);
-  await cluster.thaw('replica-2');
-  await program.says(/"replica":"replica-2".*answers again/);
-  await sleep(1_000); // what has waited for it is worked off
+test('one line says when a replica refuses, freezes, dies and is back, and why', async () => {
+  const file = configure('well.json', (id) => cluster.url(id));
+  await (await quorate.serve(file)).close(); // the first start needs every replica
+  // Killed while no gateway runs, the replica can only refuse connections.
   await cluster.kill('replica-2');
-  await program.says(/answers again[^]*"replica":"replica-2".*does not answer/);
-  if (attempts === 1 || !linesOf(program.output(), 'replica-2').join().includes('57P01'))
-    return gateway;
-  await gateway.close();
-  await cluster.restart('replica-2');
-  return afterFreezeAndKill(attempts - 1);
-}
-
-test('one line says when a replica freezes, refuses and is back, and why', async () => {
-  const gateway = await afterFreezeAndKill();
+  const gateway = await quorate.serve(file);
   const { program } = gateway;
-  await program.says(/"replica":"replica-2".*ECONNREFUSED.*does not answer/);
+  const expected: unknown[] = [];
+  const logs = async (line: unknown): Promise<void> => {
+    expected.push(line);
+    await eventually(
+      async () => expect(linesOf(program.output(), 'replica-2')).toEqual(expected),
+      40_000,
+    );
+  };
+  await logs(expect.stringMatching(/^the replica does not answer: .*ECONNREFUSED/));
   await cluster.restart('replica-2');
-  await program.says(/ECONNREFUSED[^]*"replica":"replica-2".*answers again/);
-  expect(linesOf(program.output(), 'replica-2')).toEqual([
-    expect.stringMatching(/^the replica does not answer: .+/),
-    'the replica answers again: ',
-    'the replica does not answer: connection failed (ECONNREFUSED)',
-    'the replica answers again: ',
-  ]);
+  await logs('the replica answers again: ');
+  await cluster.freeze('replica-2');
+  await logs(expect.stringMatching(/^the replica does not answer: .+/));
+  await cluster.thaw('replica-2');
+  await logs('the replica answers again: ');
+  // This kill may interrupt a statement, so the reason depends on what the gateway was doing.
+  await cluster.kill('replica-2');
+  await logs(
+    expect.stringMatching(/^the replica does not answer: .*(ECONNREFUSED|ECONNRESET|57P01)/),
+  );
+  await cluster.restart('replica-2');
+  await logs('the replica answers again: ');
   expect(linesOf(program.output(), 'replica-1')).toEqual([]);
   await gateway.close();
 }, 120_000);

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import pg from 'pg';
+import type pg from 'pg';
 import { type LocalCluster, nameReplicas } from '../../src/local-cluster/cluster.ts';
 import { dockerProvider } from '../../src/local-cluster/docker-cluster.ts';
 import { EmbeddedCluster, embeddedProvider } from '../../src/local-cluster/embedded-cluster.ts';
@@ -12,12 +12,21 @@ import { silentLog } from '../../src/runtime/log.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
 import { copiedDatabases } from './copied-database.ts';
 import { endWithThisProcess } from './leftovers.ts';
+import { queryOnce } from './query-once.ts';
+import { createSharedDatabases } from './shared-databases.ts';
+
+export { queryOnce };
 
 export interface TestClusterOptions {
   readonly replicas?: number;
   readonly zones?: readonly string[];
   /** False leaves the databases as empty as initdb made them. */
   readonly migrated?: boolean;
+  /**
+   * Creates migrated databases on servers that this Jest worker reuses, which is faster than starting servers. Only
+   * for tests that inject no fault and change nothing server-wide (settings, roles); at most three replicas.
+   */
+  readonly shared?: boolean;
   /** Postgres settings on top. */
   readonly settings?: Readonly<Record<string, string>>;
 }
@@ -89,12 +98,21 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 
 async function start(
   dataDirectory: string,
-  { replicas = 3, zones, settings, migrated = true }: TestClusterOptions,
+  { replicas = 3, zones, settings, migrated = true, shared = false }: TestClusterOptions,
 ): Promise<LocalCluster> {
   const wanted = nameReplicas(replicas, zones);
   const urls = process.env['QUORATE_TEST_URLS'];
   if (urls !== undefined) return givenProvider(urls.split(',')).start(wanted);
   if (process.env['QUORATE_TEST_CLUSTER'] === 'docker') return dockerProvider().start(wanted);
+  if (shared) {
+    if (settings || !migrated)
+      throw new Error(
+        'Shared servers take no "settings" and no "migrated: false". Remove "shared".',
+      );
+    const cluster = await createSharedDatabases(wanted);
+    await Promise.all(cluster.replicas.map(({ url }) => giveIdentity(url)));
+    return cluster;
+  }
   let areMigrated = migrated;
   const provider = embeddedProvider({
     dataDirectory,
@@ -119,20 +137,4 @@ async function giveIdentity(url: string): Promise<void> {
     `update replica set incarnation = gen_random_uuid(), created_at = clock_timestamp(),
        state_since = clock_timestamp()`,
   );
-}
-
-/** One statement on a connection of its own, which is closed again. */
-export async function queryOnce<Row extends pg.QueryResultRow>(
-  url: string,
-  sql: string,
-  values: readonly unknown[] = [],
-): Promise<readonly Row[]> {
-  const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: 10_000 });
-  client.on('error', () => undefined);
-  await client.connect();
-  try {
-    return (await client.query<Row>(sql, [...values])).rows;
-  } finally {
-    await client.end();
-  }
 }

@@ -2,7 +2,6 @@ import type { Cancel, Clock } from '../../src/runtime/clock.ts';
 
 interface Timer {
   readonly atMs: number;
-  readonly nth: number;
   readonly task: () => void;
 }
 
@@ -11,7 +10,6 @@ export class HandClock implements Clock {
   /** How far wall time is ahead of the truth; for skew. */
   skewMs = 0;
   #nowMs = 1_000;
-  #nth = 0;
   readonly #timers = new Set<Timer>();
   #fired = 0;
 
@@ -35,7 +33,7 @@ export class HandClock implements Clock {
   }
 
   after(delayMs: number, task: () => void): Cancel {
-    const timer = { atMs: this.#nowMs + Math.max(0, delayMs), nth: this.#nth++, task };
+    const timer = { atMs: this.#nowMs + Math.max(0, delayMs), task };
     this.#timers.add(timer);
     return () => void this.#timers.delete(timer);
   }
@@ -88,7 +86,9 @@ export class HandClock implements Clock {
   }
 
   #fireNext(untilMs: number): boolean {
-    const [next] = [...this.#timers].sort((a, b) => a.atMs - b.atMs || a.nth - b.nth);
+    // The set iterates in order of creation, so the oldest timer wins a tie.
+    let next: Timer | undefined;
+    for (const timer of this.#timers) if (!next || timer.atMs < next.atMs) next = timer;
     if (!next || next.atMs > untilMs) return false;
     this.#timers.delete(next);
     this.#fired += 1;

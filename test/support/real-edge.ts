@@ -1,8 +1,9 @@
 import { startGateway, type GatewayOptions } from '../../src/assembly/gateway.ts';
 import { checkConfig, type ConfigInput } from '../../src/config/config.ts';
 import { silentLog } from '../../src/runtime/log.ts';
-import { startTestCluster, type TestCluster } from './cluster.ts';
+import { startTestCluster, type TestCluster, type TestClusterOptions } from './cluster.ts';
 import { addresses, type Edge } from './edge.ts';
+import { areShared, generousTimeouts } from './shared-databases.ts';
 
 /** A gateway over real Postgres. */
 export interface RealEdge extends Edge {
@@ -14,9 +15,12 @@ export interface RealEdge extends Edge {
 /** Three Postgres and one gateway as `dev` has them: tenant `demo`, keyspaces `demo` and `profiles`. */
 export async function startRealEdge(
   changes: Partial<ConfigInput> = {},
-  options: Pick<GatewayOptions, 'rest'> = {},
+  {
+    shared = false,
+    ...options
+  }: Pick<GatewayOptions, 'rest'> & Pick<TestClusterOptions, 'shared'> = {},
 ): Promise<RealEdge> {
-  const cluster = await startTestCluster();
+  const cluster = await startTestCluster({ shared });
   const gateways: Edge[] = [];
   const another = async (): Promise<Edge> => {
     const gateway = await startGateway({
@@ -51,6 +55,7 @@ function configFor({ replicas }: TestCluster, changes: Partial<ConfigInput>) {
       { tenant: 'demo', name: 'demo' },
       { tenant: 'demo', name: 'profiles', conflicts: 'LAST_WRITE_WINS' },
     ],
+    ...(areShared(replicas) && { timeouts: generousTimeouts }),
     ...changes,
   };
   return checkConfig(input, 'test');

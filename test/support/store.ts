@@ -9,13 +9,14 @@ import { systemClock } from '../../src/runtime/clock.ts';
 import { silentLog, type Log } from '../../src/runtime/log.ts';
 import { createMetrics } from '../../src/runtime/metrics.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
+import { areShared, generousTimeouts } from './shared-databases.ts';
 
 export const requestMs = 2_000;
 
 /** One gateway without its edge, over databases that are already running. Several may share them. */
 export function openStore(
   replicas: readonly LocalReplica[],
-  options: {
+  given: {
     signingKeys?: readonly string[];
     requestMs?: number;
     /** How long one replica is waited for before a hint is kept for it. */
@@ -29,6 +30,7 @@ export function openStore(
     aheadMs?: number;
   } = {},
 ): AssembledStore {
+  const options = { ...(areShared(replicas) && generousTimeouts), ...given };
   const { aheadMs = 0 } = options;
   return assembleStore({
     clock: { ...systemClock, nowMs: () => systemClock.nowMs() + aheadMs },
@@ -49,7 +51,7 @@ export function openStore(
 export function openReplica(
   { id, zone, url }: LocalReplica,
   {
-    connectMs = 1_000,
+    connectMs = areShared([{ url }]) ? generousTimeouts.connectMs : 1_000,
     writeConnections = 2,
     log = silentLog,
   }: { connectMs?: number; writeConnections?: number; log?: Log } = {},
