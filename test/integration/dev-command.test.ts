@@ -177,6 +177,7 @@ describe('quorate dev on one data directory', () => {
   });
 });
 
+// These need a process. test/cli/usage-errors.test.ts has the usage errors of single commands.
 describe('the command line', () => {
   test('--help names every command, and --help of a command every option', async () => {
     const general = quorate(['--help']);
@@ -201,11 +202,6 @@ describe('the command line', () => {
     [['fly'], 'There is no command "fly".'],
     [['--fly'], 'There is no option "--fly".'],
     [['dev', '--fly'], "Unknown option '--fly'."],
-    [['dev', 'fast'], "Unexpected argument 'fast'."],
-    [['dev', '--replicas', 'many'], '--replicas must be a whole number from 1 to 16'],
-    [['dev', '--replicas', '2', '--replication-factor', '3', '--data-dir', '/tmp'], 'at most 2'],
-    [['dev', '--zones', 'a,,b'], '--zones must be names separated by commas'],
-    [['serve'], 'Name a configuration'],
   ])('%j is refused with exit code 2 and no stack', async (args, sentence) => {
     const program = quorate(args);
     expect(await program.ended).toBe(2);

@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals';
+import { UsageError } from '../../src/cli/command-line.ts';
+import { commands } from '../../src/cli/help.ts';
+import { runAt } from '../support/command.ts';
+
+/** No command gets far enough to contact it. */
+const gateway = { origin: 'http://127.0.0.1:1' };
+
+/** The program prints a UsageError without a stack and exits with code 2; see integration/dev-command. */
+async function expectUsageError(args: readonly string[], message: string): Promise<void> {
+  const error = await runAt(gateway, args).catch((thrown: unknown) => thrown);
+  expect(error).toBeInstanceOf(UsageError);
+  expect((error as Error).message).toContain(message);
+  expect((error as Error).message).not.toContain('\n');
+}
+
+test.each([
+  [['dev', 'fast'], "Unexpected argument 'fast'."],
+  [['dev', '--replicas', 'many'], '--replicas must be a whole number from 1 to 16'],
+  [['dev', '--replicas', '2', '--replication-factor', '3', '--data-dir', '/tmp'], 'at most 2'],
+  [['dev', '--zones', 'a,,b'], '--zones must be names separated by commas'],
+  [['serve'], 'Name a configuration'],
+])('%j is a usage error of one line', expectUsageError);
+
+test.each(Object.keys(commands))('%s names an unknown option', (name) =>
+  expectUsageError([name, '--fly'], '--fly'),
+);
