@@ -22,8 +22,7 @@ export default {
   testEnvironment: '<rootDir>/jest.environment.js',
   // Starting real databases is slow on a small machine; a pure test that needs a minute has a bug of its own.
   testTimeout: 60_000,
-  // Suites with real databases wait for half of their time, for timeouts and for processes that start: four at a time
-  // keep two cores busy.
+  // Tests with real databases spend half of their time waiting, so four workers keep two cores busy.
   maxWorkers: 4,
   // What a worker leaves open shows within this time as well; after half a second, the usual, a busy machine alone
   // is taken for it: a process of half a gigabyte is not torn down sooner.

@@ -1,4 +1,4 @@
-import { existsSync, globSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import SuiteSequencer from '../../jest.sequencer.js';
@@ -32,4 +32,10 @@ test('an unknown suite is refused', () => {
 test('every listed file exists', () => {
   const listed = [...slowFiles, ...longFiles];
   expect(listed.filter((name) => !existsSync(`test/${name}.test.ts`))).toEqual([]);
+});
+
+test('.ci/run runs every part of "npm run check"', () => {
+  const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
+  const parts = (text: string) => new Set(text.match(/check:\w+/g));
+  expect(parts(readFileSync('.ci/run', 'utf8'))).toEqual(parts(scripts.check));
 });
