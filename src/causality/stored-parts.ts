@@ -14,4 +14,9 @@ export interface StoredParts {
   readonly more?: readonly unknown[];
   /** Whether something has lost that a reader may want to see. */
   readonly hasLost?: true;
+  /**
+   * Set if `more` changes a list and the value shows the list's saved order and duplicates. Older gateways keep all parts
+   * but render lists as plain sets, and they drop this flag.
+   */
+  readonly exactLists?: true;
 }

@@ -1,4 +1,4 @@
-import { sameNumber, valueOfNumber } from './json-number.ts';
+import { sameNumber, valueOfNumber } from '../merging/json-number.ts';
 
 /**
  * Whether two JSON texts say the same: white space and the order of members do not matter, and numbers

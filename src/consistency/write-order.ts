@@ -38,7 +38,7 @@ export interface WriteOrder {
   readonly hasContext: boolean;
   /** Whether a LINEARIZABLE write must leave alone what its context has not seen (`strictContext`). */
   readonly isStrict: boolean;
-  /** Set for `overwrite` and for removals without a context: reads what they replace, as the session sees it. */
+  /** Set for `overwrite`, a delete without a context and most updates: reads what they replace, as the session sees it. */
   readonly readReplaced: (() => Promise<Cell>) | undefined;
 }
 
@@ -86,11 +86,9 @@ export function writeOrder(
   const seen = openContext(sealer, { keyspace, key }, what.context);
   const merging = mergingOf(keyspace, { what, seen, edits });
   const hasContext = what.context !== undefined;
-  const isRemoving = edits
-    ? edits.some(({ kind }) => kind === 'unset' || kind === 'remove')
-    : value === null;
+  const readsFirst = edits ? edits.some((edit) => needsCurrentValue(edit, what)) : value === null;
   const isDeletion = value === null && !edits;
-  const replacesCurrent = isRemoving ? !hasContext : what.overwrite === true;
+  const replacesCurrent = readsFirst ? !hasContext : what.overwrite === true;
   const change: Change = {
     writeId: retry ? writeIdOf(retry) : newWriteId(begunUs, coordinator.random.uuid()),
     value,
@@ -117,6 +115,14 @@ export function writeOrder(
       ? async () => (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell
       : undefined,
   };
+}
+
+/**
+ * Whether the document is read before this edit, because the replica that mints may have missed the writer's last change.
+ * Increments commute. A sloppy `set` or `add` must succeed even when a read at its level cannot.
+ */
+function needsCurrentValue({ kind }: Edit, { sloppy }: WriteOptions): boolean {
+  return kind === 'unset' || kind === 'remove' || (kind !== 'increment' && sloppy !== true);
 }
 
 /** What a write with an idempotency key is known by; undefined for one without. */

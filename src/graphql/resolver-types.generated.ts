@@ -296,11 +296,11 @@ export type DeleteRangePayload = {
 
 /** One change of a document. Exactly one of the five. A path is a JSON Pointer (RFC 6901): `/items/milk`. */
 export type DocumentChange =
-  /** Adds an element to a list, as to a set: one that is there already is not added again. An add survives a removal that had not seen it. */
+  /** Appends an element to a list, unless an equal one is there. An add survives a removal that had not seen it. */
   { readonly add: ValueAtPath; readonly increment?: never; readonly remove?: never; readonly set?: never; readonly unset?: never; }
   |  /** Adds to a number, as the field `increment` does. */
   { readonly add?: never; readonly increment: AmountAtPath; readonly remove?: never; readonly set?: never; readonly unset?: never; }
-  |  /** Removes an element from a list. */
+  |  /** Removes every element of a list that equals the value. Member order does not matter, and `1.0` equals `1`. */
   { readonly add?: never; readonly increment?: never; readonly remove: ValueAtPath; readonly set?: never; readonly unset?: never; }
   |  /** Puts a value in a place. Objects on the way there are made. */
   { readonly add?: never; readonly increment?: never; readonly remove?: never; readonly set: ValueAtPath; readonly unset?: never; }
@@ -600,7 +600,7 @@ export type Mutation = {
   readonly splitRange: ReadonlyArray<KeyRange>;
   /**
    * Changes parts of one document, all together or none. What others change meanwhile stays. Only where `conflicts` is MERGE.
-   * A change that does not fit what is there is BAD_USER_INPUT: a path into a text, say.
+   * A change that does not fit what is there is BAD_USER_INPUT: a path into a text or a list, for example.
    */
   readonly update: PutPayload;
   /** Changes the settings that are given; the others stay. ADMIN only. */

@@ -1,6 +1,6 @@
 import { compareDots, type Dot } from '../causality/dot.ts';
 import type { Part, PartOf, SeenTotal } from './document.ts';
-import { elementsOf, pathCharsIn, type JsonTree } from './json-tree.ts';
+import { elementsOf, equalityKey, pathCharsIn, type JsonTree } from './json-tree.ts';
 import { checkPathChars, parentOf, placeIn } from './pointer.ts';
 import { kindOfPart, kindOfText, type Kind } from './view.ts';
 
@@ -28,7 +28,8 @@ export class Desk {
   readonly by: EditBy;
   readonly #parts = new Map<string, readonly Part[]>();
   readonly #below = new Map<string, Set<string>>();
-  readonly #elements = new Map<Part, ReadonlySet<string>>();
+  readonly #elements = new Map<Part, ReadonlyMap<string, readonly string[]>>();
+  readonly #equalityKeys = new Map<string, string>();
   #pathChars = 0;
 
   constructor(parts: readonly Part[], by: EditBy) {
@@ -133,9 +134,37 @@ export class Desk {
 
   /** Whether a list has an element. */
   lists(list: PartOf<'leaf'>, element: string): boolean {
-    const elements = this.#elements.get(list) ?? new Set(elementsOf(list.text));
-    this.#elements.set(list, elements);
-    return elements.has(element);
+    return this.elementsEqualTo(list, element).includes(element);
+  }
+
+  /** Returns the distinct elements of a list that equal a value. */
+  elementsEqualTo(list: PartOf<'leaf'>, value: string): readonly string[] {
+    const index =
+      this.#elements.get(list) ?? Map.groupBy(new Set(elementsOf(list.text)), equalityKey);
+    this.#elements.set(list, index);
+    return index.get(this.equalityKey(value)) ?? [];
+  }
+
+  /** Caches `equalityKey`, because one update can search the same list 500 times. */
+  equalityKey(text: string): string {
+    const key = this.#equalityKeys.get(text) ?? equalityKey(text);
+    this.#equalityKeys.set(text, key);
+    return key;
+  }
+
+  /**
+   * Keeps a path an object or a list after a change inside it. Following concurrent writes, the removed content may have
+   * been the only evidence of the container, or the reason why it won over a value of another type.
+   */
+  keepContainer(at: string, kind: 'object' | 'list'): void {
+    if (this.standing(at)?.kind === kind) return;
+    const places = kind === 'list' ? this.within(at) : [at];
+    this.clear(places, (part) => {
+      const own = kindOfPart(part);
+      return own !== undefined && (own !== kind || part.at !== at);
+    });
+    if (this.standing(at)) return;
+    this.add({ at, dot: this.by.dot, kind: 'leaf', text: kind === 'list' ? '[]' : '{}' });
   }
 }
 

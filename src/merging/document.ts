@@ -14,8 +14,13 @@ export type Part = {
 type Content =
   /** A text, number, boolean, null or list; or `{}`, which says that there is an object. */
   | { readonly kind: 'leaf'; readonly text: string }
-  /** An element that was added to a set. */
-  | { readonly kind: 'element'; readonly text: string }
+  /** An element that was added to a list. Added elements are sorted by `rank`, which defaults to the dot's counter. */
+  | { readonly kind: 'element'; readonly text: string; readonly rank?: number }
+  /**
+   * The order and the duplicates that a `put` gave to the list whose leaf has the dot `of`. It does not position
+   * elements whose rank is above `rank`, because they were added later.
+   */
+  | { readonly kind: 'order'; readonly text: string; readonly of: string; readonly rank: number }
   /** An element of the list `of` that was removed from it, as from a set. */
   | { readonly kind: 'gone'; readonly text: string; readonly of: string }
   /**

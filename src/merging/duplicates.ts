@@ -3,7 +3,7 @@ import type { Outcomes } from '../causality/outcomes.ts';
 import { covers } from '../causality/version-vector.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { elementsOf } from './json-tree.ts';
-import { viewOf, type Node } from './view.ts';
+import { nodesOf, viewOf, type Node } from './view.ts';
 
 /**
  * Removes from concurrent documents the parts of a duplicate attempt whose write was undone since.
@@ -54,19 +54,14 @@ function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
       return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
     case 'leaf':
       return !node || (node.base !== undefined && compareDots(node.base.dot, attempt) > 0);
+    case 'order':
+      return (
+        node?.kind !== 'list' ||
+        node.parts.some(({ kind, dot }) => kind === 'order' && compareDots(dot, attempt) > 0)
+      );
     case 'total':
     case 'taken':
     case 'gone':
       return false;
   }
-}
-
-function nodesOf(root: Node | undefined): ReadonlyMap<string, Node> {
-  const nodes = new Map<string, Node>();
-  const add = (node: Node): void => {
-    nodes.set(node.at, node);
-    node.members.forEach(add);
-  };
-  if (root) add(root);
-  return nodes;
 }

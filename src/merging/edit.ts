@@ -1,11 +1,11 @@
-import { dotName } from '../causality/dot.ts';
 import { including } from '../causality/version-vector.ts';
 import { badInput } from '../errors.ts';
 import { count, countAsOne, tidy } from './counting.ts';
 import { countedDigitsMax, isCountable } from './decimal.ts';
 import { Desk, isMark, type EditBy, type Standing } from './desk.ts';
-import type { MergingDocument, PartOf } from './document.ts';
-import { canonicalText, treeOf } from './json-tree.ts';
+import type { MergingDocument } from './document.ts';
+import { treeOf } from './json-tree.ts';
+import { addElement, removeElement } from './list-changes.ts';
 import { above, shown } from './pointer.ts';
 
 /** One change of a document. */
@@ -25,7 +25,9 @@ const edits = {
   },
   unset: (desk, { path }) => {
     if (path === '') throw badInput('The whole document cannot be unset: delete its key', 'path');
+    if (!find(desk, path)) return;
     desk.clear(desk.within(path));
+    keepParents(desk, path);
   },
   add,
   remove,
@@ -59,52 +61,53 @@ function reach(desk: Desk, path: string): void {
     desk.spend(at.length);
     const standing = desk.standing(at);
     if (!standing) desk.add({ at, dot, kind: 'leaf', text: '{}' });
-    else if (standing.kind !== 'object')
-      throw unfit(`Path ${shown(path)} leads into ${named(standing)} at ${shown(at)}`, path);
+    else if (standing.kind !== 'object') throw notAnObject(path, at, standing);
     if (!desk.at(at).every(isMark)) desk.clear([at], (part) => !isMark(part));
   }
 }
 
+/**
+ * Returns the value at a path, or undefined if there is none. Errors: BAD_USER_INPUT if the path leads into anything but
+ * an object.
+ */
+function find(desk: Desk, path: string): Standing | undefined {
+  for (const at of above(path)) {
+    desk.spend(at.length);
+    const standing = desk.standing(at);
+    if (!standing) return undefined;
+    if (standing.kind !== 'object') throw notAnObject(path, at, standing);
+  }
+  return desk.standing(path);
+}
+
+function keepParents(desk: Desk, path: string): void {
+  for (const at of above(path).toReversed()) desk.keepContainer(at, 'object');
+}
+
 function add(desk: Desk, { path, value }: Edit): void {
   reach(desk, path);
-  const { dot } = desk.by;
   const standing = desk.standing(path);
   if (standing && standing.kind !== 'list')
-    throw unfit(`Only a list can be added to, and at ${shown(path)} is ${named(standing)}`, path);
-  const text = canonicalText(value);
-  if (!standing) desk.add({ at: path, dot, kind: 'leaf', text: '[]' });
-  const others = desk
-    .at(path)
-    .filter((part) => !(part.kind === 'element' || part.kind === 'gone') || part.text !== text);
-  desk.set(path, [...others, { at: path, dot, kind: 'element', text }]);
+    throw unfit(
+      `Only a list can be added to, and at ${shown(path)} is ${named(standing)}. Use "set" to replace it with a list`,
+      path,
+    );
+  if (!standing) desk.add({ at: path, dot: desk.by.dot, kind: 'leaf', text: '[]' });
+  addElement(desk, { at: path, base: standing?.base }, value);
+  desk.keepContainer(path, 'list');
 }
 
 function remove(desk: Desk, { path, value }: Edit): void {
-  const standing = desk.standing(path);
+  const standing = find(desk, path);
   if (!standing) return;
   if (standing.kind !== 'list')
     throw unfit(
-      `Only a list can be removed from, and at ${shown(path)} is ${named(standing)}`,
+      `Only a list can be removed from, and at ${shown(path)} is ${named(standing)}. Use "unset" to remove a member of an object`,
       path,
     );
-  removeElements(desk, path, { base: standing.base, texts: new Set([canonicalText(value)]) });
-}
-
-/** Takes elements out of a set, or of the list that it began with. */
-export function removeElements(
-  desk: Desk,
-  at: string,
-  { base, texts }: { base: PartOf<'leaf'> | undefined; texts: ReadonlySet<string> },
-): void {
-  const { dot } = desk.by;
-  const of = base && dotName(base.dot);
-  const others = desk.at(at).filter((part) => part.kind !== 'element' || !texts.has(part.text));
-  const gone = new Set(
-    others.flatMap((part) => (part.kind === 'gone' && part.of === of ? [part.text] : [])),
-  );
-  const leaving = [...texts].filter((text) => base && desk.lists(base, text) && !gone.has(text));
-  const notes = leaving.map((text) => ({ at, dot, kind: 'gone', text, of: of ?? '' }) as const);
-  desk.set(at, [...others, ...notes]);
+  removeElement(desk, { at: path, base: standing.base }, value);
+  desk.keepContainer(path, 'list');
+  keepParents(desk, path);
 }
 
 function increment(desk: Desk, { path, value: amount }: Edit): void {
@@ -112,7 +115,7 @@ function increment(desk: Desk, { path, value: amount }: Edit): void {
   const standing = desk.standing(path);
   if (standing && standing.kind !== 'number')
     throw unfit(
-      `Only a number can be incremented, and at ${shown(path)} is ${named(standing)}`,
+      `Only a number can be incremented, and at ${shown(path)} is ${named(standing)}. Use "set" to replace it with a number`,
       path,
     );
   if (standing?.base && !isCountable(standing.base.text)) {
@@ -122,6 +125,17 @@ function increment(desk: Desk, { path, value: amount }: Edit): void {
   const { once: id } = desk.by;
   if (id === undefined) count(desk, path, amount);
   else countAsOne(desk, path, { amount, id });
+}
+
+function notAnObject(path: string, at: string, standing: Standing): Error {
+  const advice =
+    standing.kind === 'list'
+      ? `List elements have no paths: use "add" or "remove" with the path ${shown(at)} and the element's value, or "set" the whole list`
+      : `Only objects have members: "set" or "unset" ${shown(at)} itself`;
+  return unfit(
+    `Path ${shown(path)} leads into ${named(standing)} at ${shown(at)}. ${advice}`,
+    path,
+  );
 }
 
 function named({ kind, base }: Standing): string {

@@ -1,3 +1,5 @@
+import { valueOfNumber } from './json-number.ts';
+
 /**
  * A JSON value as documents merge it: an object is its members, sorted by name; anything else is its text, in
  * which numbers keep every digit, and the members of objects are sorted, too.
@@ -12,6 +14,14 @@ export function treeOf(text: string): JsonTree {
 /** The one text of a JSON value, whatever white space and order of members it came with. */
 export function canonicalText(text: string): string {
   return render(parsed(text));
+}
+
+/** Maps a canonical text to a key that all equal values share: `[1.0]` and `[1]` have the same key. */
+export function equalityKey(canonical: string): string {
+  return canonical.replace(
+    /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g,
+    (token) => valueOfNumber(token) ?? token,
+  );
 }
 
 export function textOfTree(tree: JsonTree): string {

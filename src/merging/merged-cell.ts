@@ -2,8 +2,9 @@ import { isTombstone, shown, type Cell, type Sibling } from '../causality/cell.t
 import { compareDots, type Dot } from '../causality/dot.ts';
 import { emptyDocument, joinDocuments, type MergingDocument } from './document.ts';
 import { withoutUndoneAttempts } from './duplicates.ts';
-import { documentIn } from './stored-document.ts';
-import { textOf, viewOf } from './view.ts';
+import { inOrderOf } from './member-order.ts';
+import { documentIn, hasInexactLists } from './stored-document.ts';
+import { textOf, viewOf, type Node } from './view.ts';
 
 /**
  * The concurrent versions of a key, newest first. Two of one write are both there: each has what its own replica
@@ -33,14 +34,16 @@ export function mergedVersions(cell: Cell, nowMs: number): readonly Sibling[] {
   const versions = versionsOf(cell);
   const [newest, another] = versions;
   if (!newest || versions.every((version) => isTombstone(version, nowMs))) return [];
-  if (!another && !newest.parts?.hasLost) return versions;
+  if (!another && !newest.parts?.hasLost && !hasInexactLists(newest)) return versions;
   const { parts } = documentOf(versions, cell);
   const { root, lost } = viewOf(parts);
   if (!root) return [];
-  const value = textOf(root);
+  const value = orderedText(root, versions);
   const { dot, writeId, writtenAtUs } = newest;
   const merged: Sibling = { dot, writeId, writtenAtUs, value, ...lastingUntil(versions) };
-  const others = lost.slice(0, othersMax).map((dot) => versionWith(merged, dot, parts));
+  const others = lost
+    .slice(0, othersMax)
+    .map((dot) => versionWith(merged, dot, { parts, versions }));
   const values = new Set([value]);
   return [
     merged,
@@ -55,9 +58,35 @@ export function mergedVersions(cell: Cell, nowMs: number): readonly Sibling[] {
 /** So many lost writes are told of one key, the latest ones. */
 const othersMax = 10;
 
-function versionWith(merged: Sibling, dot: Dot, parts: MergingDocument['parts']): Sibling {
+function versionWith(
+  merged: Sibling,
+  dot: Dot,
+  { parts, versions }: { parts: MergingDocument['parts']; versions: readonly Sibling[] },
+): Sibling {
   const { root } = viewOf(parts, dot);
-  return { ...merged, dot, writtenAtUs: dot.counter, value: root ? textOf(root) : null };
+  return {
+    ...merged,
+    dot,
+    writtenAtUs: dot.counter,
+    value: root ? orderedText(root, versions) : null,
+  };
+}
+
+/** Returns a text that has the member order of `document`, the join of `versions`; null if there is no value. */
+export function memberOrderOf(
+  versions: readonly Sibling[],
+  document: MergingDocument,
+): string | null {
+  if (versions.length < 2) return versions[0]?.value ?? null;
+  const { root } = viewOf(document.parts);
+  return root ? orderedText(root, versions) : null;
+}
+
+function orderedText(root: Node, versions: readonly Sibling[]): string {
+  return inOrderOf(
+    textOf(root),
+    versions.map(({ value }) => value),
+  );
 }
 
 /** A document lives as long as the longest-lived of its concurrent versions. */

@@ -56,6 +56,11 @@ export function nameOf(place: string): string {
   return name.includes('~') ? name.replaceAll('~1', '/').replaceAll('~0', '~') : name;
 }
 
+/** Returns the member names in a path, outermost first. */
+export function namesIn(path: string): readonly string[] {
+  return path.split('/').slice(1).map(nameOf);
+}
+
 export function parentOf(place: string): string {
   return place.slice(0, place.lastIndexOf('/'));
 }

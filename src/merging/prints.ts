@@ -34,11 +34,16 @@ export function shownIn(root: Node | undefined): Shown {
   return { prints: prints.join(''), counts };
 }
 
-/** Whether this was shown at that place. */
-export function printsIn({ prints }: Shown): (at: string, text: string) => boolean {
-  const all = new Set<string>();
-  for (let at = 0; at < prints.length; at += printChars) all.add(prints.slice(at, at + printChars));
-  return (at, text) => all.has(printOf(at, text));
+/** Returns a lookup of the positions at which a context lists a text at a path. Only list elements can have several. */
+export function positionsIn({ prints }: Shown): (at: string, text: string) => readonly number[] {
+  const all = new Map<string, number[]>();
+  for (let position = 0; position < prints.length; position += printChars) {
+    const print = prints.slice(position, position + printChars);
+    const known = all.get(print);
+    if (known) known.push(position);
+    else all.set(print, [position]);
+  }
+  return (at, text) => all.get(printOf(at, text)) ?? [];
 }
 
 /** In the place of a path, for the print of an element: no path begins like this. */

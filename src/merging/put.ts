@@ -3,10 +3,10 @@ import { count, tidy } from './counting.ts';
 import { differenceOf, isCountable } from './decimal.ts';
 import { Desk, partsOf, type EditBy } from './desk.ts';
 import type { MergingDocument, Part } from './document.ts';
-import { removeElements } from './edit.ts';
-import { elementsOf, pathCharsIn, treeOf } from './json-tree.ts';
-import { inSet, isCounter, isSet, printsIn, type Shown } from './prints.ts';
-import { viewOf, type Node } from './view.ts';
+import { pathCharsIn, treeOf } from './json-tree.ts';
+import { putElements, type WriterKnowledge } from './list-changes.ts';
+import { isCounter, isSet, positionsIn, type Shown } from './prints.ts';
+import { kindOfText, nodesOf, viewOf, type Node } from './view.ts';
 
 /** What the writer of a whole value had been shown. */
 export interface Basis extends Shown {
@@ -33,21 +33,38 @@ export function withPut(
       if (part.kind === 'leaf') given.set(part.at, part.text);
   }
   const nodes = nodesOf(viewOf(desk.parts).root);
-  const wasShown = basis ? printsIn(basis) : () => false;
+  const positionsOf = basis ? positionsIn(basis) : () => [];
   const hasSeen = (part: Part): boolean => !basis || covers(basis.seen, part.dot);
-  if (basis || value === null) leaveOut(desk, { nodes, given, basis, hasSeen, wasShown });
+  if (basis || value === null) leaveOut(desk, { nodes, given, basis, hasSeen, positionsOf });
   for (const [at, text] of given) {
-    const place = { node: nodes.get(at), basis, hasSeen, wasShown };
-    if (!wasShown(at, text) && !isThere(text, place)) putLeaf(desk, [at, text], place);
+    const place = { node: nodes.get(at), basis, hasSeen, positionsOf };
+    const wasShown = positionsOf(at, text).length > 0;
+    if (!wasShown && !isThere(text, place)) putLeaf(desk, [at, text], place);
   }
+  keepContainers(desk, { nodes, given, hasSeen });
   return { parts: desk.parts, seen: including(seen, by.dot) };
 }
 
-interface Place {
+interface Place extends WriterKnowledge {
   readonly basis: Basis | undefined;
-  readonly hasSeen: (part: Part) => boolean;
-  /** Whether the writer was shown this text there. */
-  readonly wasShown: (at: string, text: string) => boolean;
+}
+
+/** Keeps the objects and lists that the writer saw and saved again, even if it emptied them. */
+function keepContainers(
+  desk: Desk,
+  options: Pick<Place, 'hasSeen'> & {
+    nodes: ReadonlyMap<string, Node>;
+    given: ReadonlyMap<string, string>;
+  },
+): void {
+  const { nodes, given, hasSeen } = options;
+  // Innermost first, because restoring a member also restores its parent.
+  for (const [at, text] of [...given].reverse()) {
+    const kind = kindOfText(text);
+    if (kind !== 'object' && kind !== 'list') continue;
+    const node = nodes.get(at);
+    if (node?.kind === kind && node.parts.every(hasSeen)) desk.keepContainer(at, kind);
+  }
 }
 
 /** Removes what the writer had seen and has left out. */
@@ -96,47 +113,10 @@ function addLater(desk: Desk, { at, text }: Node, basis: Basis | undefined): voi
   if (later !== '0') count(desk, at, later);
 }
 
-/**
- * A set in the place of a set: what is new in it is added, and what its writer had seen and left out is removed. What
- * its writer was shown and is not there any more, another one has removed.
- */
-function putElements(
-  desk: Desk,
-  { at, base, text: before }: Node,
-  text: string,
-  { hasSeen, wasShown }: Place,
-): void {
-  const [given, held] = [new Set(elementsOf(text)), new Set(elementsOf(before))];
-  const unseen = new Set(
-    desk.at(at).flatMap((part) => (part.kind === 'element' && !hasSeen(part) ? [part.text] : [])),
-  );
-  const isKnown = (element: string): boolean =>
-    !unseen.has(element) && (!base || hasSeen(base) || !desk.lists(base, element));
-  const texts = new Set([...held].filter((one) => !given.has(one) && isKnown(one)));
-  removeElements(desk, at, { base, texts });
-  const wasList = base !== undefined && wasShown(at, base.text);
-  const wasThere = (element: string): boolean =>
-    wasShown(inSet(at), element) || (wasList && desk.lists(base, element));
-  const added = [...given].filter((one) => !held.has(one) && !wasThere(one));
-  const { dot } = desk.by;
-  const elements = added.map((one) => ({ at, dot, kind: 'element', text: one }) as const);
-  desk.set(at, [...desk.at(at), ...elements]);
-}
-
 /** Whether a place says this already. A counter that others have brought there says more than its writer knows. */
 function isThere(text: string, place: Place & { readonly node: Node | undefined }): boolean {
   const { node, basis } = place;
   if (!node) return false;
   if (isCountedOn(node, place) && basis?.counts[node.at] !== node.text) return false;
   return node.kind === 'object' ? text === '{}' : node.text === text;
-}
-
-function nodesOf(root: Node | undefined): ReadonlyMap<string, Node> {
-  const nodes = new Map<string, Node>();
-  const add = (node: Node): void => {
-    nodes.set(node.at, node);
-    node.members.forEach(add);
-  };
-  if (root) add(root);
-  return nodes;
 }

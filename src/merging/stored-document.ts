@@ -62,7 +62,8 @@ export function versionOfDocument(
   const runs: [number, number][] = [];
   const add = (node: Node): void => {
     const [only, another] = node.parts;
-    const isPlain = only?.kind === 'leaf' && !another;
+    // A leaf that lost to the members of an object is not in the value, so it must go into `more`.
+    const isPlain = only !== undefined && only === node.base && !another;
     if (isPlain) plain.add(only);
     const write = isPlain ? indexOf(only.dot) : -1;
     const last = runs.at(-1);
@@ -81,8 +82,19 @@ export function versionOfDocument(
     runs,
     ...(more.length > 0 ? { more } : {}),
     ...(lost.length > 0 ? { hasLost: true } : {}),
+    ...(more.some(changesList) ? { exactLists: true } : {}),
   };
   return { value, parts: stored };
+}
+
+/** Whether an older gateway wrote this version, so that the lists in its value must be rendered again from its parts. */
+export function hasInexactLists({ parts }: Sibling): boolean {
+  const more = (parts?.more ?? []) as readonly StoredPart[];
+  return !parts?.exactLists && more.some(changesList);
+}
+
+function changesList({ kind }: StoredPart): boolean {
+  return kind === 'element' || kind === 'gone' || kind === 'order';
 }
 
 function isOnly(dots: Iterable<{ readonly dot: Dot }>, own: Dot): boolean {

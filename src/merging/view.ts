@@ -2,7 +2,8 @@ import { compareDots, dotName, type Dot } from '../causality/dot.ts';
 import { countedAt } from './counter.ts';
 import { isCountable, sumOf } from './decimal.ts';
 import type { Part, PartOf } from './document.ts';
-import { byName, elementsOf, objectText } from './json-tree.ts';
+import { byName, objectText } from './json-tree.ts';
+import { elementsAt, ordersOf } from './list.ts';
 import { nameOf, parentOf } from './pointer.ts';
 
 /** What is shown at one place. */
@@ -68,10 +69,14 @@ export function viewOf(parts: readonly Part[], preferred?: Dot): View {
     const base = leaves.find(({ dot }) => dot === last);
     const losers = leaves.filter(({ text }) => text !== base?.text).map(({ dot }) => dot);
     for (const [other, dot] of claims) if (other !== kind) losers.push(dot);
+    const orders = (kind === 'list' ? ordersOf({ base, parts: here }) : []).toSorted((a, b) =>
+      isLater(a.dot, b.dot) ? -1 : 1,
+    );
+    for (const { dot, text } of orders) if (text !== orders[0]?.text) losers.push(dot);
     for (const dot of losers) lost.set(dotName(dot), dot);
     const common = { at, kind, latest, base, parts: here };
     if (kind === 'object') return { ...common, text: '', members };
-    return { ...common, text: textAt(kind, base, here), members: [] };
+    return { ...common, text: textAt(common, orders), members: [] };
   };
   const root = look('');
   return { root, lost: [...lost.values()].sort((a, b) => compareDots(b, a)) };
@@ -100,6 +105,17 @@ export function textOf({ kind, text, members }: Node): string {
   return objectText(members.map((member) => [nameOf(member.at), textOf(member)]));
 }
 
+/** Returns a node and all nodes below it, by path. */
+export function nodesOf(root: Node | undefined): ReadonlyMap<string, Node> {
+  const nodes = new Map<string, Node>();
+  const add = (node: Node): void => {
+    nodes.set(node.at, node);
+    node.members.forEach(add);
+  };
+  if (root) add(root);
+  return nodes;
+}
+
 export function kindOfText(text: string): Kind {
   if (text.startsWith('{')) return 'object';
   if (text.startsWith('[')) return 'list';
@@ -117,30 +133,21 @@ export function kindOfPart(part: Part): Kind | undefined {
     case 'once':
       return 'number';
     case 'gone':
+    case 'order':
     case 'taken':
       return undefined;
   }
 }
 
-function textAt(kind: Kind, base: PartOf<'leaf'> | undefined, parts: readonly Part[]): string {
+function textAt(
+  { kind, base, parts }: Pick<Node, 'kind' | 'base' | 'parts'>,
+  orders: readonly PartOf<'order'>[],
+): string {
   if (parts.length === 1 && base) return base.text;
-  if (kind === 'list') return listOf(base, parts);
+  if (kind === 'list') return `[${elementsAt({ base, parts }, orders).join(',')}]`;
   const counted = kind === 'number' ? countedAt(parts) : undefined;
   const start = base?.text ?? '0';
   return counted === undefined || !isCountable(start) ? start : sumOf([start, counted]);
-}
-
-/** What the list held, then what was added, in that order; each once. */
-function listOf(base: PartOf<'leaf'> | undefined, parts: readonly Part[]): string {
-  const added = parts.filter((part) => part.kind === 'element');
-  const gone = parts.filter((part) => part.kind === 'gone');
-  if (base && added.length === 0 && gone.length === 0) return base.text;
-  const inOrder = added.sort((a, b) => compareDots(a.dot, b.dot) || (a.text < b.text ? -1 : 1));
-  const names = new Set(inOrder.map(({ text }) => text));
-  const list = base && dotName(base.dot);
-  const left = new Set(gone.filter(({ of }) => of === list).map(({ text }) => text));
-  const held = elementsOf(base?.text ?? '[]').filter((text) => names.has(text) || !left.has(text));
-  return `[${[...new Set([...held, ...names])].join(',')}]`;
 }
 
 interface Places {

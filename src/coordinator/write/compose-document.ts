@@ -17,7 +17,8 @@ import { badInput, StoreError } from '../../errors.ts';
 import type { EditBy } from '../../merging/desk.ts';
 import type { MergingDocument } from '../../merging/document.ts';
 import { edited, type Edit } from '../../merging/edit.ts';
-import { documentOf, lastingUntil, versionsOf } from '../../merging/merged-cell.ts';
+import { inWrittenOrder } from '../../merging/member-order.ts';
+import { documentOf, lastingUntil, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
 import { checkPathChars } from '../../merging/pointer.ts';
 import { withPut } from '../../merging/put.ts';
 import { versionOfDocument } from '../../merging/stored-document.ts';
@@ -107,8 +108,10 @@ export function documentVersion(
   checkSize(next.value, merging);
   // A deletion always fits.
   if (next.value !== null) checkPathChars(after.parts.reduce((sum, { at }) => sum + at.length, 0));
+  const previous = isOver ? null : memberOrderOf(versions, before);
+  const text = next.value && inWrittenOrder(next.value, { previous, edits, value });
   const { expiresAtMs } = !isOver && keepsExpiry(change) ? lastingUntil(versions) : change;
-  const version = { ...versionOf({ ...change, expiresAtMs: undefined }, at), ...next };
+  const version = { ...versionOf({ ...change, expiresAtMs: undefined }, at), ...next, value: text };
   return next.value === null || expiresAtMs === undefined ? version : { ...version, expiresAtMs };
 }
 

@@ -1,0 +1,79 @@
+import { compareDots, dotName } from '../causality/dot.ts';
+import type { Part, PartOf } from './document.ts';
+import { elementsOf } from './json-tree.ts';
+
+/** The parts at the path of a list. `base` is the list that was last written whole, if it still exists. */
+export interface ListParts {
+  readonly base: PartOf<'leaf'> | undefined;
+  readonly parts: readonly Part[];
+}
+
+/**
+ * Returns the elements of a list as canonical JSON texts.
+ *
+ * The base, `gone` and `element` parts decide which elements are present. By default the base comes first, with its
+ * duplicates, and added elements follow by rank. Each of `orders` then positions the elements that it names and that no
+ * previous order has positioned. An order never adds or removes a value, so it cannot undo a concurrent add or remove.
+ */
+export function elementsAt(
+  list: ListParts,
+  orders: readonly PartOf<'order'>[] = ordersOf(list),
+): readonly string[] {
+  const removed = removedFromBase(list);
+  const kept = elementsOf(list.base?.text ?? '[]').filter((text) => !removed.has(text));
+  const inBase = new Set(kept);
+  const ranks = ranksOf(list.parts);
+  const added = [...ranks]
+    .filter(([text]) => !inBase.has(text))
+    .sort(([a, rankA], [b, rankB]) => rankA - rankB || (a < b ? -1 : 1));
+  let positioned: readonly string[] = [];
+  let rest = [...kept, ...added.map(([text]) => text)];
+  for (const order of orders) {
+    // An element that was removed and added again after the order was written belongs at the end.
+    const eligible = new Set(
+      rest.filter((text) => inBase.has(text) || (ranks.get(text) ?? 0) <= order.rank),
+    );
+    const named = elementsOf(order.text).filter((text) => eligible.has(text));
+    const done = new Set(named);
+    positioned = [...positioned, ...named];
+    rest = rest.filter((text) => !done.has(text));
+  }
+  return [...positioned, ...rest];
+}
+
+/** Returns the orders that apply to a list, latest first. Replacing the base with other elements voids its orders. */
+export function ordersOf({ base, parts }: ListParts): readonly PartOf<'order'>[] {
+  return parts
+    .filter((part) => part.kind === 'order')
+    .filter(({ of }) => !base || base.text === '[]' || of === dotName(base.dot))
+    .sort((a, b) => compareDots(b.dot, a.dot));
+}
+
+/** Returns the elements of the base that have been removed. */
+export function removedFromBase({ base, parts }: ListParts): ReadonlySet<string> {
+  const name = base && dotName(base.dot);
+  const removed = new Set<string>();
+  for (const part of parts) if (part.kind === 'gone' && part.of === name) removed.add(part.text);
+  return removed;
+}
+
+/** Returns the rank of each added element. If several writers added it, the lowest rank counts. */
+export function ranksOf(parts: readonly Part[]): ReadonlyMap<string, number> {
+  const ranks = new Map<string, number>();
+  for (const part of parts)
+    if (part.kind === 'element')
+      ranks.set(part.text, Math.min(rankOf(part), ranks.get(part.text) ?? Infinity));
+  return ranks;
+}
+
+/** Returns the highest rank in use, or 0 if there is none. */
+export function maxRank(parts: readonly Part[]): number {
+  let max = 0;
+  for (const part of parts)
+    if (part.kind === 'element' || part.kind === 'order') max = Math.max(max, rankOf(part));
+  return max;
+}
+
+function rankOf({ rank, dot }: PartOf<'element' | 'order'>): number {
+  return rank ?? dot.counter;
+}
