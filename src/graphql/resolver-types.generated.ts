@@ -1447,7 +1447,8 @@ export type Subscription = {
   readonly changes: ChangeEvent;
   /**
    * The keys that are in conflict: after a first bookmark those that are there now, a second bookmark when that is all, then each one
-   * that comes to be, and each one that is resolved, whose `inConflict` is false. After a reconnect it begins anew.
+   * that comes to be, and each one that is resolved, whose `inConflict` is false. After a reconnect it restarts.
+   * If the keyspace is replaced, a FeedGap is followed by the new keyspace's conflicts and a bookmark.
    */
   readonly conflicts: ChangeEvent;
 };

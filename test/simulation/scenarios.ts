@@ -2,6 +2,7 @@ import type { Scenario } from './scenario.ts';
 import { availability } from './workloads/availability.ts';
 import { causal } from './workloads/causal.ts';
 import { changes, changesMoved, changesOfKeys } from './workloads/changes.ts';
+import { changesReplaced } from './workloads/changes-replaced.ts';
 import { cutting } from './workloads/cutting.ts';
 import { deletions } from './workloads/deletions.ts';
 import { linearizableDisks, quorumDisks, quorumStandbys } from './workloads/disks.ts';
@@ -73,6 +74,7 @@ export const scenarios: readonly Scenario[] = [
   changes,
   changesOfKeys,
   changesMoved,
+  changesReplaced,
   availability,
   ...[quorum, linearizable, leader, session, causal].map((scenario) => moving(scenario)),
   ...[oneSiblings, oneLww].map((scenario) => moving(scenario)),

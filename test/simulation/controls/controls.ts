@@ -63,6 +63,7 @@ import {
 import { attemptControls } from './attempts.ts';
 import { lossControls } from './losses.ts';
 import { leaderControls } from './leaders.ts';
+import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 
 /** A product that is broken on purpose, and the scenario whose checker must notice. */
 export interface Control {
@@ -500,6 +501,7 @@ export const controls: readonly Control[] = [
   },
   ...leaderControls,
   ...movingControls,
+  ...replacedKeyspaceControls,
   ...documentControls,
   ...attemptControls,
   ...lossControls,
