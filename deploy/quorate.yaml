@@ -90,24 +90,38 @@ auth:
   # jwt:
   #   issuer: https://login.example.net/
   #   audience: quorate
-  #   jwksUrl: https://login.example.net/.well-known/jwks.json # or keys: [{ kty: EC, … }], public ones as JWKs
+  #   jwksUrl: https://login.example.net/.well-known/jwks.json # or a discovery URL; or keys: [{ kty: EC, … }], public ones as JWKs
+  #   jwksStaleMinutes: 360 # how long the last good keys stay in use while jwksUrl fails
   #   algorithms: [RS256, ES256, EdDSA] # or fewer
   #   clockToleranceSeconds: 5
   #   tenantClaim: tenant # the name of a claim; a.b is the member b of the claim a
   #   roleClaim: role # a role, or a list of which the strongest counts
   #   keyspacesClaim: keyspaces # a list of patterns. Left out: tokens are not limited; set: each must have it
 
-fastLane: true # false (or QUORATE_FAST_LANE=off): documents are not compiled; slower, and nothing else differs
+fastLane: true # false (or QUORATE_FAST_LANE=false): documents are not compiled; slower, and nothing else differs
 cors:
   origins: [] # such as https://app.example.net
 
+# /metrics names tenants. By default anyone who can reach listen.port can read it.
+metrics:
+  # token: ${QUORATE_METRICS_TOKEN} # scrapers must send "Authorization: Bearer <token>"
+  # port: 9464 # serve /metrics on this port only
+  # host: 127.0.0.1 # default: listen.host
+
 # Spans by OpenTelemetry: request, field, coordinator, each replica call. Without a url there is no tracing.
-# OTEL_EXPORTER_OTLP_TRACES_ENDPOINT or OTEL_EXPORTER_OTLP_ENDPOINT replace it.
+# The OTEL_* variables override these settings; see docs/settings.md.
 tracing:
   # url: http://collector:4318/v1/traces # OTLP over HTTP
   headers: {}
   serviceName: quorate
-  sampleRatio: 1 # of traces that begin here; a caller with a `traceparent` decides himself
+  resourceAttributes: {} # such as { deployment.environment.name: production }
+  sampler: parentbased_traceidratio # parentbased: a caller's `traceparent` decides for its trace
+  sampleRatio: 1 # the fraction of traces that a traceidratio sampler keeps
+  batch:
+    delayMs: 5000
+    timeoutMs: 30000
+    maxQueuedSpans: 2048
+    maxSpans: 512
 
 documents: # which documents are run
   trusted: off # allowed: a request may name one by "documentId"; required: nothing else is run, but for OPERATORs
@@ -148,6 +162,7 @@ keyspaces:
     defaultWriteLevel: QUORUM
     minimumReadLevel: ONE # weaker reads are refused
     minimumWriteLevel: ONE
+    strictContext: true # a LINEARIZABLE write with a stale context fails with CONFLICT. Default: false
     maxValueBytes: 262144
     maxSiblings: 100
     # defaultTtlSeconds: 86400 # left out: values do not expire

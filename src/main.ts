@@ -8,6 +8,7 @@ import { generalHelp, isCommand } from './cli/help.ts';
 import { endOfOutput } from './cli/output-fault.ts';
 import { runCommand } from './cli/run.ts';
 import type { Surroundings } from './cli/surroundings.ts';
+import { parseBoolean } from './config/booleans.ts';
 import { systemClock } from './runtime/clock.ts';
 import { systemRandom } from './runtime/random.ts';
 
@@ -62,7 +63,9 @@ function tell(error: unknown): number {
   const { message, stack } = error instanceof Error ? error : new Error(String(error));
   const hint = error instanceof UsageError ? ' See quorate --help.' : '';
   process.stderr.write(`quorate: ${message.split('\n').map(printable).join('\n')}${hint}\n`);
-  if (process.env['QUORATE_DEBUG'] && stack !== undefined) process.stderr.write(`${stack}\n`);
+  const debug = process.env['QUORATE_DEBUG'];
+  if (debug && parseBoolean(debug) !== false && stack !== undefined)
+    process.stderr.write(`${stack}\n`);
   return error instanceof UsageError ? 2 : 1;
 }
 

@@ -3,31 +3,42 @@ import type { Config, KeyspaceConfig } from '../config/config.ts';
 import { settingsWith } from '../consistency/keyspaces/keyspace-record.ts';
 import type { Keyspace, KeyspaceSettings } from '../consistency/keyspaces/keyspace.ts';
 import { StoreError } from '../errors.ts';
+import { FailureLog } from '../runtime/failure-log.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
 import { isLive } from '../tenancy/tenant-directory.ts';
 
-const retryMs = 500;
-const giveUpAfterMs = 15_000;
+const retryMs = { atStartup: 500, inBackground: 2_000 };
+/** How long the start of a gateway waits for unavailable replicas. */
+const startupWaitMs = 15_000;
 /** Tenants that are entered side by side: all of ten thousand at once would run out of time together. */
 const atOnce = 64;
+
+/** The creation of the configured tenants and keyspaces, which may continue in the background. */
+export interface Bootstrap {
+  /** False while something is still being retried. */
+  isComplete(): boolean;
+  stop(): void;
+}
 
 /**
  * Enters the tenants that the configuration names, and creates its keyspaces, where they are not
  * there. Other gateways may be doing the same. What an operator has dropped stays dropped.
+ *
+ * Resolves when that is done, or when the replicas are still unavailable after `startupWaitMs`. In
+ * that case it keeps retrying in the background until it succeeds or is stopped.
  */
 export async function bootstrap(
   assembled: AssembledStore,
   { tenants }: Pick<TenantAdministration, 'tenants'>,
   config: Pick<Config, 'auth' | 'keyspaces'>,
-): Promise<void> {
+): Promise<Bootstrap> {
   const { keyspaces } = config;
-  const { clock } = assembled.deps;
-  const giveUpMs = clock.monotonicMs() + giveUpAfterMs;
+  const retrier = new Retrier(assembled.deps);
   const enter = async (tenant: string): Promise<void> => {
-    const entered = await patiently(assembled, { tenant }, giveUpMs, () => tenants.ensure(tenant));
+    const entered = await retrier.run({ tenant }, () => tenants.ensure(tenant));
     if (!entered || !isLive(entered)) return;
     for (const keyspace of keyspaces.filter((one) => one.tenant === tenant))
-      await patiently(assembled, { tenant, keyspace: keyspace.name }, giveUpMs, () =>
+      await retrier.run({ tenant, keyspace: keyspace.name }, () =>
         createIfAbsent(assembled, entered.filed, keyspace),
       );
   };
@@ -35,7 +46,16 @@ export async function bootstrap(
   const enterNext = async (): Promise<void> => {
     for (const tenant of waiting) await enter(tenant);
   };
-  await Promise.all(Array.from({ length: atOnce }, enterNext));
+  let isComplete = false;
+  const done = Promise.all(Array.from({ length: atOnce }, enterNext)).then(() => {
+    isComplete = true;
+    retrier.finish();
+  });
+  await Promise.race([done, retrier.movedToBackground]).catch((error: unknown) => {
+    retrier.stop();
+    throw error;
+  });
+  return { isComplete: () => isComplete, stop: () => retrier.stop() };
 }
 
 /** The tenants that a configuration names. */
@@ -86,28 +106,69 @@ function differingSettings(
   return names.filter((field) => JSON.stringify(wanted[field]) !== JSON.stringify(known[field]));
 }
 
-/** Tries again while replicas are on their way; what cannot be done is logged, and left. */
-async function patiently<T>(
-  { deps }: AssembledStore,
-  what: { tenant: string; keyspace?: string },
-  giveUpMs: number,
-  work: () => Promise<T>,
-): Promise<T | undefined> {
-  const { clock, log } = deps;
-  for (;;) {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      if (error.code === 'BAD_USER_INPUT' || clock.monotonicMs() > giveUpMs) {
-        log.error(
-          { ...what, reason: error.message },
-          'what the configuration names could not be created',
-        );
-        return undefined;
+/** Retries the steps of one bootstrap until they succeed or the gateway stops. */
+class Retrier {
+  readonly #deps: AssembledStore['deps'];
+  readonly #failures: FailureLog;
+  readonly #startupEndsMs: number;
+  readonly #background = Promise.withResolvers<undefined>();
+  #state: 'startup' | 'background' | 'stopped' = 'startup';
+
+  constructor(deps: AssembledStore['deps']) {
+    this.#deps = deps;
+    this.#failures = new FailureLog(deps);
+    this.#startupEndsMs = deps.clock.monotonicMs() + startupWaitMs;
+  }
+
+  /** Resolves at the first failure after `startupWaitMs`. */
+  get movedToBackground(): Promise<undefined> {
+    return this.#background.promise;
+  }
+
+  /** Resolves to undefined if the store rejects the step as invalid, or after `stop`. */
+  async run<T>(
+    subject: { tenant: string; keyspace?: string },
+    step: () => Promise<T>,
+  ): Promise<T | undefined> {
+    while (this.#state !== 'stopped') {
+      try {
+        return await step();
+      } catch (error) {
+        if (error instanceof StoreError && error.code === 'BAD_USER_INPUT') {
+          const fields = { ...subject, reason: error.message };
+          this.#deps.log.error(fields, 'what the configuration names could not be created');
+          return undefined;
+        }
+        await this.#pauseAfter(error, subject);
       }
-      await clock.sleep(retryMs);
     }
+    return undefined;
+  }
+
+  finish(): void {
+    if (this.#state === 'background')
+      this.#failures.recovered('the configured tenants and keyspaces now exist');
+  }
+
+  stop(): void {
+    this.#state = 'stopped';
+  }
+
+  async #pauseAfter(error: unknown, subject: object): Promise<void> {
+    const { clock } = this.#deps;
+    if (this.#state === 'stopped') return;
+    if (this.#state === 'startup') {
+      if (!(error instanceof StoreError)) throw error;
+      if (clock.monotonicMs() <= this.#startupEndsMs) return clock.sleep(retryMs.atStartup);
+      this.#state = 'background';
+      this.#background.resolve(undefined);
+    }
+    this.#failures.failed(
+      { ...subject, reason: error instanceof Error ? error.message : String(error) },
+      'cannot create the configured tenants and keyspaces yet; retrying, and not ready until then',
+    );
+    // Unlike `sleep`, this timer does not keep a stopped gateway's process alive.
+    await new Promise<void>((resume) => clock.after(retryMs.inBackground, resume));
   }
 }
 

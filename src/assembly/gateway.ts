@@ -3,7 +3,7 @@ import { assembleStore, type AssembledStore, type StoreParts } from './store.ts'
 import { openQuotas, type Weights } from './quotas.ts';
 import { openTracing } from './tracing.ts';
 import { openTenancy } from './tenancy.ts';
-import { bootstrap } from './bootstrap.ts';
+import { bootstrap, type Bootstrap } from './bootstrap.ts';
 import { Connections } from './connections.ts';
 import { ReplicaFollower, type ReadReplicas } from './follow-replicas.ts';
 import { openLimitsFor } from '../replica/traffic.ts';
@@ -11,6 +11,7 @@ import { heapLimitBytes } from '../runtime/heap.ts';
 import type { Config } from '../config/config.ts';
 import { openFeed } from './feed.ts';
 import { createGatewayServer } from '../gateway/http.ts';
+import { startMetricsServer } from '../gateway/metrics-endpoint.ts';
 import { documentPolicy } from './trusted-documents.ts';
 import { isAway, logOutages } from '../replica/outages.ts';
 import { WrongDatabase } from '../replica/wrong-database.ts';
@@ -66,32 +67,26 @@ const reachMs = 5_000;
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const { config, log, mode } = options;
   const documents = await documentPolicy(config.documents);
-  const spans = await openTracing(config.tracing);
+  const spans = await openTracing(config.tracing, log);
   const { tracing } = spans;
   const metrics = collectProcessMetrics(createMetrics());
   const rest = new Rest(systemClock, options.rest);
   const { clock } = rest;
   const parts = openParts({ ...options, metrics, tracing }, rest);
   const { assembled, services, following } = parts;
+  let bootstrapping: Bootstrap | undefined;
+  let metricsServer: { close(): Promise<void> } | undefined;
   const close = async (): Promise<void> => {
+    bootstrapping?.stop();
+    await metricsServer?.close();
     await parts.close();
     await spans.close();
   };
+  const edge = { log, metrics, tracing, clock, random, mode, ...edgeSettings(options) };
   // A caller that waits for readiness expects the keyspaces of the configuration to be there.
-  let isFurnished = false;
+  const ready = (): boolean => bootstrapping?.isComplete() === true && reachedMajority(assembled);
   const server = await orElse(close, () =>
-    createGatewayServer({
-      ...services,
-      log,
-      metrics,
-      tracing,
-      clock,
-      random,
-      mode,
-      ready: () => isFurnished && reachedMajority(assembled),
-      documents,
-      ...edgeSettings(options),
-    }),
+    createGatewayServer({ ...services, ...edge, ready, documents }),
   );
   const drain = async (): Promise<void> => {
     const cut = clock.after(cutAfterMs(config), () => server.cut());
@@ -101,12 +96,13 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   };
   try {
     const port = await server.listen(config.listen.port, config.listen.host);
+    const { port: metricsPort, host = config.listen.host } = config.metrics;
+    if (metricsPort) metricsServer = await startMetricsServer(edge, { port: metricsPort, host });
     await following.start();
     await reachReplicas(assembled);
     // One that cannot be read now is looked for again and again; until then nothing is answered.
     await assembled.topology?.keeper.begin().catch(() => undefined);
-    await bootstrap(assembled, services.tenants, config);
-    isFurnished = true;
+    bootstrapping = await bootstrap(assembled, services.tenants, config);
     const url = `http://${shownHost(config.listen.host)}:${port}`;
     const away = assembled.cluster.replicas
       .filter(isAway)
@@ -201,10 +197,13 @@ function cutAfterMs({ shutdown: { notReadyMs, withinMs } }: Config): number {
 }
 
 function edgeSettings({ config, metricsText }: GatewayOptions) {
-  const { limits, shutdown, cors, listen, fastLane } = config;
+  const { limits, shutdown, cors, listen, fastLane, metrics } = config;
   const { notReadyMs } = shutdown;
   const { httpsOnly } = listen;
-  return { limits, notReadyMs, corsOrigins: cors.origins, httpsOnly, fastLane, metricsText };
+  return {
+    ...{ limits, notReadyMs, corsOrigins: cors.origins, httpsOnly, fastLane },
+    ...{ metricsText, metricsToken: metrics.token, hasMetricsPort: metrics.port !== undefined },
+  };
 }
 
 /** What could not be made leaves nothing running behind it. */

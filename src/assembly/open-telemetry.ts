@@ -1,6 +1,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import {
   defaultTextMapGetter,
+  diag,
+  DiagLogLevel,
   ROOT_CONTEXT,
   SpanKind,
   SpanStatusCode,
@@ -13,13 +15,20 @@ import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { resourceFromAttributes } from '@opentelemetry/resources';
 import {
+  AlwaysOffSampler,
+  AlwaysOnSampler,
   BatchSpanProcessor,
   ParentBasedSampler,
   TraceIdRatioBasedSampler,
   TracerProvider,
+  type Sampler,
 } from '@opentelemetry/sdk-trace';
 import type { Config } from '../config/config.ts';
+import { systemClock } from '../runtime/clock.ts';
+import { FailureLog } from '../runtime/failure-log.ts';
+import type { Log } from '../runtime/log.ts';
 import type { RemoteTrace, Span, Tracing } from '../runtime/tracing.ts';
+import { loggingExporter } from './logging-exporter.ts';
 
 export interface OpenedTracing {
   readonly tracing: Tracing;
@@ -28,22 +37,52 @@ export interface OpenedTracing {
 }
 
 /**
- * Spans by OpenTelemetry, sent as OTLP over HTTP in batches. Loaded only where tracing is configured,
- * and the only file that knows the SDK.
+ * Spans by OpenTelemetry, sent as OTLP over HTTP in batches. Loaded only where tracing is configured.
  */
 export function openTelemetry(
   settings: Config['tracing'] & { readonly url: string },
+  log: Log,
 ): OpenedTracing {
-  const { url, headers, serviceName, sampleRatio } = settings;
+  const { url, headers, serviceName, resourceAttributes, batch } = settings;
+  forwardSdkWarnings(log);
+  const failures = new FailureLog({ clock: systemClock, log });
+  const processor = new BatchSpanProcessor({
+    exporter: loggingExporter(new OTLPTraceExporter({ url, headers }), failures),
+    scheduledDelayMillis: batch.delayMs,
+    exportTimeoutMillis: batch.timeoutMs,
+    maxQueueSize: batch.maxQueuedSpans,
+    maxExportBatchSize: Math.min(batch.maxSpans, batch.maxQueuedSpans),
+  });
   const provider = new TracerProvider({
-    resource: resourceFromAttributes({ 'service.name': serviceName }),
-    sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(sampleRatio) }),
-    spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter({ url, headers }) })],
+    resource: resourceFromAttributes({ ...resourceAttributes, 'service.name': serviceName }),
+    sampler: samplerOf(settings),
+    spanProcessors: [processor],
   });
   return {
     tracing: tracingOver(provider.getTracer('quorate')),
     close: () => provider.shutdown().catch(() => undefined),
   };
+}
+
+function samplerOf({ sampler, sampleRatio }: Config['tracing']): Sampler {
+  let root: Sampler = new TraceIdRatioBasedSampler(sampleRatio);
+  if (sampler.endsWith('always_on')) root = new AlwaysOnSampler();
+  if (sampler.endsWith('always_off')) root = new AlwaysOffSampler();
+  return sampler.startsWith('parentbased_') ? new ParentBasedSampler({ root }) : root;
+}
+
+/** The SDK reports a full queue, rejected spans and unreadable certificates only through `diag`. */
+function forwardSdkWarnings(log: Log): void {
+  const warnings = new FailureLog({ clock: systemClock, log });
+  const warn = (...parts: unknown[]): void => {
+    const reason = parts.filter((part) => typeof part === 'string').join(' ');
+    warnings.failed({ reason: reason.slice(0, 500) }, 'the OpenTelemetry SDK reported a problem');
+  };
+  const ignore = (): void => undefined;
+  diag.setLogger(
+    { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },
+    { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
+  );
 }
 
 /** Our seam over a tracer. What is under way is known by an AsyncLocalStorage of its own. */

@@ -1,4 +1,5 @@
-import { type Config, checkConfig } from '../config/config.ts';
+import { type Config, checkConfig, withRuntimeVariables } from '../config/config.ts';
+import { configWarnings } from '../config/warnings.ts';
 import { type ChosenReplicas, chooseReplicas } from '../local-cluster/chosen-replicas.ts';
 import {
   openDataDirectory,
@@ -46,6 +47,7 @@ export async function devCommand(given: GivenOptions, around: Surroundings): Pro
   try {
     await migrateAll(cluster.replicas, { log, timeoutMs: migrationTimeoutMs });
     const config = devConfig(options, cluster, around);
+    for (const warning of configWarnings(config, around.env)) log.warn(warning);
     return await runGateway({ config, log, lifetime, cluster, options, around });
   } finally {
     await cluster.stop();
@@ -164,5 +166,5 @@ function devConfig(options: DevOptions, cluster: EmbeddedCluster, around: Surrou
       { tenant, name: 'profiles', conflicts: 'LAST_WRITE_WINS' },
     ],
   };
-  return checkConfig(input, 'quorate dev');
+  return checkConfig(withRuntimeVariables(input, around.env), 'quorate dev');
 }

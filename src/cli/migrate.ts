@@ -1,3 +1,4 @@
+import { configWarnings } from '../config/warnings.ts';
 import { createLog } from '../runtime/log.ts';
 import type { Log } from '../runtime/log.ts';
 import { migrate } from '../replica/postgres/migrate.ts';
@@ -10,6 +11,7 @@ export async function migrateCommand(given: GivenOptions, around: Surroundings):
   const config = loadConfig(given, around.env);
   const timeoutMs = numberOf(given, 'timeout-ms', { min: 1, max: 3_600_000 }) ?? 60_000;
   const log = createLog(config.logLevel);
+  for (const warning of configWarnings(config, {})) log.warn(warning);
   const lines = await Promise.allSettled(
     config.replicas.map(async ({ id, url }) => {
       const applied = await migrate(url, { replica: id, log, timeoutMs });

@@ -1,3 +1,4 @@
+import { configWarnings } from '../config/warnings.ts';
 import { createLog } from '../runtime/log.ts';
 import type { GivenOptions } from './command-line.ts';
 import { loadConfig } from './config-file.ts';
@@ -12,6 +13,7 @@ export async function serveCommand(given: GivenOptions, around: Surroundings): P
   const config = loadConfig(given, around.env);
   const count = workersOf(given);
   const log = createLog(config.logLevel);
+  for (const warning of configWarnings(config, around.env)) log.warn(warning);
   const lifetime = beginLifetime(log, around);
   const gateway = await startOneOrMore(
     { config, log, mode: 'serve', followed: { given } },

@@ -13,6 +13,11 @@ const pattern = z
   .string()
   .regex(/^[A-Za-z0-9_.*-]{1,63}$/, 'must be the name of a keyspace, "*" for any characters');
 
+/** Whether some valid keyspace name matches `pattern`, in which `*` stands for any characters. */
+export function canMatchKeyspace(pattern: string): boolean {
+  return /^[A-Za-z0-9*][A-Za-z0-9_.*-]*$/.test(pattern) && pattern.replaceAll('*', '').length <= 63;
+}
+
 const apiKeySchema = z
   .strictObject({
     tenant: name,
@@ -20,7 +25,16 @@ const apiKeySchema = z
     secretHash: z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in 64 hexadecimal digits'),
     role: z.enum(roles),
     /** Patterns of the keyspaces it is limited to. Left out: all of the tenant. */
-    keyspaces: z.array(pattern).min(1).max(32).readonly().optional(),
+    keyspaces: z
+      .array(pattern)
+      .min(1)
+      .max(32)
+      .refine(
+        (patterns) => patterns.length === 0 || patterns.some(canMatchKeyspace),
+        'matches no keyspace: names start with a letter or digit',
+      )
+      .readonly()
+      .optional(),
   })
   .refine(({ role, keyspaces }) => role !== 'OPERATOR' || keyspaces === undefined, {
     path: ['keyspaces'],
@@ -40,7 +54,12 @@ const jwtSchema = z
     issuer: z.string().min(1),
     audience: z.string().min(1),
     /** Where the public keys are. What a token says about that is not listened to. */
-    jwksUrl: z.string().refine(isTrusted, 'must be an https:// URL').optional(),
+    jwksUrl: z
+      .string()
+      .refine(isTrustedKeyUrl, 'must be an https:// URL without a user or password')
+      .optional(),
+    /** How long the last good keys stay in use while `jwksUrl` fails; 0 for not at all. */
+    jwksStaleMinutes: z.int().min(0).max(10_080).default(360),
     /** The public keys themselves, as JWKs. */
     keys: z.array(publicKeySchema).min(1).max(32).readonly().optional(),
     algorithms: z.array(z.enum(algorithms)).min(1).readonly().default(algorithms),
@@ -68,9 +87,10 @@ export const authSchema = z
   .readonly();
 
 /** Keys that came over the open network could be anybody's. */
-function isTrusted(text: string): boolean {
+export function isTrustedKeyUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;
-  const { protocol, hostname } = new URL(text);
+  const { protocol, hostname, username, password } = new URL(text);
+  if (username !== '' || password !== '') return false;
   const isLocal = ['localhost', '127.0.0.1', '[::1]'].includes(hostname);
   return protocol === 'https:' || (protocol === 'http:' && isLocal);
 }

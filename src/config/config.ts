@@ -1,9 +1,14 @@
 import { z } from 'zod';
 import { authSchema, name } from './auth.ts';
+import { booleanSpellings, parseBoolean } from './booleans.ts';
+import { corsSchema } from './cors.ts';
 import { documentsSchema } from './documents.ts';
 import { keyspaceProblems, keyspaceSchema } from './keyspaces.ts';
 import { limitsSchema } from './limits.ts';
-import { tracingSchema, withTraces } from './tracing.ts';
+import { metricsSchema } from './metrics.ts';
+import { applyOtelEnvironment } from './otel-environment.ts';
+import { destinationOf, postgresUrlProblem } from './postgres-url.ts';
+import { tracingSchema } from './tracing.ts';
 import { repairSchema } from './repair.ts';
 import { pathOf, readAnew } from './reread.ts';
 import { meantBy } from './suggest.ts';
@@ -54,13 +59,17 @@ const replicaSchema = z
   .strictObject({
     /** What receipts, metrics and logs call it. */
     id: name,
-    url: z.string().refine(isPostgresUrl, 'must be a postgres:// URL'),
+    url: z.string().superRefine((url, context) => {
+      const message = postgresUrlProblem(url);
+      if (message !== undefined) context.addIssue({ code: 'custom', message });
+    }),
     /** Replicas of one zone fail together: preference lists take distinct zones first. */
     zone: name.optional(),
   })
   .readonly();
 
-const configSchema = z
+/** The schema of the configuration file. */
+export const configSchema = z
   .strictObject({
     replicas: z.array(replicaSchema).min(1).max(64).readonly(),
     /** For keyspaces that do not say; when it is left out, 3 or as many as there are replicas. */
@@ -139,10 +148,8 @@ const configSchema = z
     auth: authSchema.prefault({}),
     /** False: requests go the long way, and documents are not compiled. For who looks for a difference. */
     fastLane: z.boolean().default(true),
-    cors: z
-      .strictObject({ origins: z.array(z.string().min(1)).readonly().default([]) })
-      .readonly()
-      .prefault({}),
+    cors: corsSchema.prefault({}),
+    metrics: metricsSchema.prefault({}),
     tracing: tracingSchema.prefault({}),
     documents: documentsSchema.prefault({}),
     limits: limitsSchema.prefault({}),
@@ -183,7 +190,7 @@ export function checkConfig(input: unknown, source: string, others?: OtherReadin
   if (result.success) return result.data;
   const { issues } = result.error;
   const reread = issues.reduce((value, issue) => readAnew(value, issue, others), input);
-  if (reread !== input) return checkConfig(reread, source);
+  if (reread !== input) return checkConfig(reread, source, others);
   throw new ConfigError(issues.map((issue) => locate(issue, source)));
 }
 
@@ -192,29 +199,46 @@ export function withoutPassword(url: string): string {
   if (!URL.canParse(url)) return '(not a URL)';
   const parsed = new URL(url);
   if (parsed.password !== '') parsed.password = '***';
-  if (parsed.searchParams.has('password')) parsed.searchParams.set('password', '***');
+  for (const secret of ['password', 'sslpassword'])
+    if (parsed.searchParams.has(secret)) parsed.searchParams.set(secret, '***');
+  parsed.hash = ''; // may hold the alternate password
   return parsed.href;
 }
 
 function withEnvironment(raw: unknown, env: Environment): unknown {
   if (!isRecord(raw)) return raw;
-  const signingKeys = env['QUORATE_SIGNING_KEYS']?.split(',').map((key) => key.trim());
+  const signingKeys = (env['QUORATE_SIGNING_KEYS'] ?? '')
+    .split(',')
+    .map((key) => key.trim())
+    .filter((key) => key !== '');
   const listen = {
     ...(env['PORT'] ? { port: Number(env['PORT']) } : {}),
     ...(env['HOST'] ? { host: env['HOST'] } : {}),
   };
   const given = raw['listen'] ?? {};
-  const fastLane = env['QUORATE_FAST_LANE'];
   return {
-    ...raw,
-    ...(fastLane === undefined ? {} : { fastLane: fastLane !== 'off' }),
-    signingKeys: signingKeys ?? raw['signingKeys'] ?? [],
-    ...withTraces(raw['tracing'], env),
+    ...withRuntimeVariables(raw, env),
+    signingKeys: signingKeys.length > 0 ? signingKeys : (raw['signingKeys'] ?? []),
     listen: isRecord(given) ? { ...given, ...listen } : given,
   };
 }
 
+/** Applies the variables that `dev` and `serve` share: QUORATE_FAST_LANE and `OTEL_*`. */
+export function withRuntimeVariables(
+  raw: Readonly<Record<string, unknown>>,
+  env: Environment,
+): Record<string, unknown> {
+  const text = env['QUORATE_FAST_LANE']?.trim() ?? '';
+  const fastLane = parseBoolean(text);
+  if (text !== '' && fastLane === undefined)
+    throw new ConfigError([`QUORATE_FAST_LANE must be ${booleanSpellings}; got "${text}".`]);
+  const { tracing } = applyOtelEnvironment(raw['tracing'], env);
+  return { ...raw, ...(fastLane === undefined ? {} : { fastLane }), tracing };
+}
+
 interface Draft {
+  readonly listen: { readonly port: number };
+  readonly metrics: z.output<typeof metricsSchema>;
   readonly replicas: readonly z.output<typeof replicaSchema>[];
   readonly keyspaces: readonly z.output<typeof keyspaceSchema>[];
   readonly replicationFactor?: number | undefined;
@@ -228,8 +252,11 @@ function checkAcrossSettings(config: Draft, context: z.RefinementCtx): void {
   const tooMany = `must be at most ${most}, the number of replicas`;
   if ((config.replicationFactor ?? 0) > most) problem(['replicationFactor'], tooMany);
 
+  if (config.metrics.port === config.listen.port)
+    problem(['metrics', 'port'], 'must differ from listen.port');
+
   const ids = config.replicas.map(({ id }) => id);
-  const places = config.replicas.map(({ url }) => placeOf(url));
+  const places = config.replicas.map(({ url }) => destinationOf(url));
   for (const index of ids.keys()) {
     const sameId = ids.indexOf(ids[index] ?? '');
     const samePlace = places.indexOf(places[index] ?? '');
@@ -240,16 +267,6 @@ function checkAcrossSettings(config: Draft, context: z.RefinementCtx): void {
   }
   for (const { path, message } of keyspaceProblems(config.keyspaces, most))
     problem(['keyspaces', ...path], message);
-}
-
-function isPostgresUrl(text: string): boolean {
-  return URL.canParse(text) && ['postgres:', 'postgresql:'].includes(new URL(text).protocol);
-}
-
-function placeOf(url: string): string {
-  if (!URL.canParse(url)) return url;
-  const { hostname, port: given, pathname, searchParams } = new URL(url);
-  return `${searchParams.get('host') ?? hostname}:${given || '5432'}${pathname}`;
 }
 
 /** One broken rule, in words. Never the value: it may be a secret. */

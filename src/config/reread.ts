@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { parseBoolean } from './booleans.ts';
 import { type OtherReadings, within } from './text.ts';
 
 /**
@@ -6,10 +7,34 @@ import { type OtherReadings, within } from './text.ts';
  * that is wanted; else the input itself.
  */
 export function readAnew(input: unknown, issue: z.core.$ZodIssue, others?: OtherReadings): unknown {
+  if (issue.code !== 'invalid_type') return input;
+  const value = valueAt(input, issue.path);
+  if (value === null && isOptionalBlock(issue)) return replaced(input, issue.path, undefined);
+  if (issue.expected === 'boolean' && (typeof value === 'string' || typeof value === 'number')) {
+    const flag = parseBoolean(String(value));
+    return flag === undefined ? input : replaced(input, issue.path, flag);
+  }
   const other = others?.get(pathOf(issue.path));
-  if (issue.code !== 'invalid_type' || other === undefined) return input;
+  if (other === undefined) return input;
   const wanted = issue.expected === 'int' ? 'number' : issue.expected;
   return typeof other === wanted ? replaced(input, issue.path, other) : input;
+}
+
+/**
+ * Whether an empty value counts as absent. YAML reads a block whose lines are all commented out as
+ * null. The `keyspaces` of an API key are an exception: if absent, the key would have no limit.
+ */
+function isOptionalBlock({ expected, path }: z.core.$ZodIssueInvalidType): boolean {
+  const isKeyLimit = path.length > 1 && path.at(-1) === 'keyspaces';
+  const isBlock = ['object', 'array', 'record'].includes(expected);
+  return isBlock && typeof path.at(-1) === 'string' && !isKeyLimit;
+}
+
+function valueAt(input: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce(
+    (value, part) => (value as Record<PropertyKey, unknown> | undefined)?.[part],
+    input,
+  );
 }
 
 function replaced(value: unknown, [part, ...rest]: readonly PropertyKey[], by: unknown): unknown {

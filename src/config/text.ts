@@ -1,5 +1,6 @@
 import { LineCounter, isMap, isScalar, isSeq, parse, parseDocument } from 'yaml';
 import { unreadable, withPlainSpaces } from './text-file.ts';
+import { encodeIfCredential, withAlternatePassword, type Reading } from './url-credentials.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -89,27 +90,19 @@ export function substitute(value: unknown, path: string, into: Substitution): un
 
 function substituteText(text: string, path: string, into: Substitution): string {
   const { env, problems, others } = into;
-  const found = text.replace(/\$?\$\{([^}]*)\}/g, (whole, variable: string, at: number) => {
-    if (whole.startsWith('$$')) return whole.slice(1);
-    const value = env[variable];
-    if (value === undefined) {
-      problems.push(`${path}: the environment variable ${variable} is not set`);
-    }
-    const isCredential = isInUserinfo(text.slice(0, at), text.slice(at + whole.length));
-    return isCredential ? encodedForUrl(value ?? '') : (value ?? '');
-  });
+  const expand = (reading: Reading): string =>
+    text.replace(/\$?\$\{([^}]*)\}/g, (whole, variable: string, at: number) => {
+      if (whole.startsWith('$$')) return whole.slice(1);
+      const value = env[variable];
+      if (value === undefined && reading === 'likely') {
+        problems.push(`${path}: the environment variable ${variable} is not set`);
+      }
+      const [before, after] = [text.slice(0, at), text.slice(at + whole.length)];
+      return encodeIfCredential(value ?? '', { before, after, reading });
+    });
+  const found = withAlternatePassword(expand('likely'), expand('alternate'));
   if (/^(?:true|false|[-+\d.]+)$/.test(found)) others.set(path, parse(found));
   return found;
-}
-
-/** Whether a variable stands for a name or a password in a URL. */
-function isInUserinfo(before: string, after: string): boolean {
-  return /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*$/i.test(before) && /^[^/?#]*@/.test(after);
-}
-
-/** A password that would end the URL's host part is encoded; another one may be encoded already. */
-function encodedForUrl(value: string): string {
-  return /[/?#\\]|%(?![0-9a-f]{2})/i.test(value) ? encodeURIComponent(value) : value;
 }
 
 /** A map of settings, as opposed to a list, a text or nothing. */

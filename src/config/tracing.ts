@@ -1,5 +1,16 @@
 import { z } from 'zod';
-import { isRecord, type Environment } from './text.ts';
+
+/** The built-in samplers of OpenTelemetry, by their names in `OTEL_TRACES_SAMPLER`. */
+export const samplerNames = [
+  'always_on',
+  'always_off',
+  'traceidratio',
+  'parentbased_always_on',
+  'parentbased_always_off',
+  'parentbased_traceidratio',
+] as const;
+
+const atLeast = (min: number) => z.int32().min(min);
 
 /** Where spans go: the block `tracing` of the configuration. */
 export const tracingSchema = z
@@ -8,19 +19,25 @@ export const tracingSchema = z
     url: z.string().refine(isHttpUrl, 'must be an http:// or https:// URL').optional(),
     headers: z.record(z.string(), z.string()).default({}),
     serviceName: z.string().min(1).default('quorate'),
-    /** The part of traces that begin here and are kept; the caller decides about his own. */
+    /** Attributes that describe this gateway, such as `deployment.environment.name`. */
+    resourceAttributes: z.record(z.string(), z.string()).default({}),
+    /** A `parentbased_` sampler follows the decision in the caller's `traceparent`. */
+    sampler: z.enum(samplerNames).default('parentbased_traceidratio'),
+    /** The fraction of traces that a `traceidratio` sampler keeps. */
     sampleRatio: z.number().min(0).max(1).default(1),
+    /** Options of OpenTelemetry's batch span processor. */
+    batch: z
+      .strictObject({
+        delayMs: atLeast(0).default(5_000),
+        timeoutMs: atLeast(1).default(30_000),
+        maxQueuedSpans: atLeast(1).default(2_048),
+        maxSpans: atLeast(1).default(512),
+      })
+      .readonly()
+      .prefault({}),
   })
   .readonly();
 
 function isHttpUrl(text: string): boolean {
   return URL.canParse(text) && ['http:', 'https:'].includes(new URL(text).protocol);
-}
-
-/** The names that OpenTelemetry gives them everywhere. */
-export function withTraces(given: unknown, env: Environment): { tracing?: unknown } {
-  const base = env['OTEL_EXPORTER_OTLP_ENDPOINT']?.replace(/\/$/, '');
-  const url = env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? (base && `${base}/v1/traces`);
-  if (!url) return {};
-  return { tracing: isRecord(given ?? {}) ? { ...(given ?? {}), url } : given };
 }

@@ -1,14 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Log } from '../runtime/log.ts';
-import type { Metrics } from '../runtime/metrics.ts';
+import { serveMetrics, type MetricsEndpointOptions } from './metrics-endpoint.ts';
 
-interface Deps {
+interface Deps extends MetricsEndpointOptions {
   /** Whether a majority of the replicas has been reached. */
   readonly ready: () => boolean | Promise<boolean>;
   readonly isDraining: () => boolean;
-  readonly metrics: Metrics;
-  /** Those of several processes together; undefined when they could not be had. */
-  readonly metricsText?: (() => Promise<string | undefined>) | undefined;
+  /** True if `/metrics` has a port of its own and is not served here. */
+  readonly hasMetricsPort?: boolean | undefined;
   readonly log: Log;
 }
 
@@ -18,7 +17,9 @@ interface Deps {
  *
  * Nothing of a failure is shown: these paths need no credential, and errors name hosts.
  */
-export function createHealth({ ready, isDraining, metrics, metricsText, log }: Deps) {
+export function createHealth(deps: Deps) {
+  const { ready, isDraining, log } = deps;
+
   async function isReady(): Promise<boolean> {
     if (isDraining()) return false;
     try {
@@ -31,7 +32,7 @@ export function createHealth({ ready, isDraining, metrics, metricsText, log }: D
 
   return async (
     path: string,
-    _request: IncomingMessage,
+    request: IncomingMessage,
     response: ServerResponse,
   ): Promise<boolean> => {
     switch (path) {
@@ -44,11 +45,8 @@ export function createHealth({ ready, isDraining, metrics, metricsText, log }: D
         return true;
       }
       case '/metrics':
-        response.writeHead(200, {
-          'content-type': metrics.registry.contentType,
-          'cache-control': 'no-store',
-        });
-        response.end((await metricsText?.()) ?? (await metrics.registry.metrics()));
+        if (deps.hasMetricsPort) return false;
+        await serveMetrics(deps, request, response);
         return true;
       default:
         return false;

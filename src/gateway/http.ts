@@ -58,6 +58,10 @@ export interface GatewayParts {
   readonly limits: DocumentLimits & SocketLimits & { readonly operationsPerRequest?: number };
   /** What `/metrics` says, where this is one of several processes behind a port. Default: its own. */
   readonly metricsText?: (() => Promise<string | undefined>) | undefined;
+  /** The bearer token that `/metrics` requires. Default: none. */
+  readonly metricsToken?: string | undefined;
+  /** True if `/metrics` has a port of its own and is not served here. */
+  readonly hasMetricsPort?: boolean | undefined;
   /** Whether a majority of the replicas has been reached. */
   readonly ready: () => boolean | Promise<boolean>;
   /**

@@ -2,10 +2,15 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 /** Resolves to the port (0 asks for a free one); rejects with one clear sentence. */
-export function listen(server: Server, port: number, host: string): Promise<number> {
+export function listen(
+  server: Server,
+  port: number,
+  host: string,
+  setting = '--port or PORT',
+): Promise<number> {
   return new Promise((resolve, reject) => {
     const failed = (error: NodeJS.ErrnoException): void =>
-      reject(new Error(explain(error, port, host), { cause: error }));
+      reject(new Error(explain(error, { port, host, setting }), { cause: error }));
     server.once('error', failed);
     server.listen(port, host, () => {
       server.off('error', failed);
@@ -14,12 +19,15 @@ export function listen(server: Server, port: number, host: string): Promise<numb
   });
 }
 
-function explain({ code, message }: NodeJS.ErrnoException, port: number, host: string): string {
+function explain(
+  { code, message }: NodeJS.ErrnoException,
+  { port, host, setting }: { port: number; host: string; setting: string },
+): string {
   switch (code) {
     case 'EADDRINUSE':
-      return `Cannot listen on port ${port}: another program is using it. Choose another with --port or PORT.`;
+      return `Cannot listen on port ${port}: another program is using it. Choose another with ${setting}.`;
     case 'EACCES':
-      return `Cannot listen on port ${port}: this user may not. Choose one above 1023 with --port or PORT.`;
+      return `Cannot listen on port ${port}: this user may not. Choose one above 1023 with ${setting}.`;
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
       return `Cannot listen on ${host}: this machine has no such address.`;

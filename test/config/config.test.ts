@@ -98,7 +98,12 @@ describe('a broken configuration', () => {
     ],
     [
       'one database under two names',
-      { replicas: [replicas[0], { id: 'b', url: 'postgres://v:q@a.example:5432/db' }] },
+      {
+        replicas: [
+          replicas[0],
+          { id: 'b', url: 'postgres://u:q@A.example:5432/db?sslmode=require' },
+        ],
+      },
       'replicas[1].url: is the same database as replicas[0]',
     ],
     [

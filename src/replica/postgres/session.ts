@@ -1,6 +1,11 @@
+import type { EventEmitter } from 'node:events';
 import pg from 'pg';
+import { ignoredParameters, postgresUrlProblem } from '../../config/postgres-url.ts';
+import { passwordCandidates } from '../../config/url-credentials.ts';
 import { ReplicaError } from '../replica.ts';
+import { authPolicyOf, enforceAuthPolicy, type AuthPolicy } from './authentication.ts';
 import { needsSessions } from './faults.ts';
+import { sharesBackends } from './pooler-probe.ts';
 import { tlsAttempts, tlsParameters, type TlsAttempt } from './tls.ts';
 
 /** Settings of Postgres by their names. */
@@ -43,6 +48,7 @@ export class Standby extends ReplicaError {
  * - What the URL says in `options`, and the role's and the database's own settings, stay; ours are set over
  *   them once the session is open, for a pooler refuses them in the start-up message.
  * - A standby is refused: whatever it answers may be missing something that was acknowledged.
+ * - A pooler that shares backends between clients is refused before any setting is changed.
  *
  * `adopt` gets each client before it connects, to hear of its loss, or to drop it.
  */
@@ -50,14 +56,52 @@ export async function openSession(
   options: SessionOptions,
   adopt: (client: pg.Client) => void,
 ): Promise<pg.Client> {
-  const url = new URL(options.url);
-  const attempts = tlsAttempts(url.searchParams, process.env);
+  const problem = postgresUrlProblem(options.url);
+  if (problem !== undefined) throw new ReplicaError('DOWN', `invalid URL: ${problem}`, false);
+  const candidates = passwordCandidates(options.url);
+  const first = acceptedPasswords.get(options.url) ?? 0;
+  for (let tried = 0; ; tried += 1) {
+    const index = (first + tried) % candidates.length;
+    try {
+      const client = await openAt(candidates[index] as URL, options, adopt);
+      if (tried > 0) acceptedPasswords.set(options.url, index);
+      return client;
+    } catch (error) {
+      if (tried === candidates.length - 1 || !isWrongPassword(error)) throw error;
+    }
+  }
+}
+
+/** For a URL with an ambiguous password, the index of the candidate that the server accepted. */
+const acceptedPasswords = new Map<string, number>();
+
+/** PgBouncer reports a wrong password as a protocol violation. */
+function isWrongPassword(error: unknown): boolean {
+  if (!(error instanceof pg.DatabaseError)) return false;
+  return error.code === '28P01' || /authentication failed/i.test(error.message);
+}
+
+/** One way to connect. */
+interface Route {
+  readonly url: URL;
+  readonly tls: TlsAttempt;
+  readonly auth: AuthPolicy;
+}
+
+async function openAt(
+  url: URL,
+  options: SessionOptions,
+  adopt: (client: pg.Client) => void,
+): Promise<pg.Client> {
+  const auth = authPolicyOf(url.searchParams, process.env);
+  const attempts = attemptsFor(url, auth);
   for (const [at, tls] of attempts.entries()) {
-    const client = clientOf(options, url, tls);
+    const route = { url, tls, auth };
+    const client = clientOf(options, route);
     adopt(client);
     try {
       await client.connect();
-      await prepare(client, options);
+      await prepare(client, options, route);
       return client;
     } catch (error) {
       dropSession(client);
@@ -65,6 +109,17 @@ export async function openSession(
     }
   }
   throw new Error('there is one attempt at least');
+}
+
+/** Channel binding needs TLS, so requiring it rules out plain text and implies `sslmode=require`. */
+function attemptsFor({ searchParams }: URL, auth: AuthPolicy): readonly TlsAttempt[] {
+  const attempts = tlsAttempts(searchParams, process.env);
+  if (auth.channelBinding !== 'require') return attempts;
+  const encrypted = attempts.filter((tls) => tls !== false);
+  if (encrypted.length > 0) return encrypted;
+  const implied = new URLSearchParams(searchParams);
+  implied.set('sslmode', 'require');
+  return tlsAttempts(implied, {});
 }
 
 /** Ends a session without a goodbye, for which a frozen server would be waited for. */
@@ -83,12 +138,14 @@ export function streamOf(client: pg.Client): SocketLike {
   return (client as unknown as { connection: { stream: SocketLike } }).connection.stream;
 }
 
-function clientOf(options: SessionOptions, given: URL, tls: TlsAttempt): pg.Client {
+function clientOf(options: SessionOptions, { url: given, tls, auth }: Route): pg.Client {
   const { name, connectMs, answerMs } = options;
   const url = new URL(given);
   const startup = url.searchParams.get('options');
   const negotiation = url.searchParams.get('sslnegotiation');
-  for (const parameter of ['options', ...tlsParameters]) url.searchParams.delete(parameter);
+  // The driver would let the URL override `application_name`, by which gateways recognize each other.
+  for (const parameter of ['options', ...tlsParameters, ...ignoredParameters(given)])
+    url.searchParams.delete(parameter);
   const client = new pg.Client({
     connectionString: url.href,
     connectionTimeoutMillis: connectMs,
@@ -97,10 +154,16 @@ function clientOf(options: SessionOptions, given: URL, tls: TlsAttempt): pg.Clie
     keepAliveInitialDelayMillis: keepAliveMs,
     ...(answerMs === undefined ? {} : { query_timeout: answerMs }),
     ssl: tls,
+    enableChannelBinding: tls !== false && auth.channelBinding !== 'disable',
     ...negotiationOf(tls, negotiation),
   });
   // The driver takes PGOPTIONS in their place, which are meant for `psql`.
   parametersOf(client).options = startup ?? undefined;
+  const { connection } = client as unknown as { connection: EventEmitter };
+  enforceAuthPolicy(connection, auth, (error) => {
+    dropSession(client);
+    connection.emit('error', error);
+  });
   return client;
 }
 
@@ -124,36 +187,75 @@ interface Backend {
 const whoAnswers = `select pg_is_in_recovery() as "isStandby", pg_backend_pid() as pid,
   pg_postmaster_start_time()::text as "startedAt"`;
 
-/** One round trip. */
-async function prepare(client: pg.Client, { settings, connectMs }: SessionOptions): Promise<void> {
-  const set = Object.entries(settings).map(([name, value]) => `set ${name} = '${value}'`);
-  const asked = { text: [...set, whoAnswers].join('; '), query_timeout: connectMs };
-  const answers = [await client.query<Backend>(asked)].flat();
-  const backend = answers.at(-1)?.rows[0];
-  if (!backend) throw new Error('the database does not say who it is');
+/** Takes one round trip on a direct connection. */
+async function prepare(client: pg.Client, options: SessionOptions, route: Route): Promise<void> {
+  const { settings, connectMs } = options;
+  // Without a pooler, the start-up message has announced the pid of the backend.
+  const announcedPid = (client as unknown as { processID: number | null }).processID ?? 0;
+  const assignments = Object.entries(settings).map(
+    ([name, value]) => `set_config('${name}', '${value}', false)`,
+  );
+  const configure = `select ${assignments.join(', ')}`;
+  const text = `${configure} where pg_backend_pid() = ${announcedPid}; ${whoAnswers}`;
+  const backend = await askBackend(client, text, connectMs);
   if (backend.isStandby) throw new Standby();
-  refuseShared(client, backend);
+  if (backend.pid === announcedPid) return;
+  await refuseShared(client, { backend: nameOf(backend), options, route });
+  const request = { text: configure, query_timeout: connectMs };
+  await client.query(request);
 }
 
+async function askBackend(client: pg.Client, text: string, timeoutMs: number): Promise<Backend> {
+  const request = { text, query_timeout: timeoutMs };
+  const backend = [await client.query<Backend>(request)].flat().at(-1)?.rows[0];
+  if (!backend) throw new Error('the database does not say who it is');
+  return backend;
+}
+
+const nameOf = ({ pid, startedAt }: Backend): string => `${pid} ${startedAt}`;
+
 /** Which session has which backend, of those that are open through a pooler. */
-const backends = new Map<string, pg.Client>();
+const backends = new Map<string, { readonly client: pg.Client; readonly url: string }>();
+/** How long the probe waits for a second connection, which a full session pool never grants. */
+const probeTimeoutMs = 3_000;
 
 /**
  * A backend that answers two open sessions is shared: settings, locks and LISTEN of one would be the other's.
  * Both are dropped. Where the other one was dead already, and is only not known to be, the next attempt
- * succeeds.
+ * succeeds. The first session to a URL has no other to compare with, so it probes the pooler.
  */
-function refuseShared(client: pg.Client, { pid, startedAt }: Backend): void {
-  // Without a pooler the start-up message has said the same number.
-  if ((client as unknown as { processID: number | null }).processID === pid) return;
-  const name = `${pid} ${startedAt}`;
-  const other = backends.get(name);
-  if (other) {
-    dropSession(other);
-    throw new ReplicaError('DOWN', needsSessions, false);
+async function refuseShared(
+  client: pg.Client,
+  { backend, options, route }: { backend: string; options: SessionOptions; route: Route },
+): Promise<void> {
+  const { url } = options;
+  const isFirst = [...backends.values()].every((session) => session.url !== url);
+  const isShared = isFirst && (await probePooler(client, { backend, options, route }));
+  const other = backends.get(backend);
+  if (other) dropSession(other.client);
+  if (isShared || other) throw new ReplicaError('DOWN', needsSessions, false);
+  backends.set(backend, { client, url });
+  client.once('end', () => backends.delete(backend));
+}
+
+async function probePooler(
+  client: pg.Client,
+  { backend, options, route }: { backend: string; options: SessionOptions; route: Route },
+): Promise<boolean> {
+  const connectMs = Math.min(options.connectMs, probeTimeoutMs);
+  const second = clientOf({ ...options, name: 'quorate-probe', connectMs }, route);
+  second.on('error', () => undefined); // the running statement rejects
+  const backendOf = async (one: pg.Client, timeoutMs = options.connectMs): Promise<string> =>
+    nameOf(await askBackend(one, whoAnswers, timeoutMs));
+  const opening = second.connect().then(async () => ({
+    backend: await backendOf(second, connectMs),
+    currentBackend: () => backendOf(second),
+  }));
+  try {
+    return await sharesBackends({ backend, currentBackend: () => backendOf(client) }, opening);
+  } finally {
+    dropSession(second);
   }
-  backends.set(name, client);
-  client.once('end', () => backends.delete(name));
 }
 
 /** The server has no TLS, or will not talk without it: the next attempt is another way. */

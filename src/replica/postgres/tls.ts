@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { getCACertificates, type ConnectionOptions } from 'node:tls';
+import { getCACertificates, type ConnectionOptions, type SecureVersion } from 'node:tls';
 import { ReplicaError } from '../replica.ts';
 
 /** How one attempt to connect goes: in plain text, or by TLS with these options. */
@@ -44,7 +44,7 @@ export function tlsAttempts(
   return steps.map((step) => {
     if (step === 'plain') return false;
     const asked = mode === 'no-verify' ? 'nothing' : strengthened(step, files.ca);
-    return { ...checks[asked], ...certificates(files) };
+    return { ...checks[asked], ...certificates(files), ...restrictions(said) };
   });
 }
 
@@ -81,6 +81,22 @@ function certificates(files: Readonly<Record<'ca' | 'cert' | 'key', string | nul
   if (files.ca === 'system') found.ca = [...getCACertificates('system')];
   else if (files.ca !== null) found.ca = textOf('sslrootcert', files.ca);
   return found;
+}
+
+/** The key's passphrase, the revocation list and the protocol versions. */
+function restrictions(parameters: URLSearchParams): ConnectionOptions {
+  const passphrase = parameters.get('sslpassword');
+  const crl = parameters.get('sslcrl');
+  const minVersion = parameters.get('ssl_min_protocol_version') as SecureVersion | null;
+  const maxVersion = parameters.get('ssl_max_protocol_version') as SecureVersion | null;
+  return {
+    ...(passphrase && { passphrase }),
+    ...(crl && {
+      crl: textOf('sslcrl', crl).split(/(?<=-----END X509 CRL-----\s*)(?=-----BEGIN)/),
+    }),
+    ...(minVersion && { minVersion }),
+    ...(maxVersion && { maxVersion }),
+  };
 }
 
 function textOf(parameter: string, path: string): string {
