@@ -51,7 +51,7 @@ export function openTenancy(parts: {
     anonymousTenant,
     anonymousRole: mode === 'dev' ? 'OPERATOR' : 'ADMIN',
     directory: tenants,
-    tokens: jwt && createTokenVerifier(jwt, clock),
+    tokens: jwt && createTokenVerifier(jwt, clock, log),
   });
   const sweeping = tenants.startSweeping();
   const audit = new AuditLog({ entries, sealer, clock, log });

@@ -1,8 +1,12 @@
 import type * as Jose from 'jose';
+import { canMatchKeyspace } from '../config/auth.ts';
 import type { JwtConfig } from '../config/config.ts';
 import { StoreError } from '../errors.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { FailureLog } from '../runtime/failure-log.ts';
+import { silentLog, type Log } from '../runtime/log.ts';
 import { roles, type Role } from './principal.ts';
+import { RemoteKeySet } from './remote-key-set.ts';
 
 /** What a token that was verified says. */
 export interface TokenClaims {
@@ -36,8 +40,13 @@ export function looksLikeToken(text: string): boolean {
  * What a token says about how it is to be verified is not listened to: algorithms and keys come from
  * the configuration or from the one URL there; its header only chooses among those. Source: RFC 8725.
  */
-export function createTokenVerifier(config: JwtConfig, clock: Clock): TokenVerifier {
-  const parts = load(config);
+export function createTokenVerifier(
+  config: JwtConfig,
+  clock: Clock,
+  log: Log = silentLog,
+): TokenVerifier {
+  const parts = load(config, { clock, log });
+  const keyFailures = new FailureLog({ clock, log });
   // Callers with a token are told that none is taken.
   parts.catch(() => undefined);
   return {
@@ -58,7 +67,11 @@ export function createTokenVerifier(config: JwtConfig, clock: Clock): TokenVerif
         );
         return claimsOf(payload, config);
       } catch (error) {
-        throw refusal(error, jose);
+        const refused = refusal(error, jose);
+        if (refused) throw refused;
+        keyFailures.failed({ reason: String(error) }, 'a JWT public key is unusable');
+        const message = 'Cannot verify the token: the public key for it is unusable';
+        throw new StoreError('OVERLOADED', message, { retryAfterMs: 1_000 });
       }
     },
   };
@@ -86,18 +99,18 @@ async function verified(
 }
 
 /** Read from disk only where tokens are configured. */
-async function load(config: JwtConfig): Promise<{ jose: typeof Jose; keys: Jose.JWTVerifyGetKey }> {
+async function load(
+  config: JwtConfig,
+  deps: { readonly clock: Clock; readonly log: Log },
+): Promise<{ jose: typeof Jose; keys: Jose.JWTVerifyGetKey }> {
   const jose = await import('jose');
   if (config.jwksUrl === undefined) {
     return { jose, keys: configuredKeys(jose, config.keys ?? []) };
   }
-  const keys = jose.createRemoteJWKSet(new URL(config.jwksUrl), {
-    timeoutDuration: 3_000,
-    // Tokens of unknown keys make no more requests than this.
-    cooldownDuration: 30_000,
-    cacheMaxAge: 600_000,
-  });
-  return { jose, keys };
+  const staleMs = config.jwksStaleMinutes * 60_000;
+  const remote = new RemoteKeySet({ ...deps, jose, url: config.jwksUrl, staleMs });
+  remote.prefetch();
+  return { jose, keys: remote.getKey };
 }
 
 /** A key that has no `kid` may be the one that a token means by any. */
@@ -119,13 +132,19 @@ function configuredKeys(jose: typeof Jose, keys: readonly Jose.JWK[]): Jose.JWTV
 function claimsOf(payload: Payload, config: JwtConfig): TokenClaims {
   const { tenantClaim, roleClaim, keyspacesClaim, clockToleranceSeconds } = config;
   const tenant = claim(payload, tenantClaim);
-  if (typeof tenant !== 'string') throw lacks(tenantClaim);
+  if (typeof tenant !== 'string') throw invalidClaim(tenantClaim, 'a string', tenant);
   const named = [claim(payload, roleClaim)].flat();
   const role = roles.findLast((one) => named.includes(one));
-  if (role === undefined) throw lacks(roleClaim);
+  if (role === undefined)
+    throw invalidClaim(roleClaim, 'READER, WRITER, ADMIN or OPERATOR', claim(payload, roleClaim));
   const keyspaces = keyspacesClaim === undefined ? undefined : claim(payload, keyspacesClaim);
-  // A limit that is looked for and missing is no leave to do without.
-  if (keyspacesClaim !== undefined && !isTexts(keyspaces)) throw lacks(keyspacesClaim);
+  // Fail closed if the claim is missing. Items that are no patterns, such as group names, are harmless.
+  if (keyspacesClaim !== undefined && !(isTexts(keyspaces) && keyspaces.some(canMatchKeyspace)))
+    throw invalidClaim(
+      keyspacesClaim,
+      'a list of keyspace names or patterns, such as ["carts", "shop-*"]',
+      keyspaces,
+    );
   // An OPERATOR makes keys for any tenant, so a limit in its token would limit nothing.
   if (role === 'OPERATOR' && isTexts(keyspaces) && !keyspaces.includes('*'))
     throw new StoreError('UNAUTHENTICATED', 'The token limits an OPERATOR, who cannot be limited');
@@ -152,12 +171,13 @@ function isTexts(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }
 
-function lacks(name: string): StoreError {
-  return new StoreError('UNAUTHENTICATED', `The token does not say "${name}" as it must`);
+function invalidClaim(name: string, expected: string, value: unknown): StoreError {
+  const got = value === undefined ? 'it is missing' : `got ${JSON.stringify(value).slice(0, 100)}`;
+  return new StoreError('UNAUTHENTICATED', `JWT claim "${name}" must be ${expected}; ${got}`);
 }
 
-/** Why a token is refused, as far as its bearer may know. */
-function refusal(error: unknown, { errors }: typeof Jose): StoreError {
+/** Why a token is refused, as far as its bearer may know; undefined if the key is at fault. */
+function refusal(error: unknown, { errors }: typeof Jose): StoreError | undefined {
   if (error instanceof StoreError) return error;
   if (error instanceof errors.JWTExpired)
     return new StoreError('UNAUTHENTICATED', 'The token has expired');
@@ -165,9 +185,7 @@ function refusal(error: unknown, { errors }: typeof Jose): StoreError {
     return new StoreError('UNAUTHENTICATED', `The token's claim "${error.claim}" does not hold`);
   if (isAboutToken(error, errors))
     return new StoreError('UNAUTHENTICATED', 'The token is not one that this service trusts');
-  return new StoreError('OVERLOADED', 'The keys that tokens are signed with cannot be had now', {
-    retryAfterMs: 1_000,
-  });
+  return undefined;
 }
 
 /** As opposed to the keys, which could not be had. */

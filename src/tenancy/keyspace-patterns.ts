@@ -1,3 +1,4 @@
+import { canMatchKeyspace } from '../config/auth.ts';
 import { badInput } from '../errors.ts';
 import type { Principal } from './principal.ts';
 
@@ -12,10 +13,17 @@ export function mayUse({ keyspaces }: Principal, name: string): boolean {
   return keyspaces === undefined || keyspaces.some((pattern) => matches(pattern, name));
 }
 
+/** Whether a principal may use every keyspace that the given names or patterns match. */
+export function coversAll(principal: Principal, patterns: readonly string[]): boolean {
+  // Only a `*` of the principal matches a `*` in the text, so a wider pattern is not covered.
+  return patterns.every((pattern) => mayUse(principal, pattern));
+}
+
 /** Refuses what is no list of patterns, or too long a one. */
 export function checkPatterns(patterns: readonly string[]): readonly string[] {
   const isList = patterns.length >= 1 && patterns.length <= patternsMax;
-  if (isList && patterns.every((pattern) => shape.test(pattern))) return patterns;
+  const isWellFormed = isList && patterns.every((pattern) => shape.test(pattern));
+  if (isWellFormed && patterns.some(canMatchKeyspace)) return patterns;
   throw badInput(
     `Argument "keyspaces" must hold 1 to ${patternsMax} names of keyspaces, in which "*" stands for any characters`,
     'keyspaces',
