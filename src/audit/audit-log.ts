@@ -25,6 +25,14 @@ export interface AuditPage {
   readonly endCursor: string | undefined;
 }
 
+/** Which page of a stream to read. */
+export interface AuditPageRequest {
+  readonly first: number;
+  readonly after?: string | undefined;
+  /** Selects the records that the reader may see. Default: all. */
+  readonly filter?: ((record: AuditRecord) => boolean) | undefined;
+}
+
 export interface AuditParts {
   readonly entries: EntryLog;
   readonly sealer: Sealer;
@@ -43,6 +51,8 @@ const usualPace = {
   refusals: { burst: 20, everyMs: 60_000, waitingMax: 20 },
 };
 const everyMs = 1_000;
+/** Bounds the records that one request reads while it looks for those that pass its filter. */
+const filteredScan = { batchSize: 250, maxBatches: 20 };
 
 /**
  * The audit log: administrative acts and refusals, as structured lines of the gateway's log and as
@@ -84,21 +94,31 @@ export class AuditLog {
     if (isFirst) this.#print(record);
   }
 
-  /** `stream`: the tenant as it is filed. Errors: BAD_USER_INPUT for a cursor of another one. */
-  async page(
-    stream: string,
-    { first, after }: { readonly first: number; readonly after?: string | undefined },
-  ): Promise<AuditPage> {
+  /**
+   * `stream`: the tenant as it is filed. With a `filter`, a page can be short or empty although more
+   * records follow. Errors: BAD_USER_INPUT for a cursor of another stream.
+   */
+  async page(stream: string, { first, after, filter }: AuditPageRequest): Promise<AuditPage> {
     const { entries, sealer } = this.#parts;
     const bound = [stream, '$audit'];
     const before = after === undefined ? undefined : sealer.open('cursor', bound, after, 'after');
-    const page = await entries.page(stream, { first, before });
-    const last = page.entries.at(-1)?.place;
-    return {
-      records: page.entries.map(({ text }) => decodeRecord(text)),
-      more: page.more,
-      endCursor: last === undefined ? undefined : sealer.seal('cursor', bound, last),
-    };
+    const batchSize = filter ? filteredScan.batchSize : first;
+    const records: AuditRecord[] = [];
+    let last: string | undefined;
+    let more = true;
+    for (let batch = 0; more && batch < (filter ? filteredScan.maxBatches : 1); batch += 1) {
+      const page = await entries.page(stream, { first: batchSize, before: last ?? before });
+      more = page.more;
+      for (const { place, text } of page.entries) {
+        const record = decodeRecord(text);
+        const isVisible = filter?.(record) ?? true;
+        if (isVisible && records.length === first)
+          return { records, more: true, endCursor: last && sealer.seal('cursor', bound, last) };
+        if (isVisible) records.push(record);
+        last = place;
+      }
+    }
+    return { records, more, endCursor: last && sealer.seal('cursor', bound, last) };
   }
 
   /** Writes what may be written; what cannot be stays, and is tried again. */

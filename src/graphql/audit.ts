@@ -7,6 +7,8 @@ import {
   type ExecutionResult,
 } from 'graphql';
 import { unknownStream, type AuditPage } from '../audit/audit-log.ts';
+import type { AuditRecord } from '../audit/audit-record.ts';
+import { mayRead } from '../audit/visibility.ts';
 import { within } from '../consistency/arguments.ts';
 import { StoreError } from '../errors.ts';
 import type { Principal } from '../tenancy/principal.ts';
@@ -150,7 +152,8 @@ export const auditLog: NonNullable<QueryResolvers['auditLog']> = async (_root, a
   const { audit, principal } = context;
   const first = within('first', args.first, { min: 1, max: pageMax }) ?? 50;
   const stream = await streamOf(given(args.tenant), context);
-  return audit.page(stream ?? principal.tenant, { first, after: given(args.after) });
+  const filter = principal.keyspaces && ((record: AuditRecord) => mayRead(principal, record));
+  return audit.page(stream ?? principal.tenant, { first, after: given(args.after), filter });
 };
 
 async function streamOf(

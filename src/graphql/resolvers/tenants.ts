@@ -1,4 +1,5 @@
 import { levels, type LevelName } from '../../consistency/levels.ts';
+import { coversAll } from '../../tenancy/keyspace-patterns.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import type { Quota as StoredQuota } from '../../tenancy/tenant-record.ts';
 import { given } from './arguments.ts';
@@ -11,7 +12,11 @@ export const tenantResolvers: Pick<Resolvers, 'Tenant' | 'Usage' | 'Caller' | 'A
     id: ({ name }) => tenantId(name),
     quota: ({ record }) => quotaView(record.quota),
     usage: ({ filed }, _args, { usage }) => usage.of(filed),
-    apiKeys: (tenant, _args, { tenants }) => tenants.keysOf(tenant),
+    // An ADMIN that is limited to some keyspaces must not learn the names of the others.
+    apiKeys: async (tenant, _args, { tenants, principal }) =>
+      (await tenants.keysOf(tenant)).filter(({ record }) =>
+        coversAll(principal, record.keyspaces ?? []),
+      ),
     createdAt: ({ record }) => timeText(record.createdAtMs),
   },
   Usage: {
