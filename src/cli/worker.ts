@@ -64,7 +64,7 @@ function createFigures({ clock }: Surroundings, log: Log) {
     if (message.kind !== 'count' || !metrics) return;
     metrics.registry.getMetricsAsJSON().then(
       (figures) => send({ kind: 'counted', asked: message.asked, figures }),
-      // The others are shown without it, when its time is up.
+      // The primary process falls back to this worker's previous snapshot.
       (error: unknown) => log.warn({ err: error }, 'metrics could not be read'),
     );
   });

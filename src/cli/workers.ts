@@ -7,6 +7,7 @@ import { readerOf } from './followed.ts';
 import { startGateway, type RunningGateway } from './gateway.ts';
 import type { Surroundings } from './surroundings.ts';
 import type { FromWorker, Started, ToWorker, WorkerOrder } from './worker-messages.ts';
+import { WorkerMetrics } from './worker-metrics.ts';
 
 const workersMax = 64;
 /** A worker that dies is replaced; one that dies young, a little later each time. */
@@ -62,7 +63,8 @@ async function startWorkers(options: WorkersOptions): Promise<RunningGateway> {
 class Crew {
   readonly #options: WorkersOptions;
   readonly #workers = new Set<Worker>();
-  readonly #counting = new Map<number, (figures: readonly object[]) => void>();
+  readonly #counting = new Map<number, () => void>();
+  readonly #metrics = new WorkerMetrics();
   readonly #order: WorkerOrder;
   #isEnding = false;
   #diedYoung = 0;
@@ -86,10 +88,14 @@ class Crew {
       worker.on('message', (message: FromWorker) => {
         if (message.kind === 'awake') tell(worker, { kind: 'begin', order: this.#order });
         if (message.kind === 'failed') sentence = message.message;
-        if (message.kind === 'counted') this.#counting.get(message.asked)?.(message.figures);
+        // A message can arrive after the exit event, when the worker's counters are already retired.
+        if (message.kind === 'counted' && this.#workers.has(worker)) {
+          this.#metrics.record(worker.id, message.figures);
+          this.#counting.get(message.asked)?.();
+        }
         if (message.kind === 'wants figures')
           this.#count(worker, message.asked).catch((error: unknown) =>
-            // The worker that asked goes on without the others when its time is up.
+            // The worker that asked responds with 503 after its timeout.
             log.warn({ err: error }, 'metrics of the workers could not be added up'),
           );
         if (message.kind !== 'ready') return;
@@ -102,6 +108,7 @@ class Crew {
       );
       worker.on('exit', (code, signal) => {
         this.#workers.delete(worker);
+        this.#metrics.retire(worker.id);
         const how = signal || `exit code ${code}`;
         if (!isReady) return reject(new Error(sentence ?? `a worker ended at its start: ${how}`));
         this.#replace({ how, ageMs: clock.monotonicMs() - bornMs });
@@ -137,24 +144,22 @@ class Crew {
     });
   }
 
-  /** The figures of all workers that answer in time, added up; averages are averaged. */
+  /** Sends `worker` the metrics of all workers, added up; averages are averaged. */
   async #count(worker: Worker, asked: number): Promise<void> {
-    const figures = await Promise.all([...this.#workers].map((one) => this.#figuresOf(one)));
-    const answered = figures.filter((one) => one !== undefined);
-    const { AggregatorRegistry } = await import('prom-client'); // seldom needed, and slow to load
-    const together = AggregatorRegistry.aggregate(answered);
-    tell(worker, { kind: 'figures', asked, text: await together.metrics() });
+    await Promise.all([...this.#workers].map((one) => this.#refreshMetrics(one)));
+    tell(worker, { kind: 'figures', asked, text: await this.#metrics.text() });
   }
 
-  #figuresOf(worker: Worker): Promise<readonly object[] | undefined> {
+  /** Resolves when the worker has sent a new snapshot, or after a timeout. */
+  #refreshMetrics(worker: Worker): Promise<void> {
     const number = (this.#asked += 1);
     return new Promise((resolve) => {
-      const end = (figures: readonly object[] | undefined): void => {
+      const end = (): void => {
         this.#counting.delete(number);
         cancel();
-        resolve(figures);
+        resolve();
       };
-      const cancel = this.#options.clock.after(countMs, () => end(undefined));
+      const cancel = this.#options.clock.after(countMs, end);
       this.#counting.set(number, end);
       tell(worker, { kind: 'count', asked: number });
     });

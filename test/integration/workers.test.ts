@@ -1,5 +1,6 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { freePorts } from '../../src/local-cluster/free-port.ts';
 import { childrenOf } from '../../src/local-cluster/process-table.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { Quorate, type ServedGateway } from '../support/quorate.ts';
@@ -9,13 +10,16 @@ import { eventually } from '../support/store.ts';
 let cluster: TestCluster;
 let quorate: Quorate;
 let served: ServedGateway;
+let metricsPort: number;
 beforeAll(async () => {
   cluster = await startTestCluster();
   quorate = new Quorate();
+  [metricsPort] = await freePorts([undefined]);
   const file = quorate.configure('quorate.json', {
     replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
     signingKeys: ['the key that all workers of this test share'],
     listen: { port: 0, host: '127.0.0.1' },
+    metrics: { port: metricsPort },
     auth: { anonymousTenant: 't' },
     keyspaces: [{ tenant: 't', name: 'demo' }],
     logLevel: 'debug',
@@ -62,7 +66,23 @@ describe('quorate serve --workers 2', () => {
     expect(await gets()).toBe(before + 8);
   });
 
+  test('with metrics.port, each port serves only its own paths', async () => {
+    expect((await send('/metrics', 'GET')).status).toBe(404);
+    expect((await fetch(`http://127.0.0.1:${metricsPort}/graphql`)).status).toBe(404);
+  });
+
+  test('counters do not decrease while a worker is stalled', async () => {
+    const before = await gets();
+    const [stalled] = workers();
+    process.kill(stalled!, 'SIGSTOP');
+    // One of the two connections goes to the stalled worker, and waits.
+    const scrapes = [gets(), gets()];
+    const during = await Promise.race(scrapes).finally(() => process.kill(stalled!, 'SIGCONT'));
+    expect([during, ...(await Promise.all(scrapes))]).toEqual([before, before, before]);
+  });
+
   test('a worker that is killed is replaced, and the port goes on answering', async () => {
+    const counted = await gets();
     const [victim] = workers();
     process.kill(victim!, 'SIGKILL');
     await eventually(async () => {
@@ -73,6 +93,7 @@ describe('quorate serve --workers 2', () => {
       expect(served.program.output()).toMatch(/another takes its place/);
     }, 45_000);
     for (let nth = 0; nth < 6; nth += 1) expect((await askAnew(put('k'))).status).toBe(200);
+    expect(await gets()).toBeGreaterThan(counted);
   });
 
   test('a SIGTERM to the first process drains all, and leaves none behind', async () => {
@@ -87,7 +108,8 @@ describe('quorate serve --workers 2', () => {
 
 /** How often "get" has been answered, as `/metrics` has it. */
 async function gets(): Promise<number> {
-  const { text } = await send('/metrics', 'GET');
+  const url = `http://127.0.0.1:${metricsPort}/metrics`;
+  const text = await (await fetch(url, { headers: { connection: 'close' } })).text();
   const counts = text.matchAll(/quorate_requests_total\{[^}]*field="get"[^}]*\} (\d+)/g);
   return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
 }
