@@ -25,12 +25,15 @@ export async function admitCommand(given: GivenOptions, around: Surroundings): P
     throw new UsageError(`There is no replica "${id}".`);
   if (given['accept-loss'] !== true) throw new UsageError(lesson(id));
   const { assembled, audit } = await openDatabases(asked, around, timeoutMs);
+  const unrecorded: string[] = [];
   const admit = async (replica: string): Promise<void> => {
     const missing = await assembled.admission.acceptLoss(replica);
     around.print(`${replica} votes again. What only lost disks held is lost.\n`);
     for (const [away, reason] of missing)
       around.print(`What only ${away} holds is not there: it could not be asked (${reason}).\n`);
-    around.print(await recorded(audit, { replica, missing: [...missing.keys()].join() }, around));
+    const target = { replica, missing: [...missing.keys()].join() };
+    unrecorded.push(auditRecord(target, assembled.deps.clock.nowMs()));
+    around.print(await appendAll(audit, unrecorded));
   };
   try {
     if (id !== undefined) await admit(id);
@@ -81,17 +84,32 @@ function lesson(id: string | undefined): string {
   );
 }
 
+/** The name of the OS user, or its uid: a container's user often has no passwd entry. */
+function operatorName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return `uid ${process.getuid?.() ?? 'unknown'}`;
+  }
+}
+
 /** No credential was shown: the passwords of the databases were enough. */
-async function recorded(
-  audit: EntryLog,
-  target: Readonly<Record<string, string>>,
-  { clock }: Surroundings,
-): Promise<string> {
-  const actor = `quorate admit by ${userInfo().username} at ${hostname()}`;
+function auditRecord(target: Readonly<Record<string, string>>, nowMs: number): string {
+  const actor = `quorate admit by ${operatorName()} at ${hostname()}`;
   const deed = { action: 'admit --accept-loss', target, outcome: 'OK' };
-  const record = encodeRecord(recordOf({ tenant: '', actor }, deed, clock.nowMs()));
-  return audit.append(unknownStream, record).then(
-    () => 'It is in the audit log.\n',
-    (error: unknown) => `It could not be put into the audit log: ${String(error)}\n`,
-  );
+  return encodeRecord(recordOf({ tenant: '', actor }, deed, nowMs));
+}
+
+/** Removes each record from `pending` once it is stored. A later admission may restore the majority. */
+async function appendAll(audit: EntryLog, pending: string[]): Promise<string> {
+  const count = pending.length;
+  try {
+    for (const record of [...pending]) {
+      await audit.append(unknownStream, record);
+      pending.shift();
+    }
+    return count === 1 ? 'It is in the audit log.\n' : `All ${count} are in the audit log.\n`;
+  } catch (error) {
+    return `It could not be put into the audit log: ${String(error)}\n`;
+  }
 }

@@ -46,8 +46,16 @@ async function seenAs(wanted: Readonly<Record<string, string>>): Promise<void> {
   }, longMs);
 }
 
+/** Makes `os.userInfo` fail as it does under the uid of the container image. */
+const preload = `import os from 'node:os'; import { syncBuiltinESMExports } from 'node:module';
+  os.userInfo = () => { throw new Error('uv_os_get_passwd returned ENOENT'); };
+  syncBuiltinESMExports();`;
+const withoutPasswdEntry = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(preload)}`,
+};
+
 async function admit(...args: string[]): Promise<{ code: unknown; output: string }> {
-  const program = quorate.run(['admit', '--config', file, ...args]);
+  const program = quorate.run(['admit', '--config', file, ...args], withoutPasswdEntry);
   return { code: await program.ended, output: program.output() };
 }
 
@@ -92,7 +100,7 @@ describe('two of three replicas that lose their data at once', () => {
     }
     const sql = `select siblings from cells where tenant = '$system' and keyspace = 'audit'`;
     const [entry] = await cluster.query<{ siblings: string }>('replica-1', sql);
-    expect(entry?.siblings).toMatch(/admit --accept-loss.*replica-2/);
+    expect(entry?.siblings).toMatch(/quorate admit by uid \d+.*admit --accept-loss.*replica-2/);
     const [floor] = await cluster.query<{ floor: string }>(
       'replica-2',
       'select promise_floor::text as floor from replica',
