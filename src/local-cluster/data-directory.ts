@@ -32,8 +32,29 @@ export function openDataDirectory(path: string): string {
   const directory = resolve(path);
   return inDirectory(directory, () => {
     makeDirectory(directory);
+    writeGitignore(directory);
     return directory;
   });
+}
+
+/** The files and folders of a local cluster; `*` stands for any suffix. */
+const ownEntries = ['password*', 'signing-key*', 'cluster.json*', 'gateway.lock*', 'replica-*'];
+
+/**
+ * Keeps the password, the signing key and the databases out of the user's repository. If the
+ * directory holds other files too, only Quorate's are ignored. An existing `.gitignore` is kept.
+ */
+function writeGitignore(directory: string): void {
+  const entries = readdirSync(directory);
+  if (entries.includes('.gitignore')) return;
+  const isOwn = (entry: string): boolean =>
+    ownEntries.some((pattern) => entry.startsWith(pattern.slice(0, -1)));
+  const patterns = entries.every(isOwn) ? ['*'] : ownEntries.map((pattern) => `/${pattern}`);
+  const lines = [
+    '# Written by "quorate dev": these files hold secrets and databases.',
+    ...patterns,
+  ];
+  writeFileSync(join(directory, '.gitignore'), `${lines.join('\n')}\n`);
 }
 
 /** Does something to the file system whose failures are the data directory's. */
