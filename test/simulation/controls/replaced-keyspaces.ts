@@ -1,20 +1,34 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import { extendStore } from '../../../src/consistency/extend-store.ts';
-import type { Keyspace } from '../../../src/consistency/keyspaces/keyspace.ts';
-import type { Store } from '../../../src/consistency/store.ts';
+import type { ChangeEvent, Feed } from '../../../src/feed/feed.ts';
+import { gapReasons } from '../../../src/feed/replica-progress.ts';
 import type { Control } from './controls.ts';
 
-/** Always shows the feed the first keyspace that had a name. Reads and writes go to the current one. */
-function withFirstKeyspaces({ store }: AssembledStore): Store {
-  const first = new Map<string, Keyspace | undefined>();
-  return extendStore(store, {
-    async keyspace(caller, name) {
-      const id = `${caller.tenant}/${name}`;
-      const current = await store.keyspace(caller, name);
-      if (!first.get(id)) first.set(id, current);
-      return first.get(id);
+/** A subscriber that resumes from before the first of these gaps gets the second. */
+const replacementGaps = [gapReasons['replaced'], gapReasons['foreign']];
+
+/** Sends only bookmarks from the moment at which it should report the new keyspace. */
+function stayingFeed(feed: Feed): Feed {
+  return {
+    ...feed,
+    async subscribe(caller, args) {
+      const events = await feed.subscribe(caller, args);
+      let cursor = '';
+      let isReplaced = false;
+      const staying: AsyncIterableIterator<ChangeEvent> = {
+        [Symbol.asyncIterator]: () => staying,
+        return: () => events.return!(),
+        async next() {
+          const next = await events.next();
+          if (next.done) return next;
+          const event = next.value;
+          isReplaced ||= event.__typename === 'FeedGap' && replacementGaps.includes(event.reason);
+          if (isReplaced) return { value: { __typename: 'FeedBookmark', cursor } };
+          cursor = event.cursor;
+          return next;
+        },
+      };
+      return staying;
     },
-  });
+  };
 }
 
 /** Controls of subscriptions whose keyspace is replaced. */
@@ -23,6 +37,6 @@ export const replacedKeyspaceControls: readonly Control[] = [
     name: 'a subscription stays with a keyspace that was dropped',
     scenario: 'changes-replaced',
     within: 5,
-    defects: () => ({ store: withFirstKeyspaces }),
+    defects: () => ({ feed: stayingFeed }),
   },
 ];
