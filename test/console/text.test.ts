@@ -26,7 +26,6 @@ describe('values of users', () => {
         const given = JSON.stringify(JSON.parse(text), null, space);
         expect(layOut(given)).toBe(JSON.stringify(JSON.parse(text), null, 2));
       }),
-      { seed: 7 },
     );
     expect(layOut('{"a":1.0,"a":-0,"e":[ ],"s":"\\\\\\" ,{"}')).toBe(
       '{\n  "a": 1.0,\n  "a": -0,\n  "e": [],\n  "s": "\\\\\\" ,{"\n}',
@@ -63,7 +62,6 @@ describe('a merged value', () => {
         const distinct = JSON.stringify(JSON.parse(text));
         expect(JSON.parse(mergeJson([distinct, distinct]))).toEqual(JSON.parse(distinct));
       }),
-      { seed: 7 },
     );
   });
 });
@@ -74,7 +72,6 @@ test('an address leads back to the key and the prefix that it was made of', () =
     fc.property(fc.array(text), text, (path, prefix) => {
       expect(readRoute(linkTo(path, { prefix }))).toEqual({ path, search: { prefix } });
     }),
-    { seed: 7 },
   );
 });
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect } from '@jest/globals';
 import type { run } from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { buildConsole } from '../../console/build.js';
-import { hasBrowser, launchBrowser, openPage } from '../support/browser.ts';
+import { browserTest, hasBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { send } from '../support/edge.ts';
 import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 
@@ -49,8 +49,7 @@ async function open(path: string): Promise<{ page: Page; close: () => Promise<vo
 const pixelsBeyond = (page: Page): Promise<number> =>
   page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
 
-test('what is written shows up in the list, and text of users stays text', async () => {
-  if (!browser) return;
+browserTest('what is written shows up in the list, and text of users stays text', async () => {
   const { page, close } = await open('keys/demo');
   await page.getByText('No keys yet').waitFor();
   const key = '<img src=x onerror="document.title=1">\u202e';
@@ -65,8 +64,7 @@ test('what is written shows up in the list, and text of users stays text', async
   await close();
 });
 
-test('a key is written at a level, and its receipt shows every replica', async () => {
-  if (!browser) return;
+browserTest('a key is written at a level, and its receipt shows every replica', async () => {
   const { page, close } = await open('write/demo');
   await page.getByLabel('Key', { exact: true }).fill('receipt');
   await page.getByLabel('Value').fill('9007199254740993');
@@ -86,81 +84,88 @@ test('a key is written at a level, and its receipt shows every replica', async (
   await close();
 });
 
-test('the cluster shows how leaders are shared, and a replica that they were moved off', async () => {
-  if (!browser) return;
-  await send(
-    edge,
-    'mutation { createKeyspace(input: { name: "led", replication: LEADER }) { id } }',
-  );
-  await send(edge, 'mutation { moveLeaders(from: "replica-2") { term } }');
-  const { page, close } = await open('cluster');
-  await page.getByRole('row', { name: /replica-2.*moved off/ }).waitFor();
-  expect(await page.getByRole('cell', { name: '50 %' }).count()).toBe(2);
-  await close();
-});
+browserTest(
+  'the cluster shows how leaders are shared, and a replica that they were moved off',
+  async () => {
+    await send(
+      edge,
+      'mutation { createKeyspace(input: { name: "led", replication: LEADER }) { id } }',
+    );
+    await send(edge, 'mutation { moveLeaders(from: "replica-2") { term } }');
+    const { page, close } = await open('cluster');
+    await page.getByRole('row', { name: /replica-2.*moved off/ }).waitFor();
+    expect(await page.getByRole('cell', { name: '50 %' }).count()).toBe(2);
+    await close();
+  },
+);
 
-test('what became of a write is asked of the key that was sent, whatever is typed meanwhile', async () => {
-  if (!browser) return;
-  const { page, close } = await open('write/demo');
-  await page.route('**/graphql', async (route) => {
-    const { query } = route.request().postDataJSON() as { query: string };
-    if (!query.includes('put(')) return route.fallback();
-    const extensions = { code: 'WRITE_UNCERTAIN', writeId: 'w1' };
-    await route.fulfill({ json: { errors: [{ message: 'It may be written', extensions }] } });
-  });
-  await page.getByLabel('Key', { exact: true }).fill('sent');
-  await page.getByLabel('Value').fill('1');
-  await page.getByRole('button', { name: 'Write' }).click();
-  const find = page.getByRole('button', { name: 'Find out what became of it' });
-  await find.waitFor();
-  await page.getByLabel('Key', { exact: true }).fill('typed');
-  const asking = page.waitForRequest((one) => one.postData()?.includes('resolveWrite') === true);
-  await find.click();
-  expect((await asking).postDataJSON()).toMatchObject({
-    variables: { key: 'sent', writeId: 'w1' },
-  });
-  await close();
-});
+browserTest(
+  'what became of a write is asked of the key that was sent, whatever is typed meanwhile',
+  async () => {
+    const { page, close } = await open('write/demo');
+    await page.route('**/graphql', async (route) => {
+      const { query } = route.request().postDataJSON() as { query: string };
+      if (!query.includes('put(')) return route.fallback();
+      const extensions = { code: 'WRITE_UNCERTAIN', writeId: 'w1' };
+      await route.fulfill({ json: { errors: [{ message: 'It may be written', extensions }] } });
+    });
+    await page.getByLabel('Key', { exact: true }).fill('sent');
+    await page.getByLabel('Value').fill('1');
+    await page.getByRole('button', { name: 'Write' }).click();
+    const find = page.getByRole('button', { name: 'Find out what became of it' });
+    await find.waitFor();
+    await page.getByLabel('Key', { exact: true }).fill('typed');
+    const asking = page.waitForRequest((one) => one.postData()?.includes('resolveWrite') === true);
+    await find.click();
+    expect((await asking).postDataJSON()).toMatchObject({
+      variables: { key: 'sent', writeId: 'w1' },
+    });
+    await close();
+  },
+);
 
-test('a page that is opened in the background loads, and catches up when it is seen', async () => {
-  if (!browser) return;
-  const { page, blocked, problems } = await openPage(browser, edge);
-  const turn = (hidden: boolean): Promise<void> =>
-    page.evaluate((isHidden) => {
-      Object.defineProperty(document, 'hidden', { value: isHidden, configurable: true });
-      document.dispatchEvent(new Event('visibilitychange'));
-    }, hidden);
-  await page.addInitScript(
-    "Object.defineProperty(document, 'hidden', { value: true, configurable: true })",
-  );
-  await put('background', '"\u202eseen"', 'profiles');
-  await page.goto(`${edge.origin}/console#/keys/profiles/background`);
-  await page
-    .getByText(String.raw`"\u202eseen"`)
-    .first()
-    .waitFor();
-  await quiet(page);
-  await put('background', '"later"', 'profiles');
-  // It hears of the change, and does not ask while it is hidden.
-  await page.waitForTimeout(1_500);
-  expect(await page.getByText('"later"').count()).toBe(0);
-  await turn(false);
-  await page.getByText('"later"').first().waitFor();
-  expect([blocked, problems]).toEqual([[], []]);
-  await page.close();
-});
+browserTest(
+  'a page that is opened in the background loads, and catches up when it is seen',
+  async () => {
+    const { page, blocked, problems } = await openPage(browser!, edge);
+    const turn = (hidden: boolean): Promise<void> =>
+      page.evaluate((isHidden) => {
+        Object.defineProperty(document, 'hidden', { value: isHidden, configurable: true });
+        document.dispatchEvent(new Event('visibilitychange'));
+      }, hidden);
+    await page.addInitScript(
+      "Object.defineProperty(document, 'hidden', { value: true, configurable: true })",
+    );
+    await put('background', '"\u202eseen"', 'profiles');
+    await page.goto(`${edge.origin}/console#/keys/profiles/background`);
+    await page
+      .getByText(String.raw`"\u202eseen"`)
+      .first()
+      .waitFor();
+    await quiet(page);
+    await put('background', '"later"', 'profiles');
+    // It hears of the change, and does not ask while it is hidden.
+    await page.waitForTimeout(1_500);
+    expect(await page.getByText('"later"').count()).toBe(0);
+    await turn(false);
+    await page.getByText('"later"').first().waitFor();
+    expect([blocked, problems]).toEqual([[], []]);
+    await page.close();
+  },
+);
 
-test('a value that was written twice is no conflict, and stands in the list once', async () => {
-  if (!browser) return;
-  for (const value of ['"twin"', '"twin"']) await put('written twice', value);
-  const { page, close } = await open('keys/demo/written%20twice');
-  await page.getByText(/^One value, /).waitFor();
-  await page.getByRole('link', { name: /^written twice [^"]*"twin"$/ }).waitFor();
-  await close();
-});
+browserTest(
+  'a value that was written twice is no conflict, and stands in the list once',
+  async () => {
+    for (const value of ['"twin"', '"twin"']) await put('written twice', value);
+    const { page, close } = await open('keys/demo/written%20twice');
+    await page.getByText(/^One value, /).waitFor();
+    await page.getByRole('link', { name: /^written twice [^"]*"twin"$/ }).waitFor();
+    await close();
+  },
+);
 
-test('a conflict that waits is merged with one click, and no number changes', async () => {
-  if (!browser) return;
+browserTest('a conflict that waits is merged with one click, and no number changes', async () => {
   await put('cart', '{"items":["apples"],"total":9007199254740993}');
   await put('cart', '{"items":["pears"],"note":1.0}');
   const { page, close } = await open('conflicts/demo');
@@ -183,8 +188,7 @@ test('a conflict that waits is merged with one click, and no number changes', as
   await close();
 });
 
-test('conflicts come and go while the page is open', async () => {
-  if (!browser) return;
+browserTest('conflicts come and go while the page is open', async () => {
   const { page, close } = await open('conflicts/demo');
   await page.getByText('0 conflicts', { exact: true }).waitFor();
   for (const value of ['"here"', '"there"']) await put('comes', value);
@@ -205,8 +209,7 @@ test('conflicts come and go while the page is open', async () => {
   await close();
 });
 
-test('where no socket can be opened, the conflicts are looked for once', async () => {
-  if (!browser) return;
+browserTest('where no socket can be opened, the conflicts are looked for once', async () => {
   for (const value of ['1', '2']) await put('without socket', value);
   const { page, close } = await open('');
   await page.routeWebSocket('**/graphql', (socket) => socket.close());
@@ -218,35 +221,36 @@ test('where no socket can be opened, the conflicts are looked for once', async (
   await close();
 });
 
-test('an operator changes a limit, and what another one has set meanwhile stays', async () => {
-  if (!browser) return;
-  await send(
-    edge,
-    'mutation { createTenant(input: { name: "shop", quota: { keys: 10, valueBytes: 500 } }) { name } }',
-  );
-  const { page, close } = await open('tenants/shop');
-  await page.getByRole('button', { name: 'Change the limits' }).click();
-  await page.getByLabel('Keys', { exact: true }).fill('');
-  await page.getByLabel('Requests a second').fill('250');
-  await page.getByLabel('LINEARIZABLE').uncheck();
-  await send(
-    edge,
-    'mutation { updateTenant(name: "shop", input: { quota: { keys: 10, valueBytes: 500, sockets: 7 } }) { name } }',
-  );
-  await page.getByRole('button', { name: 'Save the limits' }).click();
-  await page.getByText('of 250').waitFor();
-  const fields = 'keys valueBytes sockets requestsPerSecond weight allowedLevels';
-  const { data } = await send(edge, `{ tenants { name quota { ${fields} } } }`);
-  const { tenants } = data as never as { tenants: { name: string; quota: unknown }[] };
-  expect(tenants.find(({ name }) => name === 'shop')?.quota).toEqual({
-    ...{ keys: null, valueBytes: 500, sockets: 7, requestsPerSecond: 250, weight: null },
-    allowedLevels: ['ONE', 'READ_YOUR_WRITES', 'SESSION', 'CAUSAL', 'QUORUM', 'ALL'],
-  });
-  await close();
-});
+browserTest(
+  'an operator changes a limit, and what another one has set meanwhile stays',
+  async () => {
+    await send(
+      edge,
+      'mutation { createTenant(input: { name: "shop", quota: { keys: 10, valueBytes: 500 } }) { name } }',
+    );
+    const { page, close } = await open('tenants/shop');
+    await page.getByRole('button', { name: 'Change the limits' }).click();
+    await page.getByLabel('Keys', { exact: true }).fill('');
+    await page.getByLabel('Requests a second').fill('250');
+    await page.getByLabel('LINEARIZABLE').uncheck();
+    await send(
+      edge,
+      'mutation { updateTenant(name: "shop", input: { quota: { keys: 10, valueBytes: 500, sockets: 7 } }) { name } }',
+    );
+    await page.getByRole('button', { name: 'Save the limits' }).click();
+    await page.getByText('of 250').waitFor();
+    const fields = 'keys valueBytes sockets requestsPerSecond weight allowedLevels';
+    const { data } = await send(edge, `{ tenants { name quota { ${fields} } } }`);
+    const { tenants } = data as never as { tenants: { name: string; quota: unknown }[] };
+    expect(tenants.find(({ name }) => name === 'shop')?.quota).toEqual({
+      ...{ keys: null, valueBytes: 500, sockets: 7, requestsPerSecond: 250, weight: null },
+      allowedLevels: ['ONE', 'READ_YOUR_WRITES', 'SESSION', 'CAUSAL', 'QUORUM', 'ALL'],
+    });
+    await close();
+  },
+);
 
-test('the ring shows the ranges of a keyspace that is cut by its keys', async () => {
-  if (!browser) return;
+browserTest('the ring shows the ranges of a keyspace that is cut by its keys', async () => {
   await send(
     edge,
     'mutation { createKeyspace(input: { name: "orders", partitioner: RANGE, splitKeys: ["m"] }) { id } }',
@@ -259,29 +263,31 @@ test('the ring shows the ranges of a keyspace that is cut by its keys', async ()
   await close();
 });
 
-test('a credential is asked for where it is needed, and the menu has what its role may use', async () => {
-  if (!browser) return;
-  const made = await send(
-    edge,
-    'mutation { createApiKey(tenant: "demo", role: READER) { secret } }',
-  );
-  const { secret } = (made.data as never as { createApiKey: { secret: string } }).createApiKey;
-  const { page, close } = await open('');
-  await page.evaluate(() => sessionStorage.setItem('quorate.credential', 'qk_nothing'));
-  await page.reload();
-  await page.getByRole('alert').waitFor();
-  await page.getByLabel('API key or token').fill(secret);
-  await page.keyboard.press('Enter');
-  await page.getByRole('navigation').waitFor();
-  expect(await page.getByRole('navigation').getByRole('link').allInnerTexts()).toEqual([
-    'Keys',
-    'Conflicts',
-    'Tenants',
-  ]);
-  await page.getByRole('button', { name: 'Sign out' }).click();
-  await page.getByLabel('API key or token').waitFor();
-  await close();
-});
+browserTest(
+  'a credential is asked for where it is needed, and the menu has what its role may use',
+  async () => {
+    const made = await send(
+      edge,
+      'mutation { createApiKey(tenant: "demo", role: READER) { secret } }',
+    );
+    const { secret } = (made.data as never as { createApiKey: { secret: string } }).createApiKey;
+    const { page, close } = await open('');
+    await page.evaluate(() => sessionStorage.setItem('quorate.credential', 'qk_nothing'));
+    await page.reload();
+    await page.getByRole('alert').waitFor();
+    await page.getByLabel('API key or token').fill(secret);
+    await page.keyboard.press('Enter');
+    await page.getByRole('navigation').waitFor();
+    expect(await page.getByRole('navigation').getByRole('link').allInnerTexts()).toEqual([
+      'Keys',
+      'Conflicts',
+      'Tenants',
+    ]);
+    await page.getByRole('button', { name: 'Sign out' }).click();
+    await page.getByLabel('API key or token').waitFor();
+    await close();
+  },
+);
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
@@ -297,40 +303,42 @@ async function barriers(page: Page, rules?: readonly string[]): Promise<string[]
   }, rules);
 }
 
-test('no page has a barrier that axe finds, on a wide screen and in the dark on a narrow one', async () => {
-  if (!browser) return;
-  const { page, close } = await open('cluster');
-  const found: string[] = [];
-  for (const [width, colorScheme, rules] of [
-    [1400, 'light'],
-    [390, 'dark', ['color-contrast']],
-  ] as const) {
-    await page.setViewportSize({ width, height: 900 });
-    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
-    for (const path of [
-      'cluster',
-      'keys/demo',
-      'keys/demo/cart',
-      'conflicts/demo',
-      'write/demo',
-      'tenants/demo',
-      'audit',
-    ]) {
-      await page.goto(`${edge.origin}/console#/${path}`);
-      await page.locator('main [aria-busy=true]').waitFor({ state: 'detached' });
-      found.push(...(await barriers(page, rules)).map((line) => `${path}, ${width}: ${line}`));
-      const beyond = await pixelsBeyond(page);
-      if (beyond > 0) found.push(`${path}, ${width}: is ${beyond} pixels too wide`);
+browserTest(
+  'no page has a barrier that axe finds, on a wide screen and in the dark on a narrow one',
+  async () => {
+    const { page, close } = await open('cluster');
+    const found: string[] = [];
+    for (const [width, colorScheme, rules] of [
+      [1400, 'light'],
+      [390, 'dark', ['color-contrast']],
+    ] as const) {
+      await page.setViewportSize({ width, height: 900 });
+      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+      for (const path of [
+        'cluster',
+        'keys/demo',
+        'keys/demo/cart',
+        'conflicts/demo',
+        'write/demo',
+        'tenants/demo',
+        'audit',
+      ]) {
+        await page.goto(`${edge.origin}/console#/${path}`);
+        await page.locator('main [aria-busy=true]').waitFor({ state: 'detached' });
+        found.push(...(await barriers(page, rules)).map((line) => `${path}, ${width}: ${line}`));
+        const beyond = await pixelsBeyond(page);
+        if (beyond > 0) found.push(`${path}, ${width}: is ${beyond} pixels too wide`);
+      }
     }
-  }
-  expect(found).toEqual([]);
-  await page.evaluate(() => document.querySelector('nav')!.append(document.createElement('img')));
-  expect((await barriers(page)).join()).toContain('image-alt'); // the control
-  await close();
-}, 180_000);
+    expect(found).toEqual([]);
+    await page.evaluate(() => document.querySelector('nav')!.append(document.createElement('img')));
+    expect((await barriers(page)).join()).toContain('image-alt'); // the control
+    await close();
+  },
+  180_000,
+);
 
-test('a replica that stops is named', async () => {
-  if (!browser) return;
+browserTest('a replica that stops is named', async () => {
   const { page, close } = await open('cluster');
   await page.getByRole('heading', { name: 'All 3 replicas answer' }).waitFor();
   await edge.cluster.kill('replica-2');

@@ -34,6 +34,19 @@ export const credential = {
   onRefused: (listener: () => void): void => void (onRefused = listener),
 };
 
+let clockOffsetMs = 0;
+
+/** The time by the gateway's clock, to within about two seconds, even if the browser's clock is wrong. */
+export function gatewayNowMs(): number {
+  return Date.now() + clockOffsetMs;
+}
+
+function noteClock({ headers }: Response): void {
+  // The header has whole seconds, so a small difference says nothing.
+  const offsetMs = Date.parse(headers.get('date') ?? '') + 500 - Date.now();
+  if (!Number.isNaN(offsetMs)) clockOffsetMs = Math.abs(offsetMs) > 2000 ? offsetMs : 0;
+}
+
 const patienceMs = 35_000;
 
 /** Sends one operation with the caller's credential. Errors: RequestError. */
@@ -54,6 +67,7 @@ export async function ask<Data, Variables extends Readonly<Record<string, unknow
   }).catch((error: unknown) => {
     throw unreachable(error);
   });
+  noteClock(response);
   const { data, errors } = await answerOf<Data>(response);
   const [first] = errors ?? [];
   if (first) {

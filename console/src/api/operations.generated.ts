@@ -29,6 +29,15 @@ export type ConsistencyLevel =
   /** ONE, but never older than what this session read or wrote, nor than what the versions that it reads depend on. */
   | 'SESSION';
 
+/** What must hold for `compareAndSet` to write. Exactly one of the three. */
+export type Expectation =
+  {   /** true: the key does not exist. false: it does. */
+  readonly absent: boolean; readonly context?: never; readonly value?: never; }
+  |  { readonly absent?: never;   /** Nothing has been written since this was read. */
+  readonly context: string; readonly value?: never; }
+  |  { readonly absent?: never; readonly context?: never;   /** The key has this value, in each of its live versions: white space and the order of members do not matter, and numbers are equal by value: `10.0` is `10`. */
+  readonly value: string; };
+
 /** How keys are spread over partitions. */
 export type Partitioner =
   /** Consistent hashing: adding a replica moves about its share of the keys. */
@@ -152,7 +161,7 @@ export type AuditQuery = { readonly auditLog: { readonly nodes: ReadonlyArray<{ 
 export type ClusterQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly replicas: ReadonlyArray<{ readonly id: string, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
+export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
 
 export type RangesQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -215,7 +224,14 @@ export type HistoryQuery = { readonly history: { readonly complete: boolean, rea
 export type KeyspacesQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type KeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number }> };
+export type KeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null }> };
+
+export type PolicyQueryVariables = Exact<{
+  keyspace: string;
+}>;
+
+
+export type PolicyQuery = { readonly keyspace: { readonly conflicts: ConflictPolicy, readonly minimumReadLevel: ConsistencyLevel } | null };
 
 export type RangeQueryVariables = Exact<{
   keyspace: string;
@@ -242,9 +258,9 @@ export type KeyQueryVariables = Exact<{
 }>;
 
 
-export type KeyQuery = { readonly get: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type KeyQuery = { readonly get: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
-export type StateFragment = { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly json: string | null }> };
+export type StateFragment = { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> };
 
 export type ReceiptFragment = { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> };
 
@@ -261,22 +277,38 @@ export type PutMutationVariables = Exact<{
   key: string;
   json: string;
   context?: string | null | undefined;
-  consistency?: ConsistencyLevel | null | undefined;
+  consistency: ConsistencyLevel;
   ttlSeconds?: number | null | undefined;
+  keepExpiry?: boolean | null | undefined;
+  idempotencyKey?: string | null | undefined;
 }>;
 
 
-export type PutMutation = { readonly put: { readonly entry: { readonly current: { readonly inConflict: boolean } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type PutMutation = { readonly put: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+
+export type CompareAndSetMutationVariables = Exact<{
+  keyspace: string;
+  key: string;
+  json?: string | null | undefined;
+  expect: Expectation;
+  ttlSeconds?: number | null | undefined;
+  keepExpiry?: boolean | null | undefined;
+  idempotencyKey?: string | null | undefined;
+}>;
+
+
+export type CompareAndSetMutation = { readonly compareAndSet: { readonly applied: boolean, readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type DeleteMutationVariables = Exact<{
   keyspace: string;
   key: string;
   context?: string | null | undefined;
-  consistency?: ConsistencyLevel | null | undefined;
+  consistency: ConsistencyLevel;
+  idempotencyKey?: string | null | undefined;
 }>;
 
 
-export type DeleteMutation = { readonly delete: { readonly entry: { readonly current: { readonly inConflict: boolean } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type DeleteMutation = { readonly delete: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type ChangesSubscriptionVariables = Exact<{
   keyspace: string;
@@ -415,6 +447,7 @@ export const StateFragmentDoc = new TypedDocumentString(`
   siblings {
     dot
     writtenAt
+    expiresAt
     json: value
   }
 }
@@ -513,6 +546,7 @@ export const ClusterDocument = new TypedDocumentString(`
   cluster {
     epoch
     partitions
+    clockSkewMs
     replicas {
       id
       zone
@@ -527,6 +561,7 @@ export const ClusterDocument = new TypedDocumentString(`
       slow
       readLatencyP50Ms
       readLatencyP99Ms
+      clockSkewMs
     }
   }
   topologyChange {
@@ -689,9 +724,18 @@ export const KeyspacesDocument = new TypedDocumentString(`
     minimumReadLevel
     minimumWriteLevel
     maxValueBytes
+    defaultTtlSeconds
   }
 }
     `) as unknown as TypedDocumentString<KeyspacesQuery, KeyspacesQueryVariables>;
+export const PolicyDocument = new TypedDocumentString(`
+    query Policy($keyspace: String!) {
+  keyspace(name: $keyspace) {
+    conflicts
+    minimumReadLevel
+  }
+}
+    `) as unknown as TypedDocumentString<PolicyQuery, PolicyQueryVariables>;
 export const RangeDocument = new TypedDocumentString(`
     query Range($keyspace: String!, $prefix: String, $first: Int!, $after: Cursor) {
   range(keyspace: $keyspace, prefix: $prefix, first: $first, after: $after) {
@@ -751,6 +795,7 @@ export const KeyDocument = new TypedDocumentString(`
   siblings {
     dot
     writtenAt
+    expiresAt
     json: value
   }
 }
@@ -796,7 +841,7 @@ export const CopiesDocument = new TypedDocumentString(`
 }
     `) as unknown as TypedDocumentString<CopiesQuery, CopiesQueryVariables>;
 export const PutDocument = new TypedDocumentString(`
-    mutation Put($keyspace: String!, $key: String!, $json: JSON!, $context: CausalContext, $consistency: ConsistencyLevel, $ttlSeconds: Int) {
+    mutation Put($keyspace: String!, $key: String!, $json: JSON!, $context: CausalContext, $consistency: ConsistencyLevel!, $ttlSeconds: Int, $keepExpiry: Boolean, $idempotencyKey: String) {
   put(
     keyspace: $keyspace
     key: $key
@@ -804,10 +849,12 @@ export const PutDocument = new TypedDocumentString(`
     context: $context
     consistency: $consistency
     ttlSeconds: $ttlSeconds
+    keepExpiry: $keepExpiry
+    idempotencyKey: $idempotencyKey
   ) {
     entry {
       current {
-        inConflict
+        ...State
       }
     }
     receipt {
@@ -815,7 +862,21 @@ export const PutDocument = new TypedDocumentString(`
     }
   }
 }
-    fragment Receipt on Receipt {
+    fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}
+fragment Receipt on Receipt {
   level
   replicationFactor
   required
@@ -835,17 +896,21 @@ export const PutDocument = new TypedDocumentString(`
     reason
   }
 }`) as unknown as TypedDocumentString<PutMutation, PutMutationVariables>;
-export const DeleteDocument = new TypedDocumentString(`
-    mutation Delete($keyspace: String!, $key: String!, $context: CausalContext, $consistency: ConsistencyLevel) {
-  delete(
+export const CompareAndSetDocument = new TypedDocumentString(`
+    mutation CompareAndSet($keyspace: String!, $key: String!, $json: JSON, $expect: Expectation!, $ttlSeconds: Int, $keepExpiry: Boolean, $idempotencyKey: String) {
+  compareAndSet(
     keyspace: $keyspace
     key: $key
-    context: $context
-    consistency: $consistency
+    value: $json
+    expect: $expect
+    ttlSeconds: $ttlSeconds
+    keepExpiry: $keepExpiry
+    idempotencyKey: $idempotencyKey
   ) {
+    applied
     entry {
       current {
-        inConflict
+        ...State
       }
     }
     receipt {
@@ -853,7 +918,74 @@ export const DeleteDocument = new TypedDocumentString(`
     }
   }
 }
-    fragment Receipt on Receipt {
+    fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}
+fragment Receipt on Receipt {
+  level
+  replicationFactor
+  required
+  answered
+  stale
+  repaired
+  hinted
+  overlapping
+  leader
+  elapsedMs
+  replicas {
+    replica
+    zone
+    role
+    status
+    elapsedMs
+    reason
+  }
+}`) as unknown as TypedDocumentString<CompareAndSetMutation, CompareAndSetMutationVariables>;
+export const DeleteDocument = new TypedDocumentString(`
+    mutation Delete($keyspace: String!, $key: String!, $context: CausalContext, $consistency: ConsistencyLevel!, $idempotencyKey: String) {
+  delete(
+    keyspace: $keyspace
+    key: $key
+    context: $context
+    consistency: $consistency
+    idempotencyKey: $idempotencyKey
+  ) {
+    entry {
+      current {
+        ...State
+      }
+    }
+    receipt {
+      ...Receipt
+    }
+  }
+}
+    fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}
+fragment Receipt on Receipt {
   level
   replicationFactor
   required

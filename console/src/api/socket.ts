@@ -32,8 +32,17 @@ export function subscribe<Data, Variables extends Readonly<Record<string, unknow
   const client = socket();
   const forget = connected && client.on('connected', connected);
   const request = { query: document.toString(), variables };
-  const stop = client.subscribe<Data>(request, { next, error, complete: () => undefined });
+  let isStopped = false;
+  const stop = client.subscribe<Data>(request, {
+    next,
+    error,
+    // The gateway ends a subscription only after an error, such as a dropped keyspace.
+    complete() {
+      if (!isStopped) error(new Error('The gateway has ended the subscription'));
+    },
+  });
   return () => {
+    isStopped = true;
     forget?.();
     stop();
   };

@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { ChangesDocument, type ChangesSubscriptionVariables } from './operations.generated.ts';
 import { subscribe } from './socket.ts';
 
@@ -12,7 +12,9 @@ export function useChanges(variables: ChangesSubscriptionVariables, onChange: ()
   const listener = useRef(onChange);
   listener.current = onChange;
   const name = JSON.stringify(variables);
+  const [round, setRound] = useState(0);
   useEffect(() => {
+    let hasEnded = false;
     let timer: number | undefined;
     const tell = (): void => {
       timer = undefined;
@@ -23,15 +25,20 @@ export function useChanges(variables: ChangesSubscriptionVariables, onChange: ()
         if (!data || data.changes.__typename === 'FeedBookmark') return;
         timer ??= window.setTimeout(tell, pauseMs);
       },
-      error: () => undefined, // `again` looks all the same
+      error: () => {
+        hasEnded = true;
+        // Reading again shows the cause, such as a dropped keyspace.
+        timer ??= window.setTimeout(tell, pauseMs);
+      },
     });
     const again = window.setInterval(() => {
       if (!document.hidden) listener.current();
+      if (hasEnded) setRound((before) => before + 1);
     }, patienceMs);
     return () => {
       stop();
       window.clearTimeout(timer);
       window.clearInterval(again);
     };
-  }, [name]);
+  }, [name, round]);
 }

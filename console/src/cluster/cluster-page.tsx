@@ -8,6 +8,7 @@ import {
 import { useAnswer } from '../api/use-answer.ts';
 import { Failure } from '../parts/failure.tsx';
 import { listed } from '../parts/format.ts';
+import { ClockWarning, Skew } from './clocks.tsx';
 import { Move } from './move.tsx';
 import { Ranges } from './ranges.tsx';
 import { latenciesKept, ReplicaTable } from './replica-table.tsx';
@@ -33,8 +34,10 @@ export function ClusterPage() {
       <div class="headline">
         <h1>{inShort(cluster)}</h1>
         <p class="aside">
-          Topology {cluster.epoch}, as the gateway sees it that answers this page.
+          Topology {cluster.epoch}, as the gateway sees it that answers this page. Its clock skew:{' '}
+          <Skew ms={cluster.clockSkewMs} />
         </p>
+        <ClockWarning {...cluster} />
       </div>
       {error && <Failure error={error} />}
       {topologyChange && <Move move={topologyChange} onChanged={again} />}

@@ -7,6 +7,7 @@ import { useAnswer } from '../api/use-answer.ts';
 import { count, duration } from '../parts/format.ts';
 import { ReplicaName } from '../parts/replica.tsx';
 import { Table, type Column } from '../parts/table.tsx';
+import { Skew } from './clocks.tsx';
 import { Spark } from './spark.tsx';
 
 export type Replica = ClusterQuery['cluster']['replicas'][number];
@@ -56,6 +57,7 @@ export function ReplicaTable({ replicas, latencies, onPoint }: ReplicaTableProps
       isNumber: true,
       cell: ({ lagMs }) => (lagMs === 0 ? '–' : duration(lagMs)),
     },
+    { title: 'Clock', isNumber: true, cell: ({ clockSkewMs }) => <Skew ms={clockSkewMs} /> },
     {
       title: 'Partitions',
       isNumber: true,

@@ -6,6 +6,7 @@ import {
   type ReceiptFragment,
 } from '../api/operations.generated.ts';
 import { useAnswer } from '../api/use-answer.ts';
+import type { Keyspace } from '../keys/keys-page.tsx';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
 import { Versions } from '../keys/versions.tsx';
 import { Failure } from '../parts/failure.tsx';
@@ -47,11 +48,7 @@ export function ConflictsPage({ caller, route }: PageProps) {
             onChange={(name) => goTo(linkTo(['conflicts', name]))}
           />
           {keyspace.conflicts === 'SIBLINGS' ? (
-            <Waiting
-              key={keyspace.name}
-              keyspace={keyspace.name}
-              mayWrite={may(caller, 'WRITER')}
-            />
+            <Waiting key={keyspace.name} keyspace={keyspace} mayWrite={may(caller, 'WRITER')} />
           ) : (
             <div class="empty">
               <h2>No conflict can wait here</h2>
@@ -70,12 +67,12 @@ const whyNone: Readonly<Record<Exclude<ConflictPolicy, 'SIBLINGS'>, string>> = {
 };
 
 interface WaitingProps {
-  readonly keyspace: string;
+  readonly keyspace: Keyspace;
   readonly mayWrite: boolean;
 }
 
 function Waiting({ keyspace, mayWrite }: WaitingProps) {
-  const { shown, count, state, error, goOn } = useConflicts(keyspace);
+  const { shown, count, state, error, goOn } = useConflicts(keyspace.name);
   return (
     <section class="waiting" aria-busy={state === 'looking'}>
       <p role="status">
@@ -86,10 +83,12 @@ function Waiting({ keyspace, mayWrite }: WaitingProps) {
       {state === 'done' && shown.length === 0 && (
         <div class="empty">
           <h2>Nothing waits</h2>
-          <p>
-            To see a conflict, <a href={linkTo(['write', keyspace])}>write</a> one key twice: the
-            page “Write” replaces nothing that it has not read.
-          </p>
+          {keyspace.minimumWriteLevel !== 'LINEARIZABLE' && (
+            <p>
+              To see a conflict, <a href={linkTo(['write', keyspace.name])}>write</a> one key twice
+              at a level below LINEARIZABLE.
+            </p>
+          )}
         </div>
       )}
       <ul>
@@ -108,7 +107,7 @@ function Waiting({ keyspace, mayWrite }: WaitingProps) {
 
 function Conflict({ keyspace, mayWrite, listed }: WaitingProps & { readonly listed: Listed }) {
   const { key: name, changes } = listed;
-  const { data, error, again } = useAnswer(KeyDocument, { keyspace, key: name });
+  const { data, error, again } = useAnswer(KeyDocument, { keyspace: keyspace.name, key: name });
   const [receipt, setReceipt] = useState<ReceiptFragment>();
   const known = useRef(changes);
   useEffect(() => {
@@ -119,15 +118,15 @@ function Conflict({ keyspace, mayWrite, listed }: WaitingProps & { readonly list
   return (
     <li>
       <h2 class="mono">
-        <a href={linkTo(['keys', keyspace, name])}>
+        <a href={linkTo(['keys', keyspace.name, name])}>
           <Text>{name}</Text>
         </a>
       </h2>
       {error && <Failure error={error} onAgain={again} />}
-      {state?.inConflict && (
+      {state && (
         <Versions
           {...{ keyspace, name, state, mayWrite }}
-          onWritten={(given) => {
+          onDone={(given) => {
             setReceipt(given);
             again();
           }}

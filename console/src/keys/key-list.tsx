@@ -106,7 +106,6 @@ function Prefix({ value, onChange }: PrefixProps) {
         autocomplete="off"
         spellcheck={false}
         value={value}
-        placeholder="any"
         onInput={({ currentTarget }) => onChange(currentTarget.value)}
       />
     </label>

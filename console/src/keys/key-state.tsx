@@ -1,14 +1,11 @@
 import { useState } from 'preact/hooks';
-import { ask } from '../api/client.ts';
-import {
-  DeleteDocument,
-  type ReceiptFragment,
-  type StateFragment,
-} from '../api/operations.generated.ts';
-import { Failure } from '../parts/failure.tsx';
+import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
 import { Sure } from '../parts/sure.tsx';
+import { RaceWarning } from '../write/concurrent-writes.tsx';
+import { guardOf } from '../write/guard.ts';
 import { Receipt } from '../write/receipt.tsx';
-import { useAct } from '../write/use-act.ts';
+import { useWrite } from '../write/use-write.ts';
+import { WriteFailure } from '../write/write-failure.tsx';
 import { WriteForm } from '../write/write-form.tsx';
 import type { Keyspace } from './keys-page.tsx';
 import { layOut } from './lay-out.ts';
@@ -21,46 +18,86 @@ interface KeyStateProps {
   readonly name: string;
   readonly state: StateFragment;
   readonly mayWrite: boolean;
-  readonly onWritten: () => void;
+  /** Called when `state` is known to be out of date. */
+  readonly onChanged: () => void;
 }
 
 /** The value, or the versions in conflict, and what can be done with them. */
-export function KeyState({ keyspace, name, state, mayWrite, onWritten }: KeyStateProps) {
-  // What the writer began with: a write must replace nothing that came after it.
+export function KeyState({ keyspace, name, state, mayWrite, onChanged }: KeyStateProps) {
+  // The state that the editor was opened with.
   const [edited, setEdited] = useState<StateFragment>();
   const [receipt, setReceipt] = useState<ReceiptFragment>();
-  const { context, siblings, exists, inConflict } = state;
-  const written = (given: ReceiptFragment): void => {
+  const { siblings, exists, inConflict } = state;
+  const done = (given: ReceiptFragment | undefined): void => {
     setReceipt(given);
-    setEdited(undefined);
-    onWritten();
+    if (given) setEdited(undefined);
+    onChanged();
   };
-  const remove = useAct(async () => {
-    const answer = await ask(DeleteDocument, { keyspace: keyspace.name, key: name, context });
-    written(answer.delete.receipt);
-  });
+  const deletion = useDeletion({ keyspace, name, state }, done);
   const [only = null] = siblings.map(({ json }) => json);
   return (
     <>
-      {inConflict && (
-        <Versions {...{ name, state, mayWrite }} keyspace={keyspace.name} onWritten={written} />
-      )}
+      <Versions {...{ keyspace, name, state, mayWrite }} onDone={done} />
       {exists && !inConflict && !edited && <Value json={only} />}
-      {edited && <Editor {...{ keyspace, name, edited, state }} onWritten={written} />}
+      {edited && (
+        <WriteForm
+          {...{ keyspace, name, state }}
+          value={proposalOf(edited)}
+          submit={edited.exists ? 'Replace what was there' : 'Write it'}
+          onWritten={(written) => done(written.receipt)}
+        />
+      )}
       {mayWrite && (
         <p class="actions">
           <button type="button" onClick={() => setEdited(edited ? undefined : state)}>
             {edited ? 'Close the editor' : editText(state)}
           </button>
-          {exists && !edited && (
-            <Sure label="Delete" yes="Delete it" onYes={() => void remove.run()} />
-          )}
+          {exists && !edited && deletion.button}
         </p>
       )}
-      {remove.error && <Failure error={remove.error} />}
+      {!edited && deletion.messages}
       <div aria-live="polite">{receipt && <Receipt receipt={receipt} side="write" />}</div>
     </>
   );
+}
+
+/** The delete button and its messages. It deletes what was shown at the first click, even if the page has updated since. */
+function useDeletion(
+  { keyspace, name: key, state }: Pick<KeyStateProps, 'keyspace' | 'name' | 'state'>,
+  onDone: (receipt: ReceiptFragment | undefined) => void,
+) {
+  const [shown, setShown] = useState<StateFragment>();
+  const [survivor, setSurvivor] = useState<string>();
+  const writing = useWrite((result) => {
+    const isWritten = result.kind === 'written';
+    setSurvivor(isWritten && result.current.exists ? result.current.revision : undefined);
+    onDone(isWritten ? result.receipt : undefined);
+  });
+  const level = keyspace.defaultWriteLevel;
+  const remove = (): void => {
+    writing.run({ keyspace: keyspace.name, key, json: null, shown: shown ?? state, level });
+    setShown(undefined);
+  };
+  const button = (
+    <Sure
+      label="Delete"
+      yes="Delete it"
+      disabled={writing.isRunning}
+      onAsking={(isAsking) => setShown(isAsking ? state : undefined)}
+      onYes={remove}
+    />
+  );
+  const guard = guardOf(keyspace.conflicts, level);
+  const messages = (
+    <>
+      {shown && state.exists && guard === 'check-key' && <RaceWarning guard={guard} />}
+      {survivor === state.revision && (
+        <p role="status">Someone wrote to the key meanwhile, and that write was not deleted.</p>
+      )}
+      <WriteFailure writing={writing} conflicts={keyspace.conflicts} />
+    </>
+  );
+  return { button, messages };
 }
 
 function editText({ exists, inConflict }: StateFragment): string {
@@ -68,34 +105,9 @@ function editText({ exists, inConflict }: StateFragment): string {
   return exists ? 'Edit' : 'Write a value';
 }
 
-interface EditorProps extends Pick<KeyStateProps, 'keyspace' | 'name' | 'state'> {
-  /** The state that the writer has seen. */
-  readonly edited: StateFragment;
-  readonly onWritten: (receipt: ReceiptFragment) => void;
-}
-
-function Editor({ keyspace, name, edited, state, onWritten }: EditorProps) {
-  return (
-    <>
-      {edited.revision !== state.revision && (
-        <p class="wrong" role="status">
-          The key was written meanwhile. What you write now stands beside that.
-        </p>
-      )}
-      <WriteForm
-        keyspace={keyspace}
-        name={name}
-        value={proposalOf(edited)}
-        context={edited.context}
-        submit={edited.exists ? 'Replace what was there' : 'Write it'}
-        onWritten={({ receipt }) => onWritten(receipt)}
-      />
-    </>
-  );
-}
-
-/** What the writer begins with: of several versions all that they say. */
-function proposalOf({ siblings }: StateFragment): string {
-  const texts = siblings.flatMap(({ json }) => json ?? []);
+/** The editor's first text: the value, or a merge of the versions in conflict. */
+function proposalOf({ siblings, inConflict }: StateFragment): string {
+  // In a MERGE keyspace the first sibling is the document, and the others are writes that lost.
+  const texts = siblings.slice(0, inConflict ? undefined : 1).flatMap(({ json }) => json ?? []);
   return texts.length === 0 ? '' : layOut(mergeJson(texts));
 }

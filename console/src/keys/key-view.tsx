@@ -51,7 +51,7 @@ export function KeyView({ caller, keyspace, name, back }: KeyViewProps) {
           name={name}
           state={data.get.entry.current}
           mayWrite={mayWrite}
-          onWritten={refresh}
+          onChanged={refresh}
         />
       )}
       {may(caller, 'ADMIN') && (

@@ -49,13 +49,24 @@ export function KeysPage({ caller, route }: PageProps) {
   );
 }
 
+const createKeyspace = `mutation {
+  createKeyspace(
+    input: { name: "carts", strictContext: true }
+  ) { name }
+}`;
+
 function NoKeyspace() {
   return (
     <section class="empty">
       <h1>No keyspace yet</h1>
       <p>
         A keyspace holds keys, and says how many copies of each there are and what becomes of writes
-        at the same moment. An administrator makes one with <code>createKeyspace</code>.
+        at the same moment. An administrator makes one with <code>createKeyspace</code>:
+      </p>
+      <pre class="example">{createKeyspace}</pre>
+      <p>
+        With <code>strictContext</code>, a LINEARIZABLE write cannot replace a version that its
+        writer has not read.
       </p>
       <a class="button" href="/graphql">
         Open GraphiQL

@@ -36,7 +36,8 @@ function mergeObjects(newer: JsonSource, older: JsonSource): string {
   return `{${parts.join(',')}}`;
 }
 
-function partsOf({ text, span }: JsonSource): Map<string, JsonSource> {
+/** The members of an object, by name. */
+export function partsOf({ text, span }: JsonSource): Map<string, JsonSource> {
   return new Map([...members(text, span)].map(([name, at]) => [name, { text, span: at }]));
 }
 
@@ -49,6 +50,7 @@ function mergeArrays(newer: JsonSource, older: JsonSource): string {
   return `[${[...own, ...listOf(older).filter((text) => !known.has(text))].join(',')}]`;
 }
 
-function textOf({ text, span }: JsonSource): string {
+/** The exact text of a value. */
+export function textOf({ text, span }: JsonSource): string {
   return text.slice(span.start, span.end);
 }

@@ -1,47 +1,67 @@
 import { useMemo } from 'preact/hooks';
-import { ask } from '../api/client.ts';
-import {
-  PutDocument,
-  type ReceiptFragment,
-  type StateFragment,
-} from '../api/operations.generated.ts';
-import { Failure } from '../parts/failure.tsx';
+import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
 import { When } from '../parts/when.tsx';
-import { useAct } from '../write/use-act.ts';
+import { expiryOfVersion, type Expiry } from '../write/expiry.ts';
+import { useWrite } from '../write/use-write.ts';
+import { WriteFailure } from '../write/write-failure.tsx';
+import type { Keyspace } from './keys-page.tsx';
 import { mergeJson } from './merge-json.ts';
 import { Value } from './value.tsx';
 
 interface VersionsProps {
-  readonly keyspace: string;
+  readonly keyspace: Keyspace;
   readonly name: string;
-  readonly state: Pick<StateFragment, 'siblings' | 'context'>;
+  readonly state: StateFragment;
   readonly mayWrite: boolean;
-  readonly onWritten: (receipt: ReceiptFragment) => void;
+  /** The receipt is undefined if the write was refused because the key had changed. */
+  readonly onDone: (receipt: ReceiptFragment | undefined) => void;
+}
+
+/** The versions of a key in conflict, with buttons that resolve it. A failure stays visible after the conflict ends. */
+export function Versions({ keyspace, name: key, state, mayWrite, onDone }: VersionsProps) {
+  const writing = useWrite((result) =>
+    onDone(result.kind === 'written' ? result.receipt : undefined),
+  );
+  const level = keyspace.defaultWriteLevel;
+  const keep = (json: string, expiry: Expiry): void =>
+    writing.run({ keyspace: keyspace.name, key, json, shown: state, level, expiry });
+  return (
+    <>
+      {state.inConflict && (
+        <VersionList {...{ state, mayWrite }} disabled={writing.isRunning} onKeep={keep} />
+      )}
+      <WriteFailure writing={writing} conflicts={keyspace.conflicts} />
+    </>
+  );
+}
+
+interface VersionListProps extends Pick<VersionsProps, 'state' | 'mayWrite'> {
+  readonly disabled: boolean;
+  readonly onKeep: (json: string, expiry: Expiry) => void;
 }
 
 /** Versions that do not know of each other, side by side, and what they make together. */
-export function Versions({ keyspace, name, state, mayWrite, onWritten }: VersionsProps) {
-  const { siblings, context } = state;
+function VersionList({ state, mayWrite, disabled, onKeep }: VersionListProps) {
+  const { siblings } = state;
   const merged = useMemo(() => mergeJson(siblings.flatMap(({ json }) => json ?? [])), [siblings]);
-  const settle = useAct(async (json: string) => {
-    const { put } = await ask(PutDocument, { keyspace, key: name, json, context });
-    onWritten(put.receipt);
-  });
   const isOneOfThem = siblings.some(({ json }) => json === merged);
   return (
     <div class="conflict">
       <ol class="versions">
-        {siblings.map(({ dot, writtenAt, json }, place) => (
+        {siblings.map(({ dot, writtenAt, expiresAt, json }, place) => (
           <li key={dot}>
             <h3>
               {place === 0 ? 'Newest' : 'Older'}, <When at={writtenAt} />
             </h3>
             <Value json={json} />
+            {expiresAt !== null && (
+              <p class="aside">Expires {new Date(expiresAt).toLocaleString()}</p>
+            )}
             {mayWrite && json !== null && (
               <button
                 type="button"
-                disabled={settle.isRunning}
-                onClick={() => void settle.run(json)}
+                disabled={disabled}
+                onClick={() => onKeep(json, expiryOfVersion(state, expiresAt))}
               >
                 Keep this one
               </button>
@@ -56,8 +76,8 @@ export function Versions({ keyspace, name, state, mayWrite, onWritten }: Version
               <button
                 type="button"
                 class="main"
-                disabled={settle.isRunning}
-                onClick={() => void settle.run(merged)}
+                disabled={disabled}
+                onClick={() => onKeep(merged, 'keep')}
               >
                 Write the merged value
               </button>
@@ -65,7 +85,6 @@ export function Versions({ keyspace, name, state, mayWrite, onWritten }: Version
           </li>
         )}
       </ol>
-      {settle.error && <Failure error={settle.error} />}
     </div>
   );
 }

@@ -2,11 +2,13 @@ import type { RequestError } from '../api/client.ts';
 
 interface FailureProps {
   readonly error: RequestError;
+  /** Replaces the usual advice for the error's code. */
+  readonly advice?: string;
   readonly onAgain?: (() => void) | undefined;
 }
 
 /** What can be done about a failure, where its message does not say it. */
-const advice: Readonly<Record<string, string>> = {
+const usualAdvice: Readonly<Record<string, string>> = {
   UNREACHABLE:
     'Is the gateway running? The page tries again by itself where it shows live figures.',
   FORBIDDEN: 'Sign in with a key that may do it.',
@@ -22,14 +24,14 @@ const advice: Readonly<Record<string, string>> = {
 };
 
 /** Says what went wrong and what to do. */
-export function Failure({ error, onAgain }: FailureProps) {
+export function Failure({ error, advice = usualAdvice[error.code], onAgain }: FailureProps) {
   return (
     <div class="failure" role="alert">
       <p>
         <strong>{error.message}</strong>
       </p>
       <p>
-        {advice[error.code]} <code>{error.code}</code>
+        {advice} <code>{error.code}</code>
       </p>
       {onAgain && (
         <button type="button" onClick={onAgain}>

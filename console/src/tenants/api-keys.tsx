@@ -16,6 +16,7 @@ import { Table, type Column } from '../parts/table.tsx';
 import { When } from '../parts/when.tsx';
 import { may } from '../shell/may.ts';
 import { useAct } from '../write/use-act.ts';
+import { parsePatterns } from './keyspace-patterns.ts';
 
 interface ApiKeysProps {
   readonly caller: Caller;
@@ -63,7 +64,10 @@ function useKeys(tenant: string, isOperator: boolean) {
 const about: readonly Column<ApiKeyFragment>[] = [
   { title: 'Key', cell: ({ prefix }) => <code>{prefix}…</code> },
   { title: 'Role', cell: ({ role }) => role.toLowerCase() },
-  { title: 'Keyspaces', cell: ({ keyspaces }) => keyspaces?.join(', ') ?? 'all' },
+  {
+    title: 'Keyspaces',
+    cell: ({ keyspaces }) => (keyspaces ? <code>{keyspaces.join(', ')}</code> : 'every keyspace'),
+  },
   { title: 'Created', cell: ({ createdAt }) => <When at={createdAt} /> },
   { title: 'Ends', cell: endOf },
 ];
@@ -88,47 +92,62 @@ function actOf(revoke: (prefix: string) => void): Column<ApiKeyFragment> {
 
 const roles: readonly Role[] = ['READER', 'WRITER', 'ADMIN', 'OPERATOR'];
 
+const patternsHelp =
+  'Leave Keyspaces empty to allow every keyspace, or list names with commas between them. A * matches any characters.';
+
+function RoleSelect({
+  role,
+  onChange,
+}: {
+  readonly role: Role;
+  readonly onChange: (role: Role) => void;
+}) {
+  return (
+    <label>
+      Role
+      <select value={role} onChange={({ currentTarget }) => onChange(currentTarget.value as Role)}>
+        {roles.map((one) => (
+          <option key={one} value={one}>
+            {one.toLowerCase()}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
 function NewKey({ tenant, onMade }: { readonly tenant: string; readonly onMade: () => void }) {
   const [role, setRole] = useState<Role>('READER');
   const [patterns, setPatterns] = useState('');
   const [secret, setSecret] = useState<string>();
-  const make = useAct(async () => {
-    const keyspaces = patterns.split(',').flatMap((pattern) => pattern.trim() || []);
-    const limited = keyspaces.length > 0 && { keyspaces };
-    const { createApiKey } = await ask(CreateKeyDocument, { tenant, role, ...limited });
-    setSecret(createApiKey.secret);
-    onMade();
+  const parsed = parsePatterns(patterns);
+  const make = useAct(async (keyspaces: readonly string[] | undefined) => {
+    const variables = { tenant, role, ...(keyspaces && { keyspaces }) };
+    // The list is reloaded after a failure too: if only the response was lost, the key exists and should be revoked.
+    setSecret((await ask(CreateKeyDocument, variables).finally(onMade)).createApiKey.secret);
   });
   const submit = (event: Event): void => {
     event.preventDefault();
-    void make.run();
+    if ('patterns' in parsed) void make.run(parsed.patterns);
   };
   return (
     <>
       <form class="line" onSubmit={submit}>
-        <label>
-          Role
-          <select
-            value={role}
-            onChange={({ currentTarget }) => setRole(currentTarget.value as Role)}
-          >
-            {roles.map((one) => (
-              <option key={one} value={one}>
-                {one.toLowerCase()}
-              </option>
-            ))}
-          </select>
-        </label>
+        <RoleSelect role={role} onChange={setRole} />
         <label>
           Keyspaces
           <input
             value={patterns}
-            placeholder="all, or carts, shop-*"
+            aria-describedby="patterns-help"
+            aria-invalid={'problem' in parsed}
             onInput={({ currentTarget }) => setPatterns(currentTarget.value)}
           />
         </label>
         <button disabled={make.isRunning}>Make a key</button>
       </form>
+      <p id="patterns-help" class={'problem' in parsed ? 'wrong' : 'aside'} aria-live="polite">
+        {'problem' in parsed ? parsed.problem : patternsHelp}
+      </p>
       {make.error && <Failure error={make.error} />}
       <div aria-live="polite">
         {secret !== undefined && (

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { ask } from '../api/client.ts';
+import { ask, RequestError } from '../api/client.ts';
 import {
   SetQuotaDocument,
   TenantsDocument,
@@ -8,7 +8,7 @@ import {
   type UseFragment,
 } from '../api/operations.generated.ts';
 import { Failure } from '../parts/failure.tsx';
-import { bytes } from '../parts/format.ts';
+import { bytes, listed } from '../parts/format.ts';
 import { useAct } from '../write/use-act.ts';
 import { levelNames } from '../write/levels.ts';
 
@@ -40,21 +40,18 @@ interface LimitsFormProps {
 /** What a tenant may use, to be changed. */
 export function LimitsForm({ tenant: { name, quota }, onDone }: LimitsFormProps) {
   // As it was when the form was opened: the page goes on asking behind it.
-  const [before] = useState(quota);
+  const [before, setBefore] = useState(quota);
   const [typed, setTyped] = useState<Readonly<Partial<Record<Limit, string>>>>({});
-  const [levels, setLevels] = useState(before.allowedLevels);
+  const [levels, setLevels] = useState<readonly ConsistencyLevel[]>();
   const save = useAct(async () => {
-    await ask(SetQuotaDocument, {
-      name,
-      quota: withChanges(await latestOf(name, before), changed()),
-    });
+    await saveChanges(name, { before, changed: changed(), onConflict: setBefore });
     onDone();
   });
   const changed = (): QuotaInput => ({
     ...Object.fromEntries(
       Object.entries(typed).map(([limit, text]) => [limit, text === '' ? null : Number(text)]),
     ),
-    ...(String(levels) !== String(before.allowedLevels) && { allowedLevels: levels }),
+    ...(levels && { allowedLevels: levels }),
   });
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -86,7 +83,7 @@ export function LimitsForm({ tenant: { name, quota }, onDone }: LimitsFormProps)
           );
         })}
       </div>
-      <Levels chosen={levels} onChange={setLevels} />
+      <Levels chosen={levels ?? before.allowedLevels} onChange={setLevels} />
       {save.error && <Failure error={save.error} />}
       <p class="actions">
         <button class="main" disabled={save.isRunning}>
@@ -129,10 +126,28 @@ function Levels({ chosen, onChange }: LevelsProps) {
   );
 }
 
-/** A quota is replaced as a whole: what others have changed while the form was open stays. */
-async function latestOf(name: string, before: Quota): Promise<Quota> {
+interface Changes {
+  /** The quota that the form showed. */
+  readonly before: Quota;
+  readonly changed: QuotaInput;
+  readonly onConflict: (latest: Quota) => void;
+}
+
+/** A quota is replaced as a whole, so the changes are applied to the latest one. Refuses if someone changed the same limit. */
+async function saveChanges(name: string, { before, changed, onConflict }: Changes): Promise<void> {
   const { tenants } = await ask(TenantsDocument, {});
-  return tenants.find((tenant) => tenant.name === name)?.quota ?? before;
+  const latest = tenants.find((tenant) => tenant.name === name)?.quota ?? before;
+  const conflicts = [...limits, ['Levels', 'allowedLevels'] as const].flatMap(([title, limit]) => {
+    const [was, is, wanted] = [before, latest, changed].map((quota) => String(quota[limit]));
+    if (!(limit in changed) || is === was || is === wanted) return [];
+    return `“${title}” to ${String(latest[limit] ?? 'no limit')}`;
+  });
+  if (conflicts.length > 0) {
+    onConflict(latest);
+    const message = `Nothing was saved: someone has set ${listed.format(conflicts)} meanwhile. Save again to replace that.`;
+    throw new RequestError('CONFLICT', message);
+  }
+  await ask(SetQuotaDocument, { name, quota: withChanges(latest, changed) });
 }
 
 function withChanges(quota: Quota, changed: QuotaInput): QuotaInput {

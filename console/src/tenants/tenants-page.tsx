@@ -109,7 +109,6 @@ function AllTenants({ caller, tenants, onMade }: AllTenantsProps) {
             autocomplete="off"
             spellcheck={false}
             value={name}
-            placeholder="name"
             onInput={({ currentTarget }) => setName(currentTarget.value)}
           />
         </label>

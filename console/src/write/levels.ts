@@ -18,6 +18,11 @@ const levels: readonly {
 
 export const levelNames = levels.map(({ name }) => name);
 
+/** Whether a write at this level waits for a single replica. */
+export function waitsForOne(level: ConsistencyLevel): boolean {
+  return levelNames.indexOf(level) < levelNames.indexOf('QUORUM');
+}
+
 /** The levels that a keyspace serves, with what each waits for. */
 export function levelsFor(
   { minimumReadLevel, minimumWriteLevel, conflicts }: Keyspace,

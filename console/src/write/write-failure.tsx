@@ -1,13 +1,43 @@
 import { useState } from 'preact/hooks';
 import { ask, type RequestError } from '../api/client.ts';
-import { ResolveWriteDocument, type WriteResolution } from '../api/operations.generated.ts';
+import {
+  ResolveWriteDocument,
+  type ConflictPolicy,
+  type WriteResolution,
+} from '../api/operations.generated.ts';
 import { Failure } from '../parts/failure.tsx';
+import { isUncertain, type Write } from './key-writer.ts';
 import { useAct } from './use-act.ts';
+import type { Writing } from './use-write.ts';
 
 interface WriteFailureProps {
+  readonly writing: Writing;
+  readonly conflicts: ConflictPolicy;
+}
+
+/** Reports why the latest write was refused or failed; renders nothing otherwise. */
+export function WriteFailure({ writing, conflicts }: WriteFailureProps) {
+  const { error, refusal, sent, reset } = writing;
+  if (refusal)
+    return (
+      <p class="wrong" role="alert">
+        {refusal.isUncertain
+          ? 'The key has changed, so the write was not repeated. Its first attempt may have been applied.'
+          : 'Nothing was changed: the key has a version that you had not seen.'}
+      </p>
+    );
+  if (!error || !sent) return null;
+  if (!isUncertain(error)) return <Failure error={error} />;
+  // `resolveWrite` refuses in MERGE keyspaces.
+  const writeId = conflicts === 'MERGE' ? undefined : error.details['writeId'];
+  return <UncertainWrite {...{ error, sent, writeId }} onNever={reset} />;
+}
+
+interface UncertainWriteProps {
   readonly error: RequestError;
-  readonly keyspace: string;
-  readonly name: string;
+  readonly sent: Write;
+  readonly writeId: unknown;
+  readonly onNever: () => void;
 }
 
 const became: Readonly<Record<WriteResolution, string>> = {
@@ -16,24 +46,24 @@ const became: Readonly<Record<WriteResolution, string>> = {
   NEVER: 'It is not written, and never will be. You can write it again.',
 };
 
-/** A write that failed; where it may have been written all the same, the reader can have that settled. */
-export function WriteFailure({ error, keyspace, name: key }: WriteFailureProps) {
-  const { writeId } = error.details;
+function UncertainWrite({ error, sent, writeId, onNever }: UncertainWriteProps) {
+  const { keyspace, key, withoutRetry } = sent;
   const [resolution, setResolution] = useState<WriteResolution>();
-  const settle = useAct(async () => {
-    const { resolveWrite } = await ask(ResolveWriteDocument, {
-      keyspace,
-      key,
-      writeId: String(writeId),
-    });
+  const settle = useAct(async (id: string) => {
+    const { resolveWrite } = await ask(ResolveWriteDocument, { keyspace, key, writeId: id });
+    if (resolveWrite === 'NEVER') onNever();
     setResolution(resolveWrite);
   });
   if (resolution !== undefined) return <p role="status">{became[resolution]}</p>;
+  const advice = withoutRetry
+    ? 'The write may have been applied. Read the key before you send it again.'
+    : 'The write may have been applied. You can send it again unchanged: it is applied only once.';
   return (
     <>
-      <Failure error={settle.error ?? error} />
+      <Failure error={error} advice={advice} />
+      {settle.error && <Failure error={settle.error} />}
       {typeof writeId === 'string' && (
-        <button type="button" disabled={settle.isRunning} onClick={() => void settle.run()}>
+        <button type="button" disabled={settle.isRunning} onClick={() => void settle.run(writeId)}>
           {settle.isRunning ? 'Asking…' : 'Find out what became of it'}
         </button>
       )}

@@ -1,11 +1,15 @@
 import { useState } from 'preact/hooks';
-import { ask } from '../api/client.ts';
-import { PutDocument, type ReceiptFragment } from '../api/operations.generated.ts';
+import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
 import type { Keyspace } from '../keys/keys-page.tsx';
+import { layOut } from '../keys/lay-out.ts';
+import { NewerState, RaceWarning } from './concurrent-writes.tsx';
+import { ExpiryField, expiryOf } from './expiry-field.tsx';
+import { guardOf, hasChanged } from './guard.ts';
 import { LevelSelect } from './level-select.tsx';
-import { WriteFailure } from './write-failure.tsx';
-import { useAct } from './use-act.ts';
+import { waitsForOne } from './levels.ts';
+import { useWrite } from './use-write.ts';
 import { mistakeIn, ValueField } from './value-field.tsx';
+import { WriteFailure } from './write-failure.tsx';
 
 export interface Written {
   readonly key: string;
@@ -21,36 +25,27 @@ interface WriteFormProps {
   /** What the name begins as, where the reader names one. */
   readonly suggested?: string | undefined;
   readonly value?: string;
-  /** What the writer has seen of the key, and so replaces. */
-  readonly context?: string | undefined;
+  /** The key's latest state. The form replaces the one that it was opened with, until the user accepts a newer one. */
+  readonly state?: StateFragment;
   readonly submit: string;
   readonly onWritten: (written: Written) => void;
 }
 
 /** Writes a value at any level. */
 export function WriteForm(props: WriteFormProps) {
-  const { keyspace, name, suggested = '', value = '', context, submit, onWritten } = props;
+  const { keyspace, name, suggested = '', value = '', submit } = props;
   const [draft, setDraft] = useState({ key: name ?? suggested, text: value, asText: false });
   const [level, setLevel] = useState(keyspace.defaultWriteLevel);
-  const [ttl, setTtl] = useState('');
+  const [ttl, setTtl] = useState({ seconds: '', isRemoved: false });
+  const [isRetried, setRetried] = useState(true);
   const { key, text, asText } = draft;
-  const [sentKey, setSentKey] = useState(key);
-  const write = useAct(async () => {
-    setSentKey(key);
-    const json = asText ? JSON.stringify(text) : text.trim();
-    const { put } = await ask(PutDocument, {
-      keyspace: keyspace.name,
-      key,
-      json,
-      consistency: level,
-      ...(ttl !== '' && { ttlSeconds: Number(ttl) }),
-      ...(context !== undefined && { context }),
-    });
-    onWritten({ key, receipt: put.receipt, inConflict: put.entry.current.inConflict });
-  });
+  const { writing, shown, newer, accept } = useShownState(props, key);
+  const guard = guardOf(keyspace.conflicts, level);
   const send = (event: Event): void => {
     event.preventDefault();
-    void write.run();
+    const json = asText ? JSON.stringify(text) : text.trim();
+    const [expiry, withoutRetry] = [expiryOf(ttl, shown), waitsForOne(level) && !isRetried];
+    writing.run({ keyspace: keyspace.name, key, json, shown, level, expiry, withoutRetry });
   };
   return (
     <form class="write" onSubmit={send}>
@@ -64,24 +59,51 @@ export function WriteForm(props: WriteFormProps) {
       />
       <div class="row">
         <LevelSelect keyspace={keyspace} side="write" level={level} onChange={setLevel} />
-        <TtlField value={ttl} onChange={setTtl} />
+        <ExpiryField {...{ keyspace, shown }} draft={ttl} onChange={setTtl} />
       </div>
+      {waitsForOne(level) && <RetryField checked={isRetried} onChange={setRetried} />}
+      <RaceWarning guard={guard} />
       <p class="actions">
-        <button class="main" disabled={write.isRunning || mistakeIn(text, asText) !== undefined}>
-          {write.isRunning ? 'Writing…' : submit}
+        <button class="main" disabled={writing.isRunning || mistakeIn(text, asText) !== undefined}>
+          {writing.isRunning ? 'Writing…' : submit}
         </button>
       </p>
-      {write.error && <WriteFailure error={write.error} keyspace={keyspace.name} name={sentKey} />}
+      <WriteFailure writing={writing} conflicts={keyspace.conflicts} />
+      {newer && <NewerState state={newer} {...{ shown, guard }} onContinue={() => accept(newer)} />}
     </form>
   );
 }
 
-interface FieldProps {
+/** Tracks which state of the key the form may replace, and any newer one that the user has yet to accept. */
+function useShownState({ keyspace, state, onWritten }: WriteFormProps, key: string) {
+  const [base, setBase] = useState({ key, state });
+  const writing = useWrite((result, sent) => {
+    if (result.kind === 'refused') return;
+    const { current, receipt } = result;
+    // A second write replaces the user's own first one, except where it can be kept as a sibling.
+    const isOwn = current.siblings.every(
+      ({ json }) => layOut(json ?? '') === layOut(sent.json ?? ''),
+    );
+    const isReplaced = isOwn && guardOf(keyspace.conflicts, sent.level) !== 'siblings';
+    setBase({ key: sent.key, state: isReplaced ? current : undefined });
+    onWritten({ key: sent.key, receipt, inConflict: current.inConflict });
+  });
+  const shown = base.key === key ? base.state : undefined;
+  const refused = writing.sent?.key === key ? writing.refusal?.current : undefined;
+  const isNewer = state && shown && state.revision >= shown.revision && hasChanged(shown, state);
+  const accept = (accepted: StateFragment): void => {
+    setBase({ key, state: accepted });
+    writing.reset();
+  };
+  return { writing, shown, newer: refused ?? (isNewer ? state : undefined), accept };
+}
+
+interface KeyFieldProps {
   readonly value: string;
   readonly onChange: (value: string) => void;
 }
 
-function KeyField({ value, onChange }: FieldProps) {
+function KeyField({ value, onChange }: KeyFieldProps) {
   return (
     <label>
       Key
@@ -98,17 +120,20 @@ function KeyField({ value, onChange }: FieldProps) {
   );
 }
 
-function TtlField({ value, onChange }: FieldProps) {
+interface RetryFieldProps {
+  readonly checked: boolean;
+  readonly onChange: (checked: boolean) => void;
+}
+
+function RetryField({ checked, onChange }: RetryFieldProps) {
   return (
-    <label>
-      Expires after, in seconds
+    <label class="check">
       <input
-        type="number"
-        min={1}
-        value={value}
-        placeholder="never"
-        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+        type="checkbox"
+        checked={checked}
+        onChange={({ currentTarget }) => onChange(currentTarget.checked)}
       />
+      Safe to retry (waits for a majority instead of one replica)
     </label>
   );
 }

@@ -1,0 +1,60 @@
+import type { StateFragment } from '../api/operations.generated.ts';
+import type { Keyspace } from '../keys/keys-page.tsx';
+import { expiryOfKey, type Expiry } from './expiry.ts';
+
+/** The expiry as the user has entered it. */
+export interface ExpiryDraft {
+  readonly seconds: string;
+  readonly isRemoved: boolean;
+}
+
+interface ExpiryFieldProps {
+  readonly keyspace: Keyspace;
+  readonly shown: StateFragment | undefined;
+  readonly draft: ExpiryDraft;
+  readonly onChange: (draft: ExpiryDraft) => void;
+}
+
+/** An empty field keeps the expiry of the value that is edited. */
+export function expiryOf(draft: ExpiryDraft, shown: StateFragment | undefined): Expiry {
+  if (draft.seconds !== '') return { seconds: Number(draft.seconds) };
+  return shown?.exists && !draft.isRemoved ? 'keep' : undefined;
+}
+
+/** The time to live, with a hint that says what an empty field means for this key. */
+export function ExpiryField({ keyspace, shown, draft, onChange }: ExpiryFieldProps) {
+  const { defaultTtlSeconds } = keyspace;
+  const at = expiryOfKey(shown);
+  const kept = at === null ? 'no expiry' : `keeps ${new Date(at).toLocaleString()}`;
+  const usual = defaultTtlSeconds === null ? 'no expiry' : `${defaultTtlSeconds} seconds`;
+  const isKept = expiryOf({ ...draft, seconds: '' }, shown) === 'keep';
+  return (
+    <div class="expiry">
+      <label>
+        Expires after, in seconds
+        <input
+          type="number"
+          min={1}
+          value={draft.seconds}
+          aria-describedby="expiry-help"
+          onInput={({ currentTarget }) => onChange({ ...draft, seconds: currentTarget.value })}
+        />
+      </label>
+      <small id="expiry-help" class="aside">
+        If empty: {isKept ? kept : usual}
+      </small>
+      {at !== null && defaultTtlSeconds === null && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={draft.isRemoved}
+            onChange={({ currentTarget }) =>
+              onChange({ seconds: '', isRemoved: currentTarget.checked })
+            }
+          />
+          Remove the expiry
+        </label>
+      )}
+    </div>
+  );
+}

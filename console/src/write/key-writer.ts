@@ -1,0 +1,171 @@
+import { gatewayNowMs, RequestError, type ask } from '../api/client.ts';
+import {
+  CompareAndSetDocument,
+  DeleteDocument,
+  KeyDocument,
+  PolicyDocument,
+  PutDocument,
+  type ConsistencyLevel,
+  type ReceiptFragment,
+  type StateFragment,
+} from '../api/operations.generated.ts';
+import { expiryArguments, type Expiry } from './expiry.ts';
+import { guardOf, wouldOverwrite } from './guard.ts';
+
+/** One put or delete that a user asks for. */
+export interface Write {
+  readonly keyspace: string;
+  readonly key: string;
+  /** The new value as JSON text; null deletes. */
+  readonly json: string | null;
+  /** The state that the user was shown and so may replace; undefined if the page showed none. */
+  readonly shown: StateFragment | undefined;
+  readonly level: ConsistencyLevel;
+  readonly expiry?: Expiry;
+  /** Sends one attempt without an idempotency key, which would need a majority at every level. */
+  readonly withoutRetry?: boolean;
+}
+
+/** The result of a write, with the key's state after it. */
+export type WriteResult =
+  | { readonly kind: 'written'; readonly current: StateFragment; readonly receipt: ReceiptFragment }
+  /** The key has changed. `isUncertain`: an earlier attempt of this write may be among the changes. */
+  | { readonly kind: 'refused'; readonly current: StateFragment; readonly isUncertain: boolean };
+
+/** A write without a known outcome. Its attempts must have identical arguments to count as one. */
+interface Pending {
+  readonly description: string;
+  readonly idempotencyKey: string | undefined;
+  readonly expiry: ReturnType<typeof expiryArguments>;
+  /** The error of an attempt that may have been applied. */
+  uncertain?: RequestError;
+}
+
+const retryDelaysMs = [250, 1000];
+const retriedCodes = new Set(['UNREACHABLE', 'WRITE_UNCERTAIN', 'CONTENDED']);
+const weakerReadCodes = new Set(['QUORUM_UNAVAILABLE', 'READ_TIMEOUT', 'LEVEL_NOT_ALLOWED']);
+
+/** Whether the failed write may have been applied. */
+export function isUncertain({ code, details }: RequestError): boolean {
+  return code === 'UNREACHABLE' || code === 'WRITE_UNCERTAIN' || details['outcome'] === 'UNKNOWN';
+}
+
+/**
+ * Sends every data write of the console. It guards against overwriting unseen versions (see `Guard`), and it repeats a
+ * failed write under the same idempotency key, both automatically and when the user submits it again.
+ */
+export class KeyWriter {
+  readonly #ask: typeof ask;
+  readonly #sleep: (ms: number) => Promise<void>;
+  #pending: Pending | undefined;
+
+  constructor(send: typeof ask, sleep: (ms: number) => Promise<void>) {
+    this.#ask = send;
+    this.#sleep = sleep;
+  }
+
+  /** Errors: RequestError; an uncertain one if any attempt may have been applied. */
+  async write(write: Write): Promise<WriteResult> {
+    const pending = this.#pendingOf(write);
+    const delaysMs = write.withoutRetry ? [] : [...retryDelaysMs];
+    for (;;) {
+      try {
+        const result = await this.#attempt(write, pending);
+        if (result.kind === 'written' || !result.isUncertain) this.forget();
+        return result;
+      } catch (error) {
+        if (!(error instanceof RequestError)) throw error;
+        const delayMs = retriedCodes.has(error.code) ? delaysMs.shift() : undefined;
+        if (delayMs === undefined) throw pending.uncertain ?? error;
+        await this.#sleep(delayMs);
+      }
+    }
+  }
+
+  /** Makes the next write a new one. Needed after `resolveWrite` answers NEVER, which blocks the old key for good. */
+  forget(): void {
+    this.#pending = undefined;
+  }
+
+  #pendingOf(write: Write): Pending {
+    const description = JSON.stringify({ ...write, shown: write.shown?.context });
+    if (this.#pending?.description !== description)
+      this.#pending = {
+        description,
+        idempotencyKey: write.withoutRetry ? undefined : randomKey(),
+        expiry: expiryArguments(write.expiry, write.shown, gatewayNowMs()),
+      };
+    return this.#pending;
+  }
+
+  async #attempt(write: Write, pending: Pending): Promise<WriteResult> {
+    // The keyspace may have been created again with another policy since the page was loaded.
+    const { keyspace } = await this.#ask(PolicyDocument, { keyspace: write.keyspace });
+    const guard = guardOf(keyspace?.conflicts ?? 'LAST_WRITE_WINS', write.level);
+    if (guard === 'check-key' || guard === 'check-members') {
+      const current = await this.#readLatest(write, keyspace?.minimumReadLevel);
+      if (wouldOverwrite(guard, { ...write, current }))
+        return { kind: 'refused', current, isUncertain: pending.uncertain !== undefined };
+    }
+    try {
+      return await (guard === 'compare-and-set'
+        ? this.#compareAndSet(write, pending)
+        : this.#putOrDelete(write, pending));
+    } catch (error) {
+      const hasWriteId = typeof pending.uncertain?.details['writeId'] === 'string';
+      if (error instanceof RequestError && isUncertain(error) && !hasWriteId)
+        pending.uncertain = error;
+      throw error;
+    }
+  }
+
+  /** Reads as many replicas as respond, because a write at ONE may be on just one of them. */
+  async #readLatest(
+    { keyspace, key }: Write,
+    weakest: ConsistencyLevel = 'ONE',
+  ): Promise<StateFragment> {
+    const read = async (consistency: ConsistencyLevel): Promise<StateFragment> =>
+      (await this.#ask(KeyDocument, { keyspace, key, consistency })).get.entry.current;
+    for (const level of ['ALL', 'QUORUM'] as const) {
+      try {
+        return await read(level);
+      } catch (error) {
+        if (!(error instanceof RequestError && weakerReadCodes.has(error.code))) throw error;
+      }
+    }
+    return read(weakest);
+  }
+
+  async #compareAndSet(write: Write, { idempotencyKey, expiry }: Pending): Promise<WriteResult> {
+    const { keyspace, key, json, shown } = write;
+    const { compareAndSet } = await this.#ask(CompareAndSetDocument, {
+      ...{ keyspace, key, ...expiry },
+      ...(json !== null && { json }),
+      ...(idempotencyKey !== undefined && { idempotencyKey }),
+      expect: shown ? { context: shown.context } : { absent: true },
+    });
+    const { applied, entry, receipt } = compareAndSet;
+    return applied
+      ? { kind: 'written', current: entry.current, receipt }
+      : { kind: 'refused', current: entry.current, isUncertain: false };
+  }
+
+  async #putOrDelete(write: Write, { idempotencyKey, expiry }: Pending): Promise<WriteResult> {
+    const { keyspace, key, json, shown, level } = write;
+    const variables = {
+      ...{ keyspace, key, consistency: level },
+      ...(shown && { context: shown.context }),
+      ...(idempotencyKey !== undefined && { idempotencyKey }),
+    };
+    const { entry, receipt } =
+      json === null
+        ? (await this.#ask(DeleteDocument, variables)).delete
+        : (await this.#ask(PutDocument, { ...variables, ...expiry, json })).put;
+    return { kind: 'written', current: entry.current, receipt };
+  }
+}
+
+/** `crypto.randomUUID` is missing on pages that are served over plain HTTP. */
+function randomKey(): string {
+  return `console-${crypto.getRandomValues(new Uint32Array(4)).join('-')}`;
+}
