@@ -30,7 +30,8 @@ export function openFeed(parts: {
   const { store, cluster, sealer } = assembled;
   const sources = () => connections.sources;
   const feed = createFeed({
-    clock,
+    // Cluster time: the feed evaluates expiry.
+    clock: assembled.deps.clock,
     random,
     log,
     metrics,

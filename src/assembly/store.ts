@@ -1,3 +1,4 @@
+import { assembleClusterTime, type ClusterTime } from './cluster-time.ts';
 import { assembleIdentity, type IdentityOptions } from './identity.ts';
 import {
   assembleRepair,
@@ -39,6 +40,7 @@ import type { Random } from '../runtime/random.ts';
 
 /** What a store is made of; the simulator hands in its own time, chance and replicas. */
 export interface StoreParts {
+  /** The local clock. The store corrects its wall time by the replicas' clocks: see `deps.clock`. */
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -100,12 +102,15 @@ const finishMs = 4_500;
  * top.
  */
 export function assembleStore(parts: StoreParts): AssembledStore {
+  const time = assembleClusterTime(parts, () => assembled.cluster);
+  const assembled: AssembledStore = assembleOn(time, { ...parts, clock: time.clock });
+  return assembled;
+}
+
+function assembleOn(time: ClusterTime, parts: StoreParts): AssembledStore {
   const { clock, random, log } = parts;
-  const guard = guardOf(parts);
   const hinting = openHints(parts);
-  const hintsFor = (replica: string, atMs: number) => hinting.ledger.of(replica, atMs);
-  const replicas = parts.replicas.map(guard);
-  const cluster = new Cluster(topologyAsConfigured(parts), replicas, hintsFor, parts.zone);
+  const cluster = openCluster(parts, { ledger: hinting.ledger, time });
   const owner = random.hex(8);
   const deps = coordinatorOf(parts, {
     members: () => cluster.recorders,
@@ -127,6 +132,7 @@ export function assembleStore(parts: StoreParts): AssembledStore {
   const graceMs = repairing.tombstoneGraceMs;
   const identifying = { clock, random, log, cluster, repair, owner, graceMs, identity };
   const { admission, watch, loops: identifiers } = assembleIdentity(identifying);
+  cluster.replicas.forEach(time.guard);
   const { topology: options } = parts;
   const topology =
     options && assembleTopology(deps, { cluster, directory, repair, owner, options });
@@ -136,6 +142,7 @@ export function assembleStore(parts: StoreParts): AssembledStore {
     judgeAll(cluster, parts),
     directory.dropped.start(),
     ...identifiers,
+    ...time.start(),
   ];
   return {
     store,
@@ -147,7 +154,7 @@ export function assembleStore(parts: StoreParts): AssembledStore {
     handoff,
     admission,
     topology,
-    ...comingAndGoing(cluster, { guard, watch }),
+    ...comingAndGoing(cluster, { guard: guardOf(parts), watchers: [watch, time.guard] }),
     async close() {
       await Promise.all([
         ...[repair.loop.stop(), repair.retirer.stop(), deps.deletions.stop()],
@@ -160,6 +167,17 @@ export function assembleStore(parts: StoreParts): AssembledStore {
   };
 }
 
+function openCluster(
+  parts: StoreParts,
+  { ledger, time }: { ledger: HintLedger; time: ClusterTime },
+): Cluster {
+  return new Cluster(topologyAsConfigured(parts), parts.replicas.map(guardOf(parts)), {
+    hintsFor: (replica, atMs) => ledger.of(replica, atMs),
+    clockSkews: time.skews,
+    zone: parts.zone,
+  });
+}
+
 function guardOf(parts: StoreParts): (replica: Replica) => GuardedReplica {
   const { clock, metrics, tracing = noTracing, openLimits: limits } = parts;
   const options = { clock, metrics, tracing, ...(limits ? { limits } : {}) };
@@ -169,12 +187,15 @@ function guardOf(parts: StoreParts): (replica: Replica) => GuardedReplica {
 /** How databases come and go while the store is used. */
 function comingAndGoing(
   cluster: Cluster,
-  how: { guard: (replica: Replica) => GuardedReplica; watch: (replica: GuardedReplica) => void },
+  how: {
+    guard: (replica: Replica) => GuardedReplica;
+    watchers: readonly ((replica: GuardedReplica) => void)[];
+  },
 ): Pick<AssembledStore, 'join' | 'leave'> {
   return {
     join(replica) {
       const joining = how.guard(replica);
-      how.watch(joining);
+      for (const watch of how.watchers) watch(joining);
       cluster.connect([...cluster.replicas, joining]);
     },
     async leave(id) {

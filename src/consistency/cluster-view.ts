@@ -1,6 +1,7 @@
 import { everyMember, type Topology } from '../placement/membership.ts';
 import { createPlacement, partitionsByMember } from '../placement/preference-list.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
+import type { ClockSkews } from '../runtime/cluster-clock.ts';
 import type { ClusterView, ReplicaView } from './store.ts';
 
 /**
@@ -12,15 +13,18 @@ export function clusterView(
   {
     replicationFactor,
     atMs,
-    hintsFor,
-  }: { replicationFactor: number; atMs: number; hintsFor: HintsFor },
+    hintsFor = () => ({ openHints: 0, lagMs: 0 }),
+    clockSkews,
+  }: ViewSources & { replicationFactor: number; atMs: number },
 ): ClusterView {
   const owned = partitionsByMember(
     createPlacement(topology, { partitioner: 'CONSISTENT_HASH', replicationFactor }),
   );
   const members = new Set(everyMember(topology).map(({ id }) => id));
+  const skews = clockSkews?.();
   return {
     epoch: topology.epoch,
+    clockSkewMs: skews?.gatewayMs,
     partitions: topology.partitions,
     replicas: replicas.map((replica) => ({
       id: replica.id,
@@ -36,12 +40,17 @@ export function clusterView(
       slow: replica.pace('read').slow || replica.pace('write').slow,
       readLatencyMs: replica.latencyMs,
       ...latenciesOf(replica, atMs),
+      clockSkewMs: skews?.replicas.get(replica.id),
     })),
   };
 }
 
-/** What is kept elsewhere for a replica. */
-export type HintsFor = (replica: string, atMs: number) => Pick<ReplicaView, 'openHints' | 'lagMs'>;
+/** Figures for the view that other parts of the gateway keep. */
+export interface ViewSources {
+  /** The hints that other replicas keep for a replica. */
+  readonly hintsFor?: (replica: string, atMs: number) => Pick<ReplicaView, 'openHints' | 'lagMs'>;
+  readonly clockSkews?: () => ClockSkews;
+}
 
 function latenciesOf(
   replica: GuardedReplica,

@@ -10,7 +10,7 @@ import type { Placement } from '../placement/placement.ts';
 import { majority } from '../placement/quorum.ts';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { GuardedReplica } from '../replica/guarded-replica.ts';
-import { clusterView, type HintsFor } from './cluster-view.ts';
+import { clusterView, type ViewSources } from './cluster-view.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { Leads } from './leads.ts';
 import { levels } from './levels.ts';
@@ -35,18 +35,17 @@ export class Cluster {
   /** By the partitions themselves: hashed keyspaces give every range the same ones. */
   #owners = new WeakMap<readonly number[], Owners>();
   #recorders: Recorders | undefined;
-  readonly #hintsFor: HintsFor;
+  readonly #viewSources: ViewSources;
 
   constructor(
     topology: Topology,
     replicas: readonly GuardedReplica[],
-    hintsFor: HintsFor = () => ({ openHints: 0, lagMs: 0 }),
-    zone?: string,
+    { zone, ...viewSources }: ViewSources & { readonly zone?: string | undefined } = {},
   ) {
     this.leads = new Leads(zone);
     this.#topology = topology;
     this.#placements = placementsOf(topology);
-    this.#hintsFor = hintsFor;
+    this.#viewSources = viewSources;
     this.#replicas = new Map(replicas.map((replica) => [replica.id, replica]));
   }
 
@@ -233,7 +232,7 @@ export class Cluster {
   }
 
   view(replicationFactor: number, atMs: number): ClusterView {
-    return clusterView(this, { replicationFactor, atMs, hintsFor: this.#hintsFor });
+    return clusterView(this, { replicationFactor, atMs, ...this.#viewSources });
   }
 
   /** The leader of each partition of a keyspace that has leaders. */

@@ -115,6 +115,8 @@ export interface IdentityStore {
    */
   examine: ((found: ReplicaIdentity, deadlineMs: number) => Promise<ReplicaIdentity>) | undefined;
   look(options: CallOptions): Promise<ReplicaIdentity>;
+  /** Reads the database's wall clock, in ms since 1970. Absent if it has no clock of its own. */
+  readClock?(options: CallOptions): Promise<number>;
   /** False when it was not `from` any more. */
   become(standing: Standing, options: CallOptions): Promise<boolean>;
   /** Lets the heartbeat grow, and answers with it; undefined when it is another incarnation. */

@@ -37,13 +37,14 @@ export function estimateOffset({ minMs, maxMs }: OffsetBounds, currentMs: number
 }
 
 /**
- * Returns the median offset of at least one clock. With an even count `currentMs` is the deciding
- * vote, so one wrong clock out of two cannot move the result.
+ * Returns the median offset of at least one clock. Of the two middle clocks of an even count it takes
+ * the one nearer to `currentMs`; their mean would let one wrong clock out of two move the result.
  */
 export function medianOffset(clocks: readonly OffsetBounds[], currentMs: number): number {
-  const votes = clocks.map((bounds) => estimateOffset(bounds, currentMs));
-  if (votes.length % 2 === 0) votes.push(currentMs);
-  return votes.toSorted((a, b) => a - b)[votes.length >> 1] ?? currentMs;
+  const offsets = clocks.map((bounds) => estimateOffset(bounds, currentMs)).sort((a, b) => a - b);
+  const lowerMs = offsets[(offsets.length - 1) >> 1] ?? currentMs;
+  const upperMs = offsets[offsets.length >> 1] ?? currentMs;
+  return currentMs - lowerMs <= upperMs - currentMs ? lowerMs : upperMs;
 }
 
 /** Whether the clock is certain to be within the tolerance of `offsetMs`. */

@@ -22,6 +22,7 @@ export function createMetrics() {
     registry,
     ...ofTenants(counter),
     ...ofLeaders(counter),
+    ...ofClocks(registry),
     requests: counter(
       'quorate_requests_total',
       'Fields answered, by field, level asked and result code',
@@ -70,6 +71,24 @@ export function createMetrics() {
     subscriptions: gauge('quorate_open_subscriptions', 'Open change subscriptions'),
     sockets: gauge('quorate_open_sockets', 'Open WebSocket connections'),
     feedEvents: counter('quorate_feed_events_total', 'Events sent to subscribers', ['kind']),
+  };
+}
+
+/** Workers share one machine's clock, so their values are averaged instead of added. */
+function ofClocks(registry: Registry) {
+  const shared = { registers: [registry], aggregator: 'average' as const };
+  return {
+    clockSkew: new Gauge({
+      name: 'quorate_clock_skew_seconds',
+      help: "How far this gateway's clock is ahead of the median of the replicas' clocks",
+      ...shared,
+    }),
+    replicaClockSkew: new Gauge({
+      name: 'quorate_replica_clock_skew_seconds',
+      help: "How far a replica's clock is ahead of the median of the replicas' clocks",
+      labelNames: ['replica'],
+      ...shared,
+    }),
   };
 }
 

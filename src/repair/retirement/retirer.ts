@@ -89,9 +89,11 @@ export class Retirer {
 
   /** Looks once at every replica; how many cells it has retired. */
   async look(): Promise<number> {
-    const nowMs = this.#deps.clock.nowMs();
+    const { clock } = this.#deps;
     const voters = this.#deps.replicas.filter(({ votes }) => votes);
-    const pages = await Promise.all(voters.map((replica) => this.#page(replica, nowMs)));
+    const pages = await Promise.all(voters.map((replica) => this.#page(replica, clock.nowMs())));
+    // Read after the replicas have responded: until then the clock may be unsynchronized.
+    const nowMs = clock.nowMs();
     const { found, upTo } = foundIn(pages);
     this.#after = upTo;
     const held = await Promise.all(byKeyspace(found).map((own) => this.#retirable(own, nowMs)));

@@ -10,6 +10,7 @@ import type {
 } from '../identity.ts';
 import type { CallOptions } from '../replica.ts';
 import { Batcher } from './batching/batcher.ts';
+import type { ClockReading } from './clock-offset.ts';
 import { openingMostMs, type Connection, type Row } from './connection.ts';
 import { identityOf, sightingOf } from './identity-rows.ts';
 import * as sql from './statements/identity-statements.ts';
@@ -22,6 +23,7 @@ export interface PostgresRegisterOptions {
   readonly metrics: Metrics;
   readonly connectMs: number;
   readonly prepare: (anew: boolean) => Promise<void>;
+  readonly onClockRead?: (reading: ClockReading) => void;
 }
 
 /** The register role of a plain Postgres, over one connection of its own. */
@@ -83,6 +85,15 @@ export class PostgresIdentity implements IdentityStore {
     const identity = identityOf(row, (sentMs + clock.nowMs()) / 2);
     this.#found(identity);
     return identity;
+  }
+
+  async readClock({ deadlineMs }: CallOptions): Promise<number> {
+    const { clock, onClockRead } = this.#options;
+    const sentMs = clock.nowMs();
+    const [row] = await this.run({ statement: sql.readClock, writes: false }, [], deadlineMs);
+    const serverMs = Number(row?.[0]);
+    onClockRead?.({ sentMs, receivedMs: clock.nowMs(), serverMs });
+    return serverMs;
   }
 
   async become(change: Standing, { deadlineMs }: CallOptions): Promise<boolean> {

@@ -96,6 +96,8 @@ export class PostgresReplica implements Replica {
     this.register = new PostgresIdentity({
       ...options,
       prepare: (anew) => this.#migration.done(anew),
+      // After a clock step, statement deadlines would otherwise be wrong until each connection is used.
+      onClockRead: (reading) => this.#writes.observeClock(reading),
     });
     this.#wakeUps = new WakeUps(options.clock, (wake) =>
       this.#reads.call(wake, undefined, options.clock.monotonicMs() + 1000),

@@ -1,5 +1,6 @@
 import type { Cancel } from '../../../runtime/clock.ts';
 import { NeverSent, ReadOnly, ReplicaError } from '../../replica.ts';
+import type { ClockReading } from '../clock-offset.ts';
 import { connect, type Connection, NotMigrated } from '../connection.ts';
 import { faultOf } from '../faults.ts';
 import { FairQueue } from './fair-queue.ts';
@@ -99,6 +100,11 @@ export class Batcher {
       if (!isLockedIn(this.#slots, pending, this.#options.clock.monotonicMs()))
         this.#pumpAtEndOfTurn();
     });
+  }
+
+  /** Updates the clock offset of every open connection. */
+  observeClock(reading: ClockReading): void {
+    for (const { connection } of this.#slots) connection?.observeClock(reading);
   }
 
   async close(): Promise<void> {

@@ -35,6 +35,12 @@ export function identify({ server, timeline }: PlaceAsked): Statement {
   };
 }
 
+/** The server's wall time, in ms since 1970. */
+export const readClock: Statement = {
+  name: 'quorate_read_clock',
+  text: 'select extract(epoch from clock_timestamp()) * 1000',
+};
+
 /** A compare-and-swap on incarnation and state: of several gateways that saw the same, one wins. */
 export const becomeStanding: Statement = {
   name: 'quorate_become',

@@ -1,0 +1,78 @@
+import type { Cluster } from '../consistency/cluster.ts';
+import type { GuardedReplica } from '../replica/guarded-replica.ts';
+import { ReplicaError, type Replica } from '../replica/replica.ts';
+import { skewReporter } from '../runtime/clock-report.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { ClusterClock, type ClockSkews, type TimeSource } from '../runtime/cluster-clock.ts';
+import type { Log } from '../runtime/log.ts';
+import { repeat, type Loop } from '../runtime/loop.ts';
+import type { Metrics } from '../runtime/metrics.ts';
+
+/** The time that everything above the replicas uses. */
+export interface ClusterTime {
+  readonly clock: Clock;
+  readonly skews: () => ClockSkews;
+  /**
+   * Keeps the replica's data path closed until the clock is synchronized. Every request reads its
+   * keyspace from the replicas first, so none can stamp a write or evaluate expiry before that.
+   * Call it after the replica's `examine` hook is set.
+   */
+  readonly guard: (replica: GuardedReplica) => void;
+  /** Starts the periodic measurement. */
+  readonly start: () => readonly Loop[];
+}
+
+interface ClusterTimeOptions {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly metrics: Metrics;
+  readonly replicas: readonly Replica[];
+}
+
+const measureEveryMs = 1_000;
+
+/** Derives cluster time from the replicas' clocks. Replicas in memory have none: the local clock is used. */
+export function assembleClusterTime(
+  { clock, log, metrics, replicas }: ClusterTimeOptions,
+  cluster: () => Cluster,
+): ClusterTime {
+  if (!replicas.some(({ register }) => register.readClock !== undefined)) {
+    const skews = { gatewayMs: undefined, replicas: new Map<string, number>() };
+    return { clock, skews: () => skews, guard: () => undefined, start: () => [] };
+  }
+  const time = new ClusterClock(clock, () => timeSources(cluster()));
+  const report = skewReporter(log, metrics);
+  const measure = async (): Promise<void> => {
+    await time.measure();
+    report(time.skews);
+  };
+  return {
+    clock: time.clock,
+    skews: () => time.skews,
+    guard({ register }) {
+      const { examine } = register;
+      register.examine = async (found, deadlineMs) => {
+        const identity = (await examine?.(found, deadlineMs)) ?? found;
+        if (time.isSynchronized) return identity;
+        await time.synchronize().catch((error: unknown) => {
+          throw new ReplicaError('DOWN', (error as Error).message, false);
+        });
+        report(time.skews);
+        return identity;
+      };
+    },
+    start: () => [repeat({ clock, log, name: 'clocks', everyMs: measureEveryMs }, measure)],
+  };
+}
+
+function timeSources({ replicas, members }: Cluster): readonly TimeSource[] {
+  return replicas.map((replica) => ({
+    id: replica.id,
+    votes: members.includes(replica),
+    async read(deadlineMs) {
+      const timeMs = await replica.register.readClock?.({ deadlineMs });
+      if (timeMs === undefined) throw new Error(`replica ${replica.id} has no clock`);
+      return timeMs;
+    },
+  }));
+}

@@ -1,0 +1,33 @@
+import type { Clock } from '../../../src/runtime/clock.ts';
+import type { Process } from '../world/process.ts';
+import type { World } from '../world/world.ts';
+import type { Control } from './controls.ts';
+import type { Defects } from './defects.ts';
+
+/** Every replica appears to have the clock that `pick` returns, so gateways use that one. */
+function trusting(pick: (from: { process: Process; world: World }) => Clock): () => Defects {
+  return () => ({
+    link(link, from) {
+      link.register.readClock = async () => pick(from).nowMs();
+      return link;
+    },
+  });
+}
+
+export const clockControls: readonly Control[] = [
+  {
+    name: 'gateways use their own clocks',
+    scenario: 'clocks',
+    within: 10,
+    defects: trusting(({ process }) => process.clock),
+  },
+  {
+    name: "each gateway uses one replica's clock instead of the median",
+    scenario: 'clocks',
+    within: 10,
+    defects: trusting(({ process, world: { servers } }) => {
+      const nearest = Number(process.name.slice(1)) % servers.length;
+      return servers[nearest]!.process.clock;
+    }),
+  },
+];
