@@ -3,6 +3,7 @@ import type { Directory } from '../consistency/keyspaces/directory.ts';
 import { SystemRecords } from '../consistency/keyspaces/system-records.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import type { Loop } from '../runtime/loop.ts';
+import { releaseAbandonedLeases } from '../topology/abandoned-leases.ts';
 import { TopologyAdministration } from '../topology/administration.ts';
 import { concerned } from '../topology/concern.ts';
 import { GatewayRoll } from '../topology/gateway-roll.ts';
@@ -85,7 +86,12 @@ export function assembleTopology(
   });
   const telling = (): readonly Loop[] =>
     operated
-      ? [operated.progress.start(mover, keeper), operated.roll.start(), operated.judge.start()]
+      ? [
+          operated.progress.start(mover, keeper),
+          operated.roll.start(),
+          operated.judge.start(),
+          releaseAbandonedLeases({ clock, log, cluster, mover, roll: operated.roll }),
+        ]
       : [];
   const elector = new Elector({
     ...deps,

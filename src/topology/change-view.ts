@@ -104,7 +104,7 @@ function hindranceOf(
   gateways: readonly RolledGateway[],
 ): string | undefined {
   if (gateways.some((one) => one.gateway === gateway)) return waitsFor || undefined;
-  return `gateway "${gateway}", which moved the data, is gone; another one takes over within half a minute`;
+  return `gateway "${gateway}", which moved the data, is gone; another running gateway takes over in a few seconds`;
 }
 
 function without(all: readonly Member[], others: readonly Member[]): readonly string[] {

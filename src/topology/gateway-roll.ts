@@ -43,6 +43,8 @@ export class GatewayRoll {
 
   start(): Loop {
     const { clock, log } = this.#parts;
+    // Immediately, so that a gateway is on the roll before it can take a lease.
+    void this.#exchange(this.#own(), []);
     return repeat({ clock, log, name: 'gateways', everyMs: tellEveryMs }, async () => {
       await this.#exchange(this.#own(), []);
     });
@@ -61,6 +63,14 @@ export class GatewayRoll {
     return [own, ...[...latest.values()].filter(({ named }) => named.length > 0)];
   }
 
+  /** Returns the owner ids of gateways that are gone, and last reported at most `withinMs` before that. */
+  async silent(withinMs: number): Promise<readonly string[]> {
+    const notes = await this.#exchange(this.#own(), [place], goneMs + withinMs);
+    return [...Map.groupBy(notes, ({ gateway }) => gateway)]
+      .filter(([, reports]) => reports.every(({ ageMs }) => ageMs >= goneMs))
+      .map(([owner]) => owner);
+  }
+
   /** This gateway stops: no plan need wait until its word is too old. */
   async leave(): Promise<void> {
     await this.#exchange({ ...this.#own(), named: [] }, []);
@@ -72,10 +82,10 @@ export class GatewayRoll {
   }
 
   /** What the boards that answer know of other gateways. */
-  async #exchange(own: object, about: readonly string[]) {
+  async #exchange(own: object, about: readonly string[], withinMs = goneMs) {
     const { clock, boards, owner } = this.#parts;
     const tells = [{ tenant: place, told: JSON.stringify(own) }];
-    const request = { gateway: owner, tells, about, withinMs: goneMs };
+    const request = { gateway: owner, tells, about, withinMs };
     const options = { deadlineMs: clock.monotonicMs() + callMs };
     const answers = await Promise.allSettled(
       boards().map((board) => board.exchange(request, options)),

@@ -42,6 +42,14 @@ export interface MoverPace {
 
 export const moverPace: MoverPace = { everyMs: 1_000, adoptMs: adoptedWithinMs, leaseMs: 30_000 };
 
+/** Names the mover's lease in a replica. */
+export const moverLease = {
+  tenant: '$system',
+  storageName: 'topology/mover',
+  partitions: 1,
+  everyMs: 0,
+};
+
 /** A write that began before a replica was closed to it ends within its own time-outs. */
 const closeMs = 35_000;
 const callMs = 5_000;
@@ -261,11 +269,10 @@ export class Mover {
   /** Whether this gateway is to do the work; the first member that can be asked keeps the lease. */
   async #claim(leaseMs: number, withinMs: number): Promise<boolean> {
     const { clock, cluster, owner } = this.#deps;
-    const claim = { tenant: '$system', storageName: 'topology/mover', partitions: 1, everyMs: 0 };
     for (const member of cluster.members) {
       try {
         const options = { deadlineMs: clock.monotonicMs() + withinMs };
-        return (await member.claimRepair({ ...claim, owner, leaseMs }, options)) !== undefined;
+        return (await member.claimRepair({ ...moverLease, owner, leaseMs }, options)) !== undefined;
       } catch {
         // The next one, then.
       }

@@ -1,0 +1,80 @@
+import { expect, test } from '@jest/globals';
+import { MemoryBoard } from '../../src/replica/memory/memory-board.ts';
+import { silentLog } from '../../src/runtime/log.ts';
+import { GatewayRoll } from '../../src/topology/gateway-roll.ts';
+import { moverLease } from '../../src/topology/mover.ts';
+import { Bench } from '../support/bench.ts';
+
+const ids = [1, 2, 3, 4].map((nth) => `replica-${nth}`);
+const options = { deadlineMs: Infinity };
+
+/** One real gateway, and another that only reports on the roll until the test kills it. */
+async function setUp() {
+  const boards = [];
+  const topology = { share: 1, founders: ids.slice(0, 3), gateway: 'real', boards: () => boards };
+  const bench = new Bench(4, {}, undefined, topology);
+  const { clock } = bench;
+  boards.push(new MemoryBoard(clock), new MemoryBoard(clock));
+  const other = new GatewayRoll({
+    ...{ clock, log: silentLog, owner: 'other', gateway: 'other' },
+    ...{ named: () => ids, boards: () => boards },
+  }).start();
+  await bench.run(bench.gateway.topology.keeper.begin());
+  await bench.keyspace('carts');
+  await clock.advance(5_000);
+  return { bench, boards, kill: () => other.stop() };
+}
+
+async function startChange(bench) {
+  const { administration } = bench.gateway.topology;
+  const request = { add: [ids[3]], remove: [], replace: [], acceptLoss: false };
+  await bench.run(administration.commit((await bench.run(administration.plan(request))).id));
+}
+
+const holdMoverLease = (bench, owner) =>
+  bench.run(bench.replicas[0].claimRepair({ ...moverLease, owner, leaseMs: 600_000 }, options));
+
+test("a mover's lease is kept while its gateway reports, and taken over when it is gone", async () => {
+  const { bench, boards, kill } = await setUp();
+  const { mover, keeper } = bench.gateway.topology;
+  await holdMoverLease(bench, 'other');
+  await startChange(bench);
+  const { epoch } = keeper.known;
+  // One replica's copy of the report is old, and the other is fresh.
+  const [, stale] = boards.splice(0, 2, boards[0]);
+  await bench.clock.advance(8_000);
+  const request = { gateway: '', tells: [], about: ['$gateways'], withinMs: Infinity };
+  const oldNotes = await stale.exchange(request, options);
+  boards.push({ exchange: async () => oldNotes.filter(({ gateway }) => gateway === 'other') });
+  await bench.clock.advance(5_000);
+  expect([mover.leads, keeper.known.epoch]).toEqual([false, epoch]);
+  kill();
+  await bench.clock.advance(9_000);
+  expect(mover.leads).toBe(true);
+});
+
+test("a gateway that is gone does not end another gateway's lease", async () => {
+  const { bench, kill } = await setUp();
+  await holdMoverLease(bench, 'a third');
+  await startChange(bench);
+  kill();
+  await bench.clock.advance(12_000);
+  expect(bench.gateway.topology.mover.leads).toBe(false);
+});
+
+test('the readmission of a replica continues when the gateway that started it is gone', async () => {
+  const { bench, kill } = await setUp();
+  const { register } = bench.replicas[2];
+  const replica = bench.gateway.cluster.replica(ids[2]);
+  await register.lease({ owner: 'other', forMs: 600_000 }, options);
+  register.load(
+    { ...register.save(), standing: 'repairing', cause: 'empty', sinceMs: -60_000 },
+    '',
+  );
+  replica.stand(register.latest);
+  await bench.clock.advance(10_000);
+  expect(replica.state).toBe('REPAIRING');
+  kill();
+  await bench.clock.advance(10_000);
+  expect(replica.state).toBe('UP');
+});
