@@ -1,4 +1,4 @@
-import { migrate } from '../replica/postgres/migrate.ts';
+import { migrate, UnreachableError } from '../replica/postgres/migrate.ts';
 import { pauseWrites } from '../replica/postgres/pause.ts';
 import { createLog } from '../runtime/log.ts';
 import { numberOf, type GivenOptions } from './command-line.ts';
@@ -24,7 +24,7 @@ export async function pauseCommand(given: GivenOptions, around: Surroundings): P
   );
   const failures = outcomes.flatMap((outcome, nth) =>
     outcome.status === 'rejected'
-      ? [`${asked.replicas[nth]?.id ?? ''}: ${(outcome.reason as Error).message}`]
+      ? [`${asked.replicas[nth]?.id ?? ''}: ${reasonOf(outcome.reason as Error)}`]
       : [],
   );
   const paused = outcomes.flatMap((outcome) =>
@@ -78,4 +78,8 @@ async function resume(
   } finally {
     await assembled.close();
   }
+}
+
+function reasonOf(error: Error): string {
+  return error instanceof UnreachableError ? `unreachable: ${error.reason}` : error.message;
 }

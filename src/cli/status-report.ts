@@ -1,6 +1,7 @@
-import { createTopology } from '../placement/membership.ts';
+import { createTopology, everyMember } from '../placement/membership.ts';
 import { createPlacement, ownedPartitions } from '../placement/preference-list.ts';
 import { inspect, type ReplicaReport } from '../replica/postgres/inspect.ts';
+import { estimateOffset, medianOffset } from '../runtime/clock-median.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { topologyOf, type TopologyRecord } from '../topology/record.ts';
 import { parseRecord } from '../topology/record-codec.ts';
@@ -19,6 +20,10 @@ export interface StatusLine {
   readonly readLatencyP50Ms: number | null;
   readonly readLatencyP99Ms: number | null;
   readonly reason: string | null;
+  /** How far its clock is ahead of the median of the replicas' clocks. */
+  readonly clockSkewMs: number | null;
+  /** Whether a replica that is not a member still holds keys; null for members. */
+  readonly holdsStrayKeys: boolean | null;
 }
 
 export interface StatusReport {
@@ -27,6 +32,8 @@ export interface StatusReport {
   readonly epoch: number | null;
   readonly partitions: number;
   readonly replicas: readonly StatusLine[];
+  /** How far the gateway's clock is ahead of the median of the replicas' clocks; null without a gateway. */
+  readonly clockSkewMs: number | null;
   /** Of keyspaces that are cut by keys; none when no gateway was asked, or it could not tell. */
   readonly ranges: readonly RangeAnswer[];
   /** The change of the topology that is under way; null when there is none, or it could not be told. */
@@ -52,13 +59,44 @@ const question = `query status { cluster { epoch partitions replicas {
  * error when it does not answer in time.
  */
 export async function reportOfGateway(gateway: GatewayAddress): Promise<StatusReport> {
-  type Told = { readonly cluster: Omit<StatusReport, 'source' | 'ranges' | 'change'> };
-  const [{ cluster }, ranges, change] = await Promise.all([
+  type Told = { readonly cluster: Pick<StatusReport, 'epoch' | 'partitions' | 'replicas'> };
+  const [{ cluster }, ranges, change, clocks, strays] = await Promise.all([
     askGateway<Told>(gateway, question, {}),
     rangesAt(gateway),
     changeAt(gateway),
+    optionalFields(gateway, 'clockSkewMs replicas { id clockSkewMs }'),
+    optionalFields(gateway, 'replicas { id strayKeys }'),
   ]);
-  return { source: 'gateway', ...cluster, ranges, change };
+  const replicas = cluster.replicas.map((line) => {
+    const isSame = ({ id }: { id: string }): boolean => id === line.id;
+    const strayKeys = strays?.replicas.find(isSame)?.strayKeys ?? null;
+    return {
+      ...line,
+      clockSkewMs: clocks?.replicas.find(isSame)?.clockSkewMs ?? null,
+      holdsStrayKeys: strayKeys === null ? null : strayKeys > 0,
+    };
+  });
+  const clockSkewMs = clocks?.clockSkewMs ?? null;
+  return { source: 'gateway', ...cluster, replicas, clockSkewMs, ranges, change };
+}
+
+interface OptionalFields {
+  readonly clockSkewMs?: number | null;
+  readonly replicas: readonly {
+    readonly id: string;
+    readonly clockSkewMs?: number | null;
+    readonly strayKeys?: number | null;
+  }[];
+}
+
+/** Queries fields of `cluster` that older gateways lack; undefined if the query fails. */
+async function optionalFields(
+  gateway: GatewayAddress,
+  fields: string,
+): Promise<OptionalFields | undefined> {
+  type Response = { readonly cluster: OptionalFields };
+  const query = `query details { cluster { ${fields} } }`;
+  return (await askGateway<Response>(gateway, query, {}).catch(() => undefined))?.cluster;
 }
 
 /** Asked apart: they are read from the replicas, and those may be what is broken. */
@@ -94,6 +132,8 @@ export async function reportOfReplicas(
   const rules = { partitioner: 'CONSISTENT_HASH', replicationFactor: factor } as const;
   const owned = ownedPartitions(createPlacement(topology, rules));
   const isFounded = reports.some((report) => 'isNew' in report && !report.isNew);
+  const isMember = (id = ''): boolean => everyMember(topology).some((member) => member.id === id);
+  const skews = clockSkews(reports, { votes: (index) => isMember(replicas[index]?.id), clock });
   const lines = replicas.map(({ id, zone }, index): StatusLine => {
     const report = reports[index];
     const isTold = report !== undefined && 'incarnation' in report;
@@ -108,12 +148,36 @@ export async function reportOfReplicas(
       readLatencyP50Ms: isTold ? report.p50Ms : null,
       readLatencyP99Ms: isTold ? report.p99Ms : null,
       reason: hasLost ? 'it is empty, and its cluster is not' : (report?.reason ?? null),
+      clockSkewMs: skews[index] ?? null,
+      holdsStrayKeys: isTold && !isMember(id) ? report.holdsKeys : null,
     };
   });
   const change = record?.change
     ? { plan: record.change.plan, paused: record.change.isPaused }
     : null;
-  return { source: 'replicas', epoch: null, partitions, replicas: lines, ranges: [], change };
+  return {
+    source: 'replicas',
+    epoch: null,
+    partitions,
+    replicas: lines,
+    clockSkewMs: null,
+    ranges: [],
+    change,
+  };
+}
+
+/** Each replica's distance from the median of the members' clocks; undefined where it is unknown. */
+function clockSkews(
+  reports: readonly ReplicaReport[],
+  { votes, clock }: { votes: (index: number) => boolean; clock: Clock },
+): readonly (number | undefined)[] {
+  const offsets = reports.map((report) =>
+    'clockOffset' in report ? report.clockOffset : undefined,
+  );
+  const voters = offsets.flatMap((offset, index) => (offset && votes(index) ? [offset] : []));
+  if (voters.length === 0) return [];
+  const medianMs = medianOffset(voters, clock.nowMs() - clock.monotonicMs());
+  return offsets.map((offset) => offset && Math.trunc(estimateOffset(offset, medianMs) - medianMs));
 }
 
 function isNew(report: ReplicaReport | undefined): boolean {

@@ -2,6 +2,7 @@ import { rememberedReplicas } from '../local-cluster/data-directory.ts';
 import { type GivenOptions, numberOf, textOf } from './command-line.ts';
 import { loadConfig } from './config-file.ts';
 import { Refusal } from './graphql-client.ts';
+import { adviceFor, holdsNothing, skewText } from './status-advice.ts';
 import {
   reportOfGateway,
   reportOfReplicas,
@@ -26,6 +27,7 @@ const columns: readonly Column[] = [
   { title: 'LAG', align: 'right' },
   { title: 'P50', align: 'right' },
   { title: 'P99', align: 'right' },
+  { title: 'CLOCK', align: 'right' },
 ];
 const stateColumn = 2;
 /** "quorate topology ranges" shows all. */
@@ -99,23 +101,9 @@ export function statusText(report: StatusReport, colour: boolean): string {
   const painted = (cell: string, column: number): string =>
     colour && column === stateColumn ? inColour(cell) : cell;
   const drawing = table(columns, replicas.map(rowOf), painted);
-  const away = replicas.find((line) => line.state === 'DOWN' && !holdsNothing(line));
-  const spare = replicas.filter(holdsNothing).map((line) => `${line.id}: ${spareText(line, away)}`);
   const moving = change ? [changeText(change)] : [];
   const cut = ranges.length === 0 ? '' : `\n${rangeTable(ranges, rangesShown)}`;
-  return `${drawing}\n${[about, ...reasons, ...spare, ...moving].join('\n')}\n${cut}`;
-}
-
-/** It is in the configuration, and no member: not yet, or not any more. */
-function holdsNothing({ ownedPartitions }: StatusLine): boolean {
-  return ownedPartitions === 0;
-}
-
-function spareText({ id, state }: StatusLine, away: StatusLine | undefined): string {
-  if (state !== 'UP') return 'it holds no data, and is not missed';
-  return away
-    ? `it holds no data; if ${away.id} is lost for good: "quorate topology plan --replace ${away.id}=${id} --accept-loss"`
-    : `it holds no data; "quorate topology plan --add ${id}" shows what it could take over`;
+  return `${drawing}\n${[about, ...reasons, ...adviceFor(report), ...moving].join('\n')}\n${cut}`;
 }
 
 function changeText({ plan, paused }: NonNullable<StatusReport['change']>): string {
@@ -136,6 +124,7 @@ function rowOf(line: StatusLine): readonly string[] {
     lagMs === null ? '-' : duration(lagMs),
     latency(line.readLatencyP50Ms),
     latency(line.readLatencyP99Ms),
+    skewText(line.clockSkewMs),
   ];
 }
 

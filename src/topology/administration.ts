@@ -1,5 +1,6 @@
 import type { Cluster } from '../consistency/cluster.ts';
 import type { Directory } from '../consistency/keyspaces/directory.ts';
+import type { Keyspace } from '../consistency/keyspaces/keyspace.ts';
 import type { Records } from '../consistency/keyspaces/system-records.ts';
 import { badInput, StoreError } from '../errors.ts';
 import { createTopology, seatOf } from '../placement/membership.ts';
@@ -153,7 +154,8 @@ export class TopologyAdministration {
         'replicationFactor',
         { limit: members.length, value: copies },
       );
-    if (copies === before && !change) return;
+    // A repeated request finds its own move in progress.
+    if (change ? copies !== before && change.copies?.[id] === copies : copies === before) return;
     // With fewer copies levels ask for fewer answers: that is settled first, so that none has to ask for all meanwhile.
     if (!change && copies < before) await directory.setCopies(id, copies);
     const plan = planIdOf(record.epoch, { copies: { [id]: copies } });
@@ -164,6 +166,26 @@ export class TopologyAdministration {
       return begun({ ...found, copies: all }, next);
     });
     if (now.change?.plan !== plan) throw new StoreError('CONTENDED', underWay(now.change));
+  }
+
+  /** The replication factor that a move in progress will give the keyspace; undefined if there is none. */
+  targetCopies({ tenant, storageName, replicationFactor }: Keyspace): number | undefined {
+    const id = `${tenant}/${storageName}`;
+    const { copies, change } = this.#deps.keeper.known ?? {};
+    const target = (change ?? { copies }).copies?.[id];
+    // The keyspace may come from a cache that has not seen the end of the move yet.
+    return target !== copies?.[id] || target !== replicationFactor ? target : undefined;
+  }
+
+  /** Counts the keys that a non-member holds. Undefined for a member, or if they cannot be counted. */
+  async strayKeys(id: string): Promise<number | undefined> {
+    const { clock, cluster, directory } = this.#deps;
+    const replica = cluster.replica(id);
+    if (replica?.state !== 'UP' || cluster.members.includes(replica)) return undefined;
+    return directory
+      .all()
+      .then((keyspaces) => strayKeys({ clock, cluster }, replica, keyspaces))
+      .catch(() => undefined);
   }
 
   /** What is under way; undefined when nothing is. */

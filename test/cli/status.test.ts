@@ -12,7 +12,10 @@ const told = (replicas, change = null) =>
 test('a spare database is offered for adding, or for replacing a replica that is down', () => {
   const spare = lineOf('d', 'UP', 0);
   expect(told([lineOf('a', 'UP', 256), spare])).toContain('plan --add d"');
-  expect(told([lineOf('a', 'DOWN', 256), spare])).toContain('plan --replace a=d --accept-loss"');
+  const others = [lineOf('b', 'UP', 256), lineOf('c', 'UP', 256)];
+  expect(told([lineOf('a', 'DOWN', 256), ...others, spare])).toContain(
+    'plan --replace a=d --accept-loss"',
+  );
 });
 
 test('a change that is under way is named, and so is its pause', () => {

@@ -11,10 +11,14 @@ import type {
 export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
   Keyspace: {
     id: ({ name }) => keyspaceId(name),
+    targetReplicationFactor: (keyspace, _args, { topology }) =>
+      topology.targetCopies(keyspace) ?? null,
     defaultTtlSeconds: ({ defaultTtlSeconds }) => defaultTtlSeconds ?? null,
   },
   ReplicaInfo: {
     zone: ({ zone }) => zone ?? null,
+    clockSkewMs: ({ clockSkewMs }) => clockSkewMs ?? null,
+    strayKeys: async ({ id }, _args, { topology }) => (await topology.strayKeys(id)) ?? null,
     reason: ({ reason }) => reason ?? null,
     readLatencyMs: ({ readLatencyMs }) => readLatencyMs ?? null,
     readLatencyP50Ms: ({ readLatencyP50Ms }) => readLatencyP50Ms ?? null,

@@ -1,4 +1,5 @@
 import { tenantNameOf } from '../../tenancy/principal.ts';
+import { withRecoveryAdvice } from '../../topology/no-majority.ts';
 import type { TopologyRequest } from '../../topology/plan.ts';
 import type { KeyspaceName } from '../../topology/range-administration.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -22,12 +23,15 @@ export const topologyResolvers: Pick<
     zone: ({ zone }) => zone ?? null,
   },
   Cluster: {
-    leaders: (_cluster, _args, { topology }) => topology.leaders.view(),
-    ranges: async (_cluster, { keyspace, tenant }, context) =>
-      context.topology.ranges.list(
-        given(keyspace) === undefined
-          ? undefined
-          : await meant(context, { keyspace: keyspace ?? '', tenant }),
+    clockSkewMs: ({ clockSkewMs }) => clockSkewMs ?? null,
+    leaders: (_cluster, _args, context) => advised(context, ({ leaders }) => leaders.view()),
+    ranges: (_cluster, { keyspace, tenant }, context) =>
+      advised(context, async ({ ranges }) =>
+        ranges.list(
+          given(keyspace) === undefined
+            ? undefined
+            : await meant(context, { keyspace: keyspace ?? '', tenant }),
+        ),
       ),
   },
   KeyRange: {
@@ -49,8 +53,10 @@ export const topologyResolvers: Pick<
 };
 
 export const topologyQueries: Required<Pick<QueryResolvers, 'topologyPlan' | 'topologyChange'>> = {
-  topologyPlan: (_root, args, { topology }) => topology.plan(requestOf(args)),
-  topologyChange: async (_root, _args, { topology }) => (await topology.change()) ?? null,
+  topologyPlan: (_root, args, context) =>
+    advised(context, (topology) => topology.plan(requestOf(args))),
+  topologyChange: async (_root, _args, context) =>
+    (await advised(context, (topology) => topology.change())) ?? null,
 };
 
 type Acts =
@@ -65,19 +71,42 @@ type Acts =
   | 'returnLeaders';
 
 export const topologyMutations: Required<Pick<MutationResolvers, Acts>> = {
-  commitTopology: (_root, { plan }, { topology }) => topology.commit(plan),
-  pauseTopology: async (_root, _args, { topology }) => (await topology.pause(true)) ?? null,
-  resumeTopology: async (_root, _args, { topology }) => (await topology.pause(false)) ?? null,
-  cancelTopology: async (_root, _args, { topology }) => (await topology.cancel()) ?? null,
-  splitRange: async (_root, args, context) =>
-    context.topology.ranges.split(await meant(context, args), args.at),
-  mergeRange: async (_root, args, context) =>
-    context.topology.ranges.merge(await meant(context, args), args.at),
-  moveRange: async (_root, args, context) =>
-    context.topology.ranges.move(await meant(context, args), args.from, args.to),
-  moveLeaders: (_root, { from, to }, { topology }) => topology.leaders.move(from, given(to)),
-  returnLeaders: (_root, { to }, { topology }) => topology.leaders.bringBack(to),
+  commitTopology: (_root, { plan }, context) =>
+    advised(context, (topology) => topology.commit(plan)),
+  pauseTopology: async (_root, _args, context) =>
+    (await advised(context, (topology) => topology.pause(true))) ?? null,
+  resumeTopology: async (_root, _args, context) =>
+    (await advised(context, (topology) => topology.pause(false))) ?? null,
+  cancelTopology: async (_root, _args, context) =>
+    (await advised(context, (topology) => topology.cancel())) ?? null,
+  splitRange: (_root, args, context) =>
+    advised(context, async ({ ranges }) => ranges.split(await meant(context, args), args.at)),
+  mergeRange: (_root, args, context) =>
+    advised(context, async ({ ranges }) => ranges.merge(await meant(context, args), args.at)),
+  moveRange: (_root, args, context) =>
+    advised(context, async ({ ranges }) =>
+      ranges.move(await meant(context, args), args.from, args.to),
+    ),
+  moveLeaders: (_root, { from, to }, context) =>
+    advised(context, ({ leaders }) => leaders.move(from, given(to))),
+  returnLeaders: (_root, { to }, context) =>
+    advised(context, ({ leaders }) => leaders.bringBack(to)),
 };
+
+/** Runs an operator's request. If it fails for lack of a majority, the error says how to recover. */
+async function advised<T>(
+  { topology, store }: RequestContext,
+  request: (topology: RequestContext['topology']) => Promise<T>,
+): Promise<T> {
+  try {
+    return await request(topology);
+  } catch (error) {
+    throw withRecoveryAdvice(
+      error,
+      store.cluster().replicas.filter(({ isMember }) => isMember),
+    );
+  }
+}
 
 /** The keyspace that an operator names; another tenant's is filed under a name of its own. */
 async function meant(

@@ -1,4 +1,5 @@
 import { ReplicaError } from '../replica.ts';
+import { UnreachableError } from './migrate.ts';
 
 /**
  * Migrates once a process; again after a failure, and after the database turned out to be another
@@ -23,6 +24,8 @@ export class OnceMigrated {
       () => void (this.#isDone = true),
       (error: unknown) => {
         this.#under = undefined;
+        if (error instanceof UnreachableError)
+          throw new ReplicaError('DOWN', `unreachable: ${error.reason}`, false);
         const reason = error instanceof Error ? error.message : String(error);
         throw new ReplicaError('DOWN', reason, false);
       },

@@ -1,0 +1,57 @@
+import { skewToleranceMs } from '../runtime/clock-median.ts';
+import { lacksMajority, recoveryAdvice } from '../topology/no-majority.ts';
+import type { StatusLine, StatusReport } from './status-report.ts';
+
+/** The lines below the table of `quorate status` that tell an operator what to do. */
+export function adviceFor(report: StatusReport): readonly string[] {
+  const members = report.replicas.filter((line) => !holdsNothing(line));
+  const spares = report.replicas.filter(holdsNothing);
+  return [
+    ...spares.map((spare) => `${spare.id}: ${spareAdvice(spare, members)}`),
+    ...(lacksMajority(members) ? [recoveryAdvice(members)] : []),
+    ...clockWarnings(report),
+  ];
+}
+
+/** Whether the replica is in the configuration without being a member. */
+export function holdsNothing({ ownedPartitions }: StatusLine): boolean {
+  return ownedPartitions === 0;
+}
+
+/** Formats a clock skew with its sign; `-` if it is unknown. */
+export function skewText(ms: number | null): string {
+  if (typeof ms !== 'number') return '-';
+  return `${ms > 0 ? '+' : ''}${distance(ms)}`;
+}
+
+function spareAdvice(spare: StatusLine, members: readonly StatusLine[]): string {
+  const { id, state, holdsStrayKeys } = spare;
+  if (holdsStrayKeys === true)
+    return 'it is not a member, and still holds old data, which could bring back deleted keys. Remove it from every configuration, or give it an empty database before you add it';
+  if (state !== 'UP') return 'it is not a member, and is not missed';
+  if (lacksMajority(members)) return 'it is not a member, and cannot be added without a majority';
+  const subject =
+    holdsStrayKeys === false
+      ? 'it holds no data'
+      : 'it is not a member, and can join only with an empty database';
+  const down = members.find((member) => member.state === 'DOWN');
+  return down
+    ? `${subject}; if ${down.id} is lost for good: "quorate topology plan --replace ${down.id}=${id} --accept-loss"`
+    : `${subject}; "quorate topology plan --add ${id}" shows what it could take over`;
+}
+
+function clockWarnings({ clockSkewMs, replicas }: StatusReport): readonly string[] {
+  const clocks = [
+    { subject: "The gateway's clock", skewMs: clockSkewMs },
+    ...replicas.map((line) => ({ subject: `${line.id}: its clock`, skewMs: line.clockSkewMs })),
+  ];
+  return clocks.flatMap(({ subject, skewMs }) => {
+    if (typeof skewMs !== 'number' || Math.abs(skewMs) <= skewToleranceMs) return [];
+    const skew = `${distance(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead of' : 'behind'}`;
+    return `${subject} is ${skew} the median of the replicas' clocks. Quorate uses the median; check time synchronization (NTP) on that host`;
+  });
+}
+
+function distance(ms: number): string {
+  return Math.abs(ms) < 1_000 ? `${ms} ms` : `${(ms / 1_000).toFixed(1)} s`;
+}

@@ -1,0 +1,42 @@
+import { StoreError, type FailureCode } from '../errors.ts';
+
+/** A replica that holds data, and its state. */
+export interface MemberState {
+  readonly id: string;
+  readonly state: string;
+}
+
+const availabilityCodes: readonly FailureCode[] = [
+  'QUORUM_UNAVAILABLE',
+  'READ_TIMEOUT',
+  'SESSION_UNSATISFIED',
+];
+
+/** Whether too few members are UP to agree on a change of the topology. */
+export function lacksMajority(members: readonly MemberState[]): boolean {
+  return members.length > 0 && unavailable(members).length * 2 >= members.length;
+}
+
+/** Tells an operator how to get a majority back. */
+export function recoveryAdvice(members: readonly MemberState[]): string {
+  const missing = unavailable(members);
+  const names = missing.map(({ id, state }) => `${id} is ${state}`).join(', ');
+  const problem = `${missing.length} of ${members.length} replicas are unavailable (${names}), so the topology cannot be changed`;
+  const admit = 'run "quorate admit --accept-loss --config FILE"';
+  return missing.every(({ state }) => state === 'REPAIRING')
+    ? `${problem}. If a disk still holds their data, bring it back. If they stay REPAIRING, ${admit}`
+    : `${problem}. Bring them back. If their data is lost for good, give each an empty database under the same id in every configuration, restart the gateways, and ${admit}`;
+}
+
+/** Adds the recovery advice to a failure that unavailable members caused; returns others unchanged. */
+export function withRecoveryAdvice(error: unknown, members: readonly MemberState[]): unknown {
+  if (!(error instanceof StoreError) || !availabilityCodes.includes(error.code)) return error;
+  // System records have three copies, so in a larger cluster two replicas can be their majority.
+  const lostRecords = unavailable(members).length > 1 && 'required' in error.details;
+  if (!lacksMajority(members) && !lostRecords) return error;
+  return new StoreError(error.code, `${error.message}. ${recoveryAdvice(members)}`, error.details);
+}
+
+function unavailable(members: readonly MemberState[]): readonly MemberState[] {
+  return members.filter(({ state }) => state !== 'UP');
+}
