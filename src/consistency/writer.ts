@@ -42,7 +42,9 @@ async function writeOrdinary(deps: Deps, order: WriteOrder): Promise<Written> {
   const before = retryable && (await read(deps, key, quorumPlan));
   if (before && firstOutcome(before.cell, retryable, deps.clock.nowMs())) return before;
   const current = order.change.keepExpiry && (before?.cell ?? (await readExpiry(deps, order)));
-  const replaced = order.readReplaced && (await order.readReplaced());
+  // At a session level, only the session's own read is certain to cover its token.
+  const reusable = order.level.floor === 'none' ? (current ?? before?.cell) : undefined;
+  const replaced = order.readReplaced && (reusable ?? (await order.readReplaced()));
   const { merges, mintsDots } = policies[keyspace.conflicts];
   if (merges) return writeDocument(deps, { key, plan, change: order.change, current, replaced });
   let change = replaced ? replacing(order.change, replaced) : order.change;
