@@ -9,7 +9,7 @@ export const transferCommands = {
     options: {
       format: {
         value: 'FORMAT',
-        help: 'json (a line for each key) or csv; default: what the name of FILE ends with, or json',
+        help: 'json (a line for each key) or csv; default: by the extension of FILE (.csv, .tsv), or json',
         choices: ['json', 'csv'],
       },
       ...bounds,
@@ -26,6 +26,7 @@ export const transferCommands = {
     },
     notes: [
       'FILE appears when it is whole; until then it is FILE.part. Without FILE, it is standard output.',
+      'A FILE that ends with .gz is compressed with gzip.',
       'Exit code 4: csv, and some keys had several versions, of which it has the newest.',
     ],
   },
@@ -40,7 +41,17 @@ export const transferCommands = {
       },
       key: {
         value: 'COLUMN',
-        help: 'the column or member that holds the key; the whole row becomes the value',
+        help: 'the column, member or JSON Pointer that holds the key; the whole row becomes the value',
+      },
+      expires: {
+        value: 'COLUMN',
+        help: 'the column, member or JSON Pointer that holds the expiry: ISO 8601 or Unix time',
+      },
+      'clear-expiry': { help: 'remove the expiry of a key whose row has none; default: keep it' },
+      unwrap: {
+        value: 'SOURCE',
+        help: 'of json: dynamodb or mongodb; converts their type wrappers to plain JSON',
+        choices: ['dynamodb', 'mongodb'],
       },
       text: {
         value: 'A,B',
@@ -53,8 +64,22 @@ export const transferCommands = {
       },
       dates: {
         value: 'ORDER',
-        help: 'of csv: dmy, mdy or ymd, where dates are not as in ISO 8601; text keeps them',
+        help: 'of csv: dmy, mdy, ymd or text (unchanged); for single columns: since=dmy,until=mdy',
         choices: ['dmy', 'mdy', 'ymd', 'text'],
+      },
+      'first-year': {
+        value: 'YEAR',
+        help: 'of csv: read two-digit years as YEAR to YEAR+99; default: reject them',
+      },
+      'header-line': {
+        value: 'N',
+        help: 'of csv: the line with the column names; default: detected',
+      },
+      'short-rows': { help: 'of csv: accept rows that omit their last cells' },
+      totals: {
+        value: 'ACTION',
+        help: 'of csv: keep or skip rows labelled "Total"; default: skip those that look like sums',
+        choices: ['keep', 'skip'],
       },
       encoding: { value: 'NAME', help: 'such as windows-1252; default: UTF-8 or UTF-16' },
       skip: { value: 'N', help: 'begin behind the first N rows, which are stored already' },
@@ -68,6 +93,8 @@ export const transferCommands = {
     notes: [
       'A row has "key" and "value", and "expiresAt" if it has. Repeated, an import writes only what is',
       'not as the file says. Ctrl-C finishes what is under way, and says how to go on.',
+      'FILE may be compressed with gzip. Skipped rows and other warnings go to standard error.',
+      'Exit code 4: some rows were not written, because another client changed their keys.',
     ],
   },
 } as const satisfies Record<string, CommandSpec>;

@@ -11,7 +11,9 @@ export interface Batch {
 
 const writesMax = 500;
 /** Half of the body that a gateway takes, unless it is configured otherwise: escapes make a text longer. */
-const charsMax = 400_000;
+const maxBytes = 500_000;
+/** An estimate for the context, the idempotency key and the member names of one write. */
+const itemBytes = 200;
 
 /**
  * Cuts rows into batches. Of rows with the same key the last one stands, as if they had been written one after the
@@ -22,20 +24,23 @@ export async function* batchesOf(
   onReplaced: (earlier: Row, later: Row) => void,
 ): AsyncGenerator<Batch, void, void> {
   let held = new Map<string, Row>();
-  let [writes, chars, before, count] = [0, 0, 0, 0];
+  let [writes, bytes, before, count] = [0, 0, 0, 0];
   for await (const row of rows) {
-    const size = row.versions.reduce((sum, json) => sum + json.length, row.key.length + 64);
-    const isFull = writes + row.versions.length > writesMax || chars + size > charsMax;
+    const size = row.versions.reduce(
+      (sum, json) => sum + Buffer.byteLength(json) + itemBytes,
+      Buffer.byteLength(row.key),
+    );
+    const isFull = writes + row.versions.length > writesMax || bytes + size > maxBytes;
     if (held.size > 0 && isFull) {
       yield { rows: held, before, until: count };
       held = new Map();
-      [writes, chars, before] = [0, 0, count];
+      [writes, bytes, before] = [0, 0, count];
     }
     const earlier = held.get(row.key);
     if (earlier) onReplaced(earlier, row);
     held.set(row.key, row);
     writes += row.versions.length;
-    chars += size;
+    bytes += size;
     count += 1;
   }
   if (held.size > 0) yield { rows: held, before, until: count };

@@ -1,3 +1,6 @@
+import { Ambiguous, isoDateOf, type DateOptions } from './dates.ts';
+import { oneLine } from './one-line.ts';
+
 /**
  * A cell of a spreadsheet and the JSON that it stands for.
  *
@@ -6,15 +9,11 @@
  */
 
 /** How a file writes numbers and dates, where that is not as JSON and ISO 8601 do. */
-export interface Spelling {
+export interface Spelling extends DateOptions {
   readonly decimal?: 'comma' | 'point' | undefined;
-  readonly dates?: keyof typeof dateOrders | 'text' | undefined;
   /** Spreadsheets part cells by semicolons where numbers have a decimal comma. */
   readonly hasSemicolons?: boolean;
 }
-
-/** What could be one thing or another. */
-export class Ambiguous extends Error {}
 
 /** A spreadsheet would run what begins so. */
 const formula = /^'*[=+\-@\t\r]/;
@@ -32,11 +31,13 @@ export function unguardedText(cell: string): string {
 /** The cell for a JSON text, from which `jsonOfCell` makes the same text again. */
 export function cellOfJson(json: string, { hasSemicolons = false }: Spelling): string {
   if (!json.startsWith('"'))
-    return hasSemicolons && /^-?\d/.test(json) ? json.replace('.', ',') : json;
+    return hasSemicolons && /^-?\d/.test(json) ? json.replace('.', ',') : oneLine(json);
   const text = JSON.parse(json) as string;
   // A line break within a cell is lost on many programs.
   // eslint-disable-next-line no-control-regex -- they are what is looked for
   if (text === '' || /[\u0000-\u001f]/.test(text)) return json;
+  // UTF-8 cannot encode half of a surrogate pair, but a JSON escape can.
+  if (!text.isWellFormed()) return json;
   const cell = guardedText(text);
   try {
     const isSame = [false, true].every((has) => jsonOfCell(cell, { hasSemicolons: has }) === json);
@@ -55,8 +56,7 @@ export function jsonOfCell(cell: string, spelling: Spelling): string | undefined
   return (
     numberOf(text, spelling) ??
     (/^["[{\-\dn]/.test(text) && isJson(text) ? text : undefined) ??
-    dateOf(text, spelling.dates) ??
-    JSON.stringify(cell)
+    JSON.stringify(isoDateOf(text, spelling) ?? cell)
   );
 }
 
@@ -107,37 +107,4 @@ function ambiguousNumber(text: string): Ambiguous {
   return new Ambiguous(
     `"${text}" may be a number: say --decimal comma or --decimal point, or --text COLUMN to keep it as it is`,
   );
-}
-
-const dateOrders = { dmy: [2, 1, 0], mdy: [2, 0, 1], ymd: [0, 1, 2] } as const;
-const date =
-  /^(\d{1,4})[./-](\d{1,2})[./-](\d{1,4})(?:,? +(\d{1,2}):(\d{2})(?::(\d{2}))?(?: ?([ap])m)?)?$/i;
-const isoDate = /^\d{4}-\d{2}-\d{2}(?: |$)/;
-
-/** `31.12.2026` as ISO 8601 has it. */
-function dateOf(text: string, order: Spelling['dates']): string | undefined {
-  const found = date.exec(text);
-  if (!found || isoDate.test(text) || order === 'text') return undefined;
-  if (order === undefined)
-    throw new Ambiguous(
-      `"${text}" may be a date: say --dates dmy, mdy or ymd to store it as ISO 8601 has it, or --dates text to keep it`,
-    );
-  const parts = found.slice(1, 4).map(Number);
-  const [year = 0, month = 0, day = 0] = dateOrders[order].map((place) => parts[place]);
-  const whole = year < 100 ? year + (year < 70 ? 2_000 : 1_900) : year;
-  const iso = `${whole}-${two(month)}-${two(day)}`;
-  const isDay = !Number.isNaN(Date.parse(iso)) && new Date(iso).getUTCDate() === day;
-  if (!isDay) throw new Ambiguous(`"${text}" is no date in the order of --dates ${order}`);
-  return JSON.stringify(`${iso}${timeOf(found.slice(4))}`);
-}
-
-/** `4:05 PM` as `T16:05:00`; nothing where there is no time. */
-function timeOf([hour, minute, second = '00', half]: readonly (string | undefined)[]): string {
-  if (hour === undefined) return '';
-  const hours = half ? (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0) : Number(hour);
-  return `T${two(hours)}:${minute}:${second}`;
-}
-
-function two(number: number): string {
-  return String(number).padStart(2, '0');
 }

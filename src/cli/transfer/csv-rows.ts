@@ -1,44 +1,31 @@
-import { parse, type CsvError, type Options } from 'csv-parse';
-import { parse as parseAtOnce } from 'csv-parse/sync';
-import { Readable } from 'node:stream';
-import { shortened } from '../data/printable.ts';
-import { Ambiguous, jsonOfCell, unguardedText, type Spelling } from './cells.ts';
-import { withoutInnerGuards } from './inner-guards.ts';
+import { jsonOfCell, unguardedText, type Spelling } from './cells.ts';
+import { typeCheck } from './column-types.ts';
+import { RowFilter, type FilterOptions } from './csv-filter.ts';
+import { findHeader, isNamed, type HeaderOptions } from './csv-header.ts';
+import { csvRecords, type CsvRecord } from './csv-records.ts';
+import { Ambiguous, type DateOrder } from './dates.ts';
 import { FileFault } from './decode.ts';
-import { expiryOf, type Row } from './row.ts';
+import { readExpiry } from './expiry.ts';
+import { withoutInnerGuards } from './inner-guards.ts';
+import type { Notify } from './notices.ts';
+import { excerpt, shellWord, type Row } from './row.ts';
 
 /** How a CSV file is to be read, as far as the command line says. */
-export interface CsvReading extends Spelling {
-  /** The column that holds the key, where it is not called `key`. */
-  readonly keyColumn?: string | undefined;
+export interface CsvReading extends Spelling, HeaderOptions {
   /** Columns whose cells are texts, whatever they look like. */
   readonly textColumns: readonly string[];
+  /** The date order of single columns. `dates` applies to the others. */
+  readonly dateColumns: ReadonlyMap<string, DateOrder>;
+  /** The column that holds the expiry, from `--expires`. */
+  readonly expiryColumn: string | undefined;
+  /** Whether a row may omit its last cells. */
+  readonly allowsShortRows: boolean;
+  readonly totals: FilterOptions['totals'];
+  readonly notify: Notify;
 }
 
 /** So much is looked at to find out what parts the cells, and which row has the names of the columns. */
 const startChars = 65_536;
-/** Titles, notes and empty rows that may stand above the names. */
-const rowsAboveMax = 50;
-const delimiters = [',', ';', '\t', '|'] as const;
-/** Far beyond any value: a quotation mark is missing. */
-const recordCharsMax = 16_777_216;
-
-const common = {
-  bom: true,
-  relax_column_count: true,
-  skip_empty_lines: true,
-  record_delimiter: ['\r\n', '\n', '\r'],
-  max_record_size: recordCharsMax,
-} as const satisfies Options;
-
-interface Header {
-  readonly delimiter: string;
-  readonly names: readonly string[];
-  /** Rows above the names, and theirs. */
-  readonly rows: number;
-  /** Whether a space was typed behind each delimiter, which is no part of the cells. */
-  readonly isSpaced: boolean;
-}
 
 /** The rows below the names of the columns, of a file as spreadsheets and people save it. */
 export async function* csvRows(
@@ -53,151 +40,208 @@ export async function* csvRows(
     start += next.value;
   }
   if (start.trim() === '') throw new FileFault(1, 'the file is empty');
-  const header = headerOf(start, reading.keyColumn);
-  const whole = async function* () {
-    yield start;
+  const header = findHeader(start, reading, reading.notify);
+  const fromHeader = async function* () {
+    yield start.replace(
+      new RegExp(String.raw`^(?:[^\r\n]*(?:\r\n|\n|\r(?!\n))){${header.line - 1}}`),
+      '',
+    );
     yield* { [Symbol.asyncIterator]: () => iterator };
   };
-  const toRow = rowReader(header, reading);
-  const { delimiter, rows, isSpaced: ltrim } = header;
-  const parser = parse({ ...common, delimiter, ltrim, info: true, from: rows + 1 });
-  const source = Readable.from(whole());
-  source.on('error', (error) => parser.destroy(error));
-  source.pipe(parser);
-  try {
-    for await (const { record, info } of parser as AsyncIterable<CsvRecord>) {
-      const row = toRow(record, info.lines);
-      if (row) yield row;
-    }
-  } catch (error) {
-    throw asFault(error);
-  } finally {
-    source.destroy();
+  const options = { ...reading, hasSemicolons: header.delimiter === ';' };
+  let table: Table | undefined;
+  for await (const record of csvRecords(fromHeader(), header, header.line)) {
+    const row = table?.rowOf(record);
+    if (row) yield row;
+    table ??= new Table(record, options);
   }
 }
 
-interface CsvRecord {
-  readonly record: readonly string[];
-  readonly info: { readonly lines: number };
-}
+/** Returns the JSON of a cell, or undefined for a missing value. */
+type CellReader = (cell: string, line: number) => string | undefined;
 
-/** What the parser says of a file that is no CSV, with the line. */
-function asFault(error: unknown): unknown {
-  const { code, lines, message } = error as Partial<CsvError> & { readonly lines?: number };
-  if (code === undefined || !code.startsWith('CSV_')) return error;
-  const said = /quot/i.test(code)
-    ? 'a quotation mark stands where none can be: within a cell it is written twice, and the cell in quotes'
-    : (message ?? code);
-  return new FileFault(lines ?? 1, said);
-}
+/** Converts the records below a header to rows. Column indexes are -1 for columns that the file does not have. */
+class Table {
+  readonly #names: readonly string[];
+  readonly #keyIndex: number;
+  readonly #valueIndex: number;
+  readonly #expiryIndex: number;
+  readonly #minCells: number;
+  readonly #isHeaderQuoted: boolean;
+  readonly #readers: readonly CellReader[];
+  readonly #filter: RowFilter;
+  readonly #notify: Notify;
 
-/** The row that names the key's column, under whichever delimiter has most columns. */
-function headerOf(start: string, keyColumn: string | undefined): Header {
-  const wanted = keyColumn ?? 'key';
-  const tries = delimiters.map((delimiter) => ({ delimiter, found: firstRows(start, delimiter) }));
-  const headers = tries.flatMap(({ delimiter, found }) => {
-    const at = found.findIndex((cells) => cells.some((cell) => isNamed(cell, wanted)));
-    const cells = found[at] ?? [];
-    const isSpaced = cells.length > 1 && cells.slice(1).every((cell) => cell.startsWith(' '));
-    const names = cells.map((cell) => cell.trim());
-    return at < 0 ? [] : [{ delimiter, names, rows: at + 1, isSpaced }];
-  });
-  const [header] = headers.toSorted((a, b) => b.names.length - a.names.length);
-  if (header) return header;
-  const rows = tries.map(({ found }) => found.find((cells) => cells.length > 1) ?? found[0] ?? []);
-  const [columns = []] = rows.toSorted((a, b) => b.length - a.length);
-  const shown = shortened(columns.map((name) => `"${name.trim()}"`).join(', '), 200);
-  throw new FileFault(
-    1,
-    keyColumn === undefined
-      ? `no column is called "key". There are ${shown}: say which one holds the key, --key COLUMN`
-      : `no column is called "${keyColumn}", which --key names. There are ${shown}`,
-  );
-}
-
-function firstRows(start: string, delimiter: string): readonly (readonly string[])[] {
-  const rows: string[][] = [];
-  const options = {
-    ...common,
-    delimiter,
-    to: rowsAboveMax,
-    on_record: (record: string[]) => void rows.push(record),
-  };
-  try {
-    parseAtOnce(start, options);
-  } catch {
-    // The beginning may end within a cell: what came before is what is asked for.
-  }
-  return rows;
-}
-
-function isNamed(cell: string, name: string): boolean {
-  return cell.trim().toLowerCase() === name.toLowerCase();
-}
-
-function rowReader(
-  { names, delimiter }: Header,
-  reading: CsvReading,
-): (cells: readonly string[], endLine: number) => Row | undefined {
-  const place = (name: string): number => names.findIndex((one) => isNamed(one, name));
-  const keyPlace = place(reading.keyColumn ?? 'key');
-  const valuePlace = reading.keyColumn === undefined ? place('value') : -1;
-  const expiryPlace = valuePlace < 0 ? -1 : place('expiresAt');
-  const spelling = { ...reading, hasSemicolons: delimiter === ';' };
-  const isText = names.map((name) => reading.textColumns.some((column) => isNamed(name, column)));
-  const twice = names.find((name, at) => name !== '' && names.indexOf(name) < at);
-  if (twice !== undefined) throw new FileFault(1, `two columns are called "${twice}"`);
-  const unknown = reading.textColumns.find((column) => place(column) < 0);
-  if (unknown !== undefined)
-    throw new FileFault(1, `no column is called "${unknown}", which --text names`);
-
-  return (written, endLine) => {
-    const cells = written.map(withoutInnerGuards);
-    if (cells.every((cell) => cell.trim() === '')) return undefined;
-    const line = endLine - cells.reduce((lines, cell) => lines + cell.split('\n').length - 1, 0);
-    const jsonAt = (at: number): string | undefined => {
-      const cell = cells[at] ?? '';
-      try {
-        if (isText[at]) return cell === '' ? undefined : JSON.stringify(unguardedText(cell));
-        return jsonOfCell(cell, spelling);
-      } catch (error) {
-        if (!(error instanceof Ambiguous)) throw error;
-        throw new FileFault(line, `column "${names[at]}": ${error.message}`);
-      }
-    };
-    const key = unguardedText(cells[keyPlace] ?? '');
-    if (key === '')
-      throw new FileFault(line, `the cell of the key, "${names[keyPlace]}", is empty`);
-    if (valuePlace >= 0) {
-      checkOnlyKnown(cells, [keyPlace, valuePlace, expiryPlace], { names, line });
-      const value = jsonAt(valuePlace) ?? '""';
-      const expiresAt = expiryPlace < 0 ? '' : (cells[expiryPlace] ?? '').trim();
-      return { line, key, versions: [value], expiresAt: expiryOf(expiresAt, line) };
-    }
-    const members = cells.flatMap((cell, at) => {
-      if (cell.trim() !== '' && (names[at] ?? '') === '')
-        throw new FileFault(
-          line,
-          `cell ${at + 1} has "${shortened(cell, 40)}", and its column no name`,
-        );
-      const json = jsonAt(at);
-      return json === undefined ? [] : [`${JSON.stringify(names[at])}:${json}`];
+  constructor(header: CsvRecord, options: CsvReading) {
+    const { keyColumn, expiryColumn, notify } = options;
+    const names = header.cells.map((cell) => cell.trim());
+    checkNames(names, header.line, options);
+    this.#names = names;
+    this.#notify = notify;
+    this.#keyIndex = indexOf(names, keyColumn ?? 'key');
+    this.#valueIndex = keyColumn === undefined ? indexOf(names, 'value') : -1;
+    const standardExpiry = names.findIndex((name) => /^expires[ _-]?at$/i.test(name));
+    const expiryName = names[standardExpiry] ?? '';
+    if (expiryColumn !== undefined) this.#expiryIndex = indexOf(names, expiryColumn);
+    else this.#expiryIndex = this.#valueIndex < 0 ? -1 : standardExpiry;
+    if (this.#expiryIndex < 0 && standardExpiry >= 0)
+      notify(
+        'ignored expiry times',
+        header.line,
+        `the column "${expiryName}" is stored inside the value and does not make keys expire. Pass --expires ${shellWord(expiryName)} if it should.`,
+      );
+    this.#minCells = options.allowsShortRows ? 0 : names.findLastIndex((name) => name !== '') + 1;
+    this.#isHeaderQuoted = header.quoted.every(Boolean);
+    // An export holds values of any type under any key, and no totals.
+    const isExport = this.#valueIndex >= 0 && names.join() === 'key,value,expiresAt';
+    this.#readers = names.map((name, index) =>
+      cellReader(
+        name,
+        index === this.#valueIndex,
+        isExport ? { ...options, notify: () => undefined } : options,
+      ),
+    );
+    const totals = options.totals ?? (isExport ? 'keep' : undefined);
+    this.#filter = new RowFilter({
+      names,
+      totals,
+      notify,
+      numberIn: (cell) => numberIn(cell, options),
     });
-    return { line, key, versions: [`{${members.join(',')}}`], expiresAt: undefined };
+  }
+
+  /** Returns undefined for a row that holds no data. */
+  rowOf(written: CsvRecord): Row | undefined {
+    if (!this.#filter.isData(written)) return undefined;
+    const record = { ...written, cells: written.cells.map(withoutInnerGuards) };
+    const { line, cells } = record;
+    if (cells.length < this.#minCells)
+      throw new FileFault(
+        line,
+        `the row has ${cells.length} of the header's ${this.#minCells} cells, so the file may be cut off or a line break may be unquoted. Pass --short-rows if rows omit their empty last cells`,
+      );
+    const key = unguardedText(cells[this.#keyIndex] ?? '');
+    if (key === '')
+      throw new FileFault(line, `the cell of the key, "${this.#names[this.#keyIndex]}", is empty`);
+    if (!record.quoted[this.#keyIndex]) warnAboutKey(key, line, this.#notify);
+    const value = this.#valueIndex < 0 ? this.#objectOf(record) : this.#valueOf(record);
+    const expiry =
+      this.#expiryIndex < 0
+        ? { expiresAt: undefined }
+        : readExpiry(cells[this.#expiryIndex] ?? '', line);
+    return { line, key, versions: [value], ...expiry };
+  }
+
+  #valueOf(record: CsvRecord): string {
+    const { line, cells } = record;
+    const known = [this.#keyIndex, this.#valueIndex, this.#expiryIndex];
+    const other = cells.findIndex((cell, index) => cell.trim() !== '' && !known.includes(index));
+    if (other >= 0) {
+      const column = this.#names[other] ? `column "${this.#names[other]}"` : `cell ${other + 1}`;
+      throw new FileFault(
+        line,
+        `${column} has ${excerpt(cells[other] ?? '')}, and only the column "value" would be kept. --key key keeps the whole row`,
+      );
+    }
+    const json = this.#jsonAt(record, this.#valueIndex, this.#hasLiterals(record)) ?? '""';
+    if (json !== 'null') return json;
+    throw new FileFault(
+      line,
+      'a value cannot be null. Remove the row, or pass --text value to store the text "null"',
+    );
+  }
+
+  #objectOf(record: CsvRecord): string {
+    const hasLiterals = this.#hasLiterals(record);
+    const members = record.cells.flatMap((cell, index) => {
+      const name = this.#names[index] ?? '';
+      if (name === '' && cell.trim() !== '')
+        throw new FileFault(
+          record.line,
+          `cell ${index + 1} has ${excerpt(cell)}, and its column no name`,
+        );
+      const json = name === '' ? undefined : this.#jsonAt(record, index, hasLiterals);
+      return json === undefined ? [] : [`${JSON.stringify(name)}:${json}`];
+    });
+    return `{${members.join(',')}}`;
+  }
+
+  /** Postgres quotes "" and "null" to distinguish them from NULL. Quoting means nothing if every cell has it. */
+  #hasLiterals({ quoted }: CsvRecord): boolean {
+    return !this.#isHeaderQuoted || !quoted.every(Boolean);
+  }
+
+  #jsonAt(
+    { line, cells, quoted }: CsvRecord,
+    index: number,
+    hasLiterals: boolean,
+  ): string | undefined {
+    const cell = cells[index] ?? '';
+    const isLiteral = hasLiterals && quoted[index] === true && /^(\s*|null)$/.test(cell);
+    try {
+      return isLiteral ? JSON.stringify(cell) : this.#readers[index]?.(cell, line);
+    } catch (error) {
+      if (!(error instanceof Ambiguous)) throw error;
+      throw new FileFault(line, `column "${this.#names[index]}": ${error.message}`);
+    }
+  }
+}
+
+/** Warns about an unquoted key that is probably not what the author meant. The key is stored as it is written. */
+function warnAboutKey(key: string, line: number, notify: Notify): void {
+  if (key !== key.trim())
+    notify('unusual keys', line, `the key ${excerpt(key)} keeps the spaces around it.`);
+  else if (/^\d[.,]\d+E\+\d\d$/.test(key))
+    notify(
+      'unusual keys',
+      line,
+      `the key ${excerpt(key)} looks like a long number that a spreadsheet has rounded.`,
+    );
+}
+
+/** Prefers the exact name, because a file can have both `id` and `ID`. */
+function indexOf(names: readonly string[], name: string): number {
+  return names.includes(name) ? names.indexOf(name) : names.findIndex((one) => isNamed(one, name));
+}
+
+function checkNames(names: readonly string[], line: number, options: CsvReading): void {
+  const seen = new Set<string>();
+  for (const name of names) {
+    if (name !== '' && seen.has(name))
+      throw new FileFault(line, `two columns are called "${name}"`);
+    seen.add(name);
+  }
+  const named = {
+    text: options.textColumns,
+    dates: [...options.dateColumns.keys()],
+    expires: options.expiryColumn === undefined ? [] : [options.expiryColumn],
+  };
+  for (const [option, columns] of Object.entries(named)) {
+    const unknown = columns.find((column) => indexOf(names, column) < 0);
+    if (unknown !== undefined)
+      throw new FileFault(line, `no column is called "${unknown}", which --${option} names`);
+  }
+}
+
+function cellReader(name: string, isValueColumn: boolean, options: CsvReading): CellReader {
+  if (options.textColumns.some((column) => isNamed(name, column)))
+    return (cell) => (cell === '' ? undefined : JSON.stringify(unguardedText(cell)));
+  const [, ownOrder] = [...options.dateColumns].find(([column]) => isNamed(name, column)) ?? [];
+  const spelling = { ...options, dates: ownOrder ?? options.dates };
+  const check = typeCheck(name, isValueColumn, options.notify);
+  return (cell, line) => {
+    const json = jsonOfCell(cell, spelling);
+    if (json !== undefined) check({ line, cell, json });
+    return json;
   };
 }
 
-/** Beside a column `value` nothing else would be kept: it is not left out in silence. */
-function checkOnlyKnown(
-  cells: readonly string[],
-  known: readonly number[],
-  { names, line }: { readonly names: readonly string[]; readonly line: number },
-): void {
-  const other = cells.findIndex((cell, at) => cell.trim() !== '' && !known.includes(at));
-  if (other < 0) return;
-  const column = names[other] ? `column "${names[other]}"` : `cell ${other + 1}`;
-  throw new FileFault(
-    line,
-    `${column} has "${shortened(cells[other] ?? '', 40)}", and only the column "value" would be kept. --key key keeps the whole row`,
-  );
+function numberIn(cell: string, spelling: Spelling): number | undefined {
+  if (!/^\s*[+-]?\d/.test(cell)) return undefined;
+  try {
+    const number = Number(jsonOfCell(cell, { ...spelling, dates: 'text' }));
+    return Number.isFinite(number) ? number : undefined;
+  } catch {
+    return undefined; // The cell is ambiguous, which is reported when its row is read.
+  }
 }

@@ -30,11 +30,13 @@ export async function* decoded(
 ): AsyncGenerator<string, void, void> {
   let decoder: TextDecoder | undefined;
   let line = 1;
+  let endsWithReturn = false;
   const read = (bytes?: Uint8Array): string => {
     decoder ??= new TextDecoder(named ?? encodingOf(bytes ?? new Uint8Array()), { fatal: true });
     try {
       const text = decoder.decode(bytes, { stream: bytes !== undefined });
-      line += linesIn(text);
+      line += linesIn(text) - (endsWithReturn && text.startsWith('\n') ? 1 : 0);
+      if (text !== '') endsWithReturn = text.endsWith('\r');
       return text;
     } catch {
       const { encoding } = decoder;
@@ -44,13 +46,14 @@ export async function* decoded(
       );
     }
   };
-  for await (const chunk of withStart(chunks)) yield read(chunk);
+  for await (const chunk of withStart(chunks, 4)) yield read(chunk);
   yield read();
 }
 
-/** What tells the encoding comes in one piece, however little a pipe brings at first. */
-async function* withStart(
+/** Joins chunks until the first one has `minBytes`, because a pipe may deliver a file's signature in pieces. */
+export async function* withStart(
   chunks: AsyncIterable<Uint8Array>,
+  minBytes: number,
 ): AsyncGenerator<Uint8Array, void, void> {
   let start: Uint8Array | undefined = new Uint8Array();
   for await (const chunk of chunks) {
@@ -59,7 +62,7 @@ async function* withStart(
       continue;
     }
     start = Buffer.concat([start, chunk]);
-    if (start.length < 4) continue;
+    if (start.length < minBytes) continue;
     yield start;
     start = undefined;
   }
@@ -75,8 +78,11 @@ function encodingOf(bytes: Uint8Array): string {
   return 'utf-8';
 }
 
-function linesIn(text: string): number {
+/** Counts line breaks: LF, CRLF and CR. */
+export function linesIn(text: string): number {
   let count = 0;
+  for (let at = text.indexOf('\r'); at >= 0; at = text.indexOf('\r', at + 1))
+    if (text[at + 1] !== '\n') count++;
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count++;
   return count;
 }

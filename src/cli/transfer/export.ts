@@ -9,16 +9,17 @@ import {
 } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { UsageError, textOf, type GivenOptions } from '../command-line.ts';
+import { gzipSync } from 'node:zlib';
+import { UsageError, type GivenOptions } from '../command-line.ts';
 import { boundsOf } from '../data/bounds.ts';
 import { dataGatewayOf, type DataGateway } from '../data/data-gateway.ts';
 import { exitCodes } from '../data/exit-codes.ts';
 import { pagesOf } from '../data/range.ts';
 import type { Surroundings } from '../surroundings.ts';
-import { csvFormat, jsonFormat } from './formats.ts';
-import { oneOf } from './import.ts';
+import { exportFormatOf } from './export-format.ts';
 import { patiently } from './patience.ts';
 import { counted, progressLine } from './progress.ts';
+import { withSiblingExpiries } from './stored-keys.ts';
 
 /** `quorate export`: the keys of a keyspace or a part of it, for an import, a program or a spreadsheet. */
 export async function exportCommand(
@@ -26,8 +27,9 @@ export async function exportCommand(
   around: Surroundings,
   [keyspace = '', file]: readonly string[],
 ): Promise<number> {
-  const name = oneOf(given, 'format', ['json', 'csv']) ?? (file?.endsWith('.csv') ? 'csv' : 'json');
-  const format = name === 'csv' ? csvFormat(delimiterOf(given)) : jsonFormat;
+  const { name, format, isGzip } = exportFormatOf(given, file);
+  // Each page is a complete gzip member (RFC 1952, 2.2), so --resume can append after any page.
+  const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));
   const gateway = patientGatewayOf(given, around);
   const isResumed = given['resume'] === true;
   const what = JSON.stringify({
@@ -35,15 +37,19 @@ export async function exportCommand(
     ...boundsOf(given),
     name,
     delimiter: given['delimiter'],
+    ...(isGzip && { isGzip }),
   });
   const target =
     file === undefined ? streamTarget(given, around) : fileTarget(file, what, isResumed);
   const line = progressLine(around);
   let [rows, conflicts] = [0, 0];
-  if (target.after === undefined) await target.write(format.head, undefined);
+  if (target.after === undefined) await target.write(encode(format.head), undefined);
   const wanted = { keyspace, ...boundsOf(given), after: target.after };
-  for await (const { entries, cursor } of pagesOf(gateway, wanted)) {
-    await target.write(entries.map(format.row).join(''), cursor ?? undefined);
+  for await (const page of pagesOf(gateway, wanted)) {
+    const reread = await withSiblingExpiries(page.entries, { gateway, keyspace });
+    // A key in conflict may have been deleted between the two reads.
+    const entries = reread.filter(({ current }) => current.siblings.length > 0);
+    await target.write(encode(entries.map(format.row).join('')), page.cursor ?? undefined);
     rows += entries.length;
     conflicts += entries.filter(({ current }) => current.inConflict).length;
     line.show({ rows });
@@ -73,18 +79,11 @@ function patientGatewayOf(given: GivenOptions, around: Surroundings): DataGatewa
   };
 }
 
-function delimiterOf(given: GivenOptions): string {
-  const text = textOf(given, 'delimiter') ?? ',';
-  if (/^[,;|\t]$/.test(text)) return text;
-  if (text === 'tab' || text === '\\t') return '\t';
-  throw new UsageError(`--delimiter must be a comma, ";", "|" or tab, and it is "${text}".`);
-}
-
 interface Target {
   /** Where an export that was cut off goes on. */
   readonly after: string | undefined;
-  /** Resolves when there is room for more; `cursor`: where to go on behind this text. */
-  readonly write: (text: string, cursor: string | undefined) => Promise<void>;
+  /** Resolves when there is room for more; `cursor`: where to go on behind this data. */
+  readonly write: (data: Buffer, cursor: string | undefined) => Promise<void>;
   readonly finish: () => Promise<void>;
 }
 
@@ -94,7 +93,7 @@ function streamTarget(given: GivenOptions, { streams }: Surroundings): Target {
   if (!streams) throw new UsageError('There is nowhere to write to: give a FILE.');
   return {
     after: undefined,
-    write: (text) => written(streams.output, text),
+    write: (data) => written(streams.output, data),
     finish: () => Promise.resolve(),
   };
 }
@@ -119,9 +118,9 @@ function fileTarget(file: string, what: string, isResumed: boolean): Target {
   let bytes = mark?.bytes ?? 0;
   return {
     after: mark?.after,
-    async write(text, cursor) {
-      await written(stream, text);
-      bytes += Buffer.byteLength(text);
+    async write(data, cursor) {
+      await written(stream, data);
+      bytes += data.length;
       if (cursor === undefined) return;
       writeFileSync(markFile, JSON.stringify({ what, bytes, after: cursor } satisfies Mark));
     },
@@ -159,9 +158,9 @@ function markOf(markFile: string, what: string): Mark {
   );
 }
 
-/** Resolves when the text is on its way and there is room for more. */
-function written(stream: Writable, text: string): Promise<void> {
+/** Resolves when the data is on its way and there is room for more. */
+function written(stream: Writable, data: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
-    stream.write(text, (error) => (error ? reject(stream.errored ?? error) : resolve()));
+    stream.write(data, (error) => (error ? reject(stream.errored ?? error) : resolve()));
   });
 }

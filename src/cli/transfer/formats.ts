@@ -1,12 +1,13 @@
-import { stringifyResult } from '../../graphql/execution/raw-json.ts';
-import type { EntryAnswer } from '../data/data-gateway.ts';
+import { RawJson, stringifyResult } from '../../graphql/execution/raw-json.ts';
 import { cellOfJson, guardedText } from './cells.ts';
 import { withInnerGuards } from './inner-guards.ts';
+import { oneLine } from './one-line.ts';
+import type { StoredKey, StoredVersion } from './stored-keys.ts';
 
 /** How entries become the text of a file, so that an import makes the same entries of it. */
 export interface Format {
   readonly head: string;
-  readonly row: (entry: EntryAnswer) => string;
+  readonly row: (entry: StoredKey) => string;
   /** Whether a row has one value, whatever the key has. */
   readonly losesConflicts: boolean;
 }
@@ -14,14 +15,18 @@ export interface Format {
 /** A line of JSON each: `{"key":"a","value":1}`. */
 export const jsonFormat: Format = {
   head: '',
-  row({ key, current: { value, inConflict, siblings, expiresAt } }) {
-    const said = inConflict
-      ? { siblings: siblings.map((sibling) => ({ value: sibling.value })) }
-      : { value, ...(expiresAt === null ? {} : { expiresAt }) };
-    return `${stringifyResult({ key, ...said })}\n`;
+  row({ key, current }) {
+    const content = current.inConflict
+      ? { siblings: current.siblings.map(versionMembers) }
+      : versionMembers(current);
+    return `${stringifyResult({ key, ...content })}\n`;
   },
   losesConflicts: false,
 };
+
+function versionMembers({ value, expiresAt }: StoredVersion): object {
+  return { value: value && new RawJson(oneLine(value.text)), ...(expiresAt ? { expiresAt } : {}) };
+}
 
 const lineEnd = '\r\n';
 
@@ -35,9 +40,10 @@ export function csvFormat(delimiter: string): Format {
     cells.map((cell) => quoted(withInnerGuards(cell, delimiter))).join(delimiter) + lineEnd;
   return {
     head: `\ufeff${line(['key', 'value', 'expiresAt'])}`,
-    row({ key, current: { value, siblings, expiresAt } }) {
-      const newest = value ?? siblings.find((sibling) => sibling.value !== null)?.value;
-      return line([guardedText(key), cellOfJson(newest?.text ?? '', spelling), expiresAt ?? '']);
+    row({ key, current }) {
+      const { value, expiresAt } =
+        [current, ...current.siblings].find((version) => version.value !== null) ?? current;
+      return line([guardedText(key), cellOfJson(value?.text ?? '', spelling), expiresAt ?? '']);
     },
     losesConflicts: true,
   };

@@ -1,21 +1,16 @@
-import { createReadStream, statSync } from 'node:fs';
-import { UsageError, numberOf, textOf, type GivenOptions } from '../command-line.ts';
-import { dataGatewayOf, type DataGateway } from '../data/data-gateway.ts';
+import { createReadStream, statSync, type ReadStream } from 'node:fs';
+import { UsageError, numberOf, type GivenOptions } from '../command-line.ts';
+import { dataGatewayOf } from '../data/data-gateway.ts';
 import { isForPerson } from '../data/entry-text.ts';
-import { keyspaceRules } from '../data/keyspace-rules.ts';
+import { exitCodes } from '../data/exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
-import type { Spelling } from './cells.ts';
-import { csvRows } from './csv-rows.ts';
-import { decoded, encodingNamed } from './decode.ts';
-import { jsonRows } from './json-rows.ts';
+import { destinationOf } from './destination.ts';
+import { Notices } from './notices.ts';
 import { counted, progressLine } from './progress.ts';
+import { rowReaderOf } from './row-reader.ts';
 import type { Row } from './row.ts';
-import type { Destination } from './store-batch.ts';
 import { storeRows, type Progress } from './store-rows.ts';
-
-const firstQuery = `query ($name: String!) {
-  range(keyspace: $name, first: 1) { nodes { key } pageInfo { hasNextPage } }
-}`;
+import { liveVersions } from './versions.ts';
 
 /** `quorate import`: brings keys to what a file says. Repeated, it writes only what is not as the file says. */
 export async function importCommand(
@@ -23,60 +18,89 @@ export async function importCommand(
   around: Surroundings,
   [keyspace = '', file = '-']: readonly string[],
 ): Promise<number> {
+  const { clock, random, tell } = around;
   const skip = numberOf(given, 'skip', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
   const source = sourceOf(file, around);
   const read = rowReaderOf(given);
-  const gateway = dataGatewayOf(given, around);
-  const found = await lookAt(gateway, keyspace);
+  const destination = await destinationOf(dataGatewayOf(given, around), keyspace);
   const line = progressLine(around);
+  const notices = new Notices((text) => {
+    line.clear();
+    tell(text);
+  });
+  const { notify } = notices;
+  // Reading is much faster than writing, so a first pass finds faults, and a gzip checksum error, before any write.
+  if (source.canReread)
+    for await (const row of without(skip, read(source.chunks(), notify)))
+      liveVersions(row, destination, clock.nowMs());
   const stop = stopAtSignal();
-  line.show({ rows: 0, done: source.done() });
   let reached: Progress | undefined;
   const onProgress = (progress: Progress): void => {
     reached = progress;
     line.show({ rows: progress.through, done: source.done() });
   };
   try {
-    const rows = without(skip, read(source.chunks()));
-    const to = { gateway, keyspace, ...found, clock: around.clock };
-    const progress = await storeRows(rows, to, { isStopped: stop.isStopped, onProgress });
+    const rows = without(skip, read(source.chunks(), source.canReread ? undefined : notify));
+    line.show({ rows: 0 });
+    const context = {
+      ...destination,
+      clearsExpiry: given['clear-expiry'] === true,
+      clock,
+      random,
+      notify,
+    };
+    const progress = await storeRows(rows, context, { isStopped: stop.isStopped, onProgress });
     line.clear();
-    report(progress, { given, around });
-    if (!stop.isStopped()) return 0;
-    around.tell(goOn(skip + progress.through));
+    notices.printTotals();
+    around.print(
+      summary({ ...progress, skipped: notices.count('skipped rows') }, isForPerson(given, around)),
+    );
+    if (destination.mode === 'last-write-wins' && progress.written > 0) tell(lastWriteWinsNotice);
+    if (progress.conflicts > 0) tell(conflictAdvice);
+    if (!stop.isStopped()) return progress.conflicts > 0 ? exitCodes.inConflict : exitCodes.done;
+    tell(goOn(skip + progress.through));
     return 130;
   } catch (error) {
     line.clear();
-    if (reached) around.tell(goOn(skip + reached.through));
+    notices.printTotals();
+    if (reached) tell(goOn(skip + reached.through));
     throw error;
   } finally {
     stop.forget();
   }
 }
 
+const conflictAdvice =
+  'Some rows were not written, because other clients changed their keys. Repeat the import to replace those changes.\n';
+
+const lastWriteWinsNotice =
+  'This keyspace is LAST_WRITE_WINS: if another client wrote one of these keys at the same moment, only the later write is kept.\n';
+
 function goOn(rows: number): string {
   return `The first ${counted(rows)} rows are stored. Go on with --skip ${rows}, or with the same command: what is there is not written again.\n`;
 }
 
-function report(
-  progress: Progress,
-  { given, around }: { readonly given: GivenOptions; readonly around: Surroundings },
-): void {
-  const { written, kept, expired, replaced } = progress;
-  if (!isForPerson(given, around)) {
-    around.print(`${JSON.stringify({ written, kept, expired, replaced })}\n`);
-    return;
+/** The JSON form has `skipped` and `conflicts` only if they are not 0. */
+function summary(counts: Progress & { readonly skipped: number }, isText: boolean): string {
+  const { written, kept, expired, replaced, skipped, conflicts } = counts;
+  if (!isText) {
+    const rare = { ...(skipped > 0 && { skipped }), ...(conflicts > 0 && { conflicts }) };
+    return `${JSON.stringify({ written, kept, expired, replaced, ...rare })}\n`;
   }
   const parts = [
     `${counted(written)} keys written`,
     ...(kept > 0 ? [`${counted(kept)} were there already`] : []),
     ...(expired > 0 ? [`${counted(expired)} had expired`] : []),
     ...(replaced > 0 ? [`${counted(replaced)} rows gave way to a later one of the same key`] : []),
+    ...(skipped > 0 ? [`${counted(skipped)} ${skipped === 1 ? 'row' : 'rows'} skipped`] : []),
+    ...(conflicts > 0 ? [`${counted(conflicts)} changed by another client and not written`] : []),
   ];
-  around.print(`${parts.join(', ')}.\n`);
+  return `${parts.join(', ')}.\n`;
 }
 
 interface Source {
+  /** Whether `chunks` can be called twice. False for a pipe. */
+  readonly canReread: boolean;
   readonly chunks: () => AsyncIterable<Uint8Array>;
   /** The part that was read; undefined for a pipe, which does not say how much will come. */
   readonly done: () => number | undefined;
@@ -86,69 +110,23 @@ function sourceOf(file: string, { streams }: Surroundings): Source {
   if (file === '-') {
     if (!streams || streams.isTyped)
       throw new UsageError('There is nothing to import: give a FILE, or send it by a pipe.');
-    return { chunks: () => streams.input as AsyncIterable<Uint8Array>, done: () => undefined };
-  }
-  const { size } = statSync(file);
-  const stream = createReadStream(file, { highWaterMark: 262_144 });
-  return { chunks: () => stream, done: () => (size === 0 ? 1 : stream.bytesRead / size) };
-}
-
-/** How the options have the file read. Its first character tells JSON from CSV, unless `--format` does. */
-export function rowReaderOf(
-  given: GivenOptions,
-): (chunks: AsyncIterable<Uint8Array>) => AsyncIterable<Row> {
-  const named = textOf(given, 'encoding');
-  const encoding = named === undefined ? undefined : encodingNamed(named);
-  const format = oneOf(given, 'format', ['json', 'csv']);
-  const keyColumn = textOf(given, 'key');
-  const spelling: Spelling = {
-    decimal: oneOf(given, 'decimal', ['comma', 'point']),
-    dates: oneOf(given, 'dates', ['dmy', 'mdy', 'ymd', 'text']),
-  };
-  const textColumns = textOf(given, 'text')?.split(',') ?? [];
-  return async function* (chunks) {
-    const text = decoded(chunks, encoding);
-    let start = '';
-    while (start.trim() === '') {
-      const next = await text.next();
-      if (next.done) break;
-      start += next.value;
-    }
-    const whole = async function* () {
-      yield start;
-      yield* text;
+    return {
+      canReread: false,
+      chunks: () => streams.input as AsyncIterable<Uint8Array>,
+      done: () => undefined,
     };
-    const isJson = format === undefined ? /^\s*[{[]/.test(start) : format === 'json';
-    yield* isJson
-      ? jsonRows(whole(), keyColumn)
-      : csvRows(whole(), { ...spelling, keyColumn, textColumns });
+  }
+  const stats = statSync(file);
+  let stream: ReadStream | undefined;
+  return {
+    // On macOS, opening /dev/stdin again continues at the same position, even if it is a file.
+    canReread: stats.isFile() && !/^\/dev\/(stdin$|fd\/)/.test(file),
+    chunks: async function* () {
+      stream = createReadStream(file, { highWaterMark: 262_144 });
+      yield* stream as AsyncIterable<Uint8Array>;
+    },
+    done: () => (stats.size === 0 ? undefined : (stream?.bytesRead ?? 0) / stats.size),
   };
-}
-
-/** An option that is one of a few words. */
-export function oneOf<T extends string>(
-  given: GivenOptions,
-  name: string,
-  words: readonly T[],
-): T | undefined {
-  const text = textOf(given, name);
-  const word = words.find((one) => one === text);
-  if (text === undefined || word !== undefined) return word;
-  throw new UsageError(`--${name} must be ${words.join(', ')}, and it is "${text}".`);
-}
-
-/** What an import must know of the keyspace. */
-async function lookAt(
-  gateway: DataGateway,
-  name: string,
-): Promise<Pick<Destination, 'hasExpiry' | 'whyOneVersion' | 'isNew'>> {
-  const { merges, ...rules } = await keyspaceRules(gateway, name);
-  const { range } = await gateway.ask<{
-    range: { nodes: readonly unknown[]; pageInfo: { hasNextPage: boolean } };
-  }>(firstQuery, { name });
-  const wasEmpty = range.nodes.length === 0 && !range.pageInfo.hasNextPage;
-  // Documents that merge tell no conflict: two rows of one key would be mixed unseen.
-  return { ...rules, isNew: wasEmpty && !merges };
 }
 
 async function* without(count: number, rows: AsyncIterable<Row>): AsyncGenerator<Row, void, void> {

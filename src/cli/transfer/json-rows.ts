@@ -1,73 +1,186 @@
-import { elements, members, wholeText } from '../../graphql/execution/json-source.ts';
+import { elements, members, wholeText, type Span } from '../../graphql/execution/json-source.ts';
 import { shortened } from '../data/printable.ts';
 import { FileFault } from './decode.ts';
+import { readExpiry } from './expiry.ts';
 import { jsonObjects, type Found } from './json-values.ts';
-import { expiryOf, type Row } from './row.ts';
+import type { Notify } from './notices.ts';
+import { oneLine } from './one-line.ts';
+import { checkDepth, type Row } from './row.ts';
+import { unwrap, type Wrapping } from './unwrap.ts';
+
+/** How a JSON file is read. Members are given by name or as JSON Pointers. */
+export interface JsonReading {
+  /** The member that holds the key. If it is set, the whole object becomes the value. */
+  readonly keyMember: string | undefined;
+  /** The member that holds the expiry, from `--expires`. */
+  readonly expiryMember: string | undefined;
+  readonly wrapping: Wrapping | undefined;
+  readonly notify: Notify;
+}
 
 /** What `quorate range` and `export` say of a key beside its value: none of it is lost by being left out. */
 const known = new Set(
   'key value expiresAt siblings keyspace exists inConflict context updatedAt'.split(' '),
 );
 
+/** Bounds the recursion of `unwrap`. Wrappers double the depth of a value. */
+const maxWrappedDepth = 1_000;
+
 /** The rows of a JSON file: `{"key":…,"value":…}`, or with `keyMember` whole objects as values. */
 export async function* jsonRows(
   chunks: AsyncIterable<string>,
-  keyMember: string | undefined,
+  options: JsonReading,
 ): AsyncGenerator<Row, void, void> {
-  for await (const found of jsonObjects(chunks)) yield rowOf(found, keyMember);
+  const { keyMember, expiryMember, wrapping, notify } = options;
+  let [hasWarned, hasExpiry, firstLine] = [false, false, 0];
+  for await (const found of objectsOf(chunks, options)) {
+    const { line, text } = found;
+    const key = keyOf(found, keyMember ?? 'key', wrapping);
+    const row =
+      keyMember === undefined
+        ? { line, key, ...contentOf(found, expiryMember) }
+        : { line, key, versions: [text], ...expiryAt(found, expiryMember) };
+    firstLine ||= line;
+    hasExpiry ||= row.expiresAt !== undefined || row.isPermanent === true;
+    if (
+      keyMember !== undefined &&
+      expiryMember === undefined &&
+      !hasWarned &&
+      text.includes('"expiresAt"')
+    ) {
+      hasWarned = jsonAt(text, 'expiresAt') !== undefined;
+      const message =
+        'the member "expiresAt" is stored inside the value and does not make keys expire. Pass --expires expiresAt if it should.';
+      if (hasWarned) notify('ignored expiry times', line, message);
+    }
+    yield row;
+  }
+  if (expiryMember !== undefined && !hasExpiry && firstLine > 0)
+    throw new FileFault(
+      firstLine,
+      `no object has the member "${expiryMember}", which --expires names`,
+    );
 }
 
-function rowOf({ text, line }: Found, keyMember: string | undefined): Row {
-  const parsed = parsedAt(text, line);
-  const name = keyMember ?? 'key';
-  const key = parsed[name];
-  if (typeof key !== 'string' && typeof key !== 'number')
-    throw new FileFault(
-      line,
-      `the object has no text "${name}" to be the key: ${shortened(text, 60)}. --key MEMBER names another member`,
-    );
+/** A valid JSON object on one line. `original` is its text before `--unwrap`. */
+interface FileObject extends Found {
+  readonly original: string;
+}
+
+async function* objectsOf(
+  chunks: AsyncIterable<string>,
+  { wrapping, notify }: JsonReading,
+): AsyncGenerator<FileObject, void, void> {
+  for await (const { text: written, line } of jsonObjects(chunks)) {
+    try {
+      JSON.parse(written);
+    } catch (error) {
+      throw new FileFault(line, `this is no JSON: ${(error as Error).message}`);
+    }
+    const original = oneLine(written);
+    if (wrapping) checkDepth(original, line, maxWrappedDepth);
+    const texts = wrapping ? unwrap({ text: original, line }, wrapping, notify) : [original];
+    // A pointer into the original cannot identify one of several items.
+    for (const text of texts) yield { text, line, original: texts.length === 1 ? original : text };
+  }
+}
+
+function keyOf(
+  { text, original, line }: FileObject,
+  member: string,
+  wrapping: Wrapping | undefined,
+): string {
+  const json = jsonAt(text, member) ?? jsonAt(original, member) ?? '';
+  if (/^["\d-]/.test(json)) return plainText(json);
+  throw new FileFault(
+    line,
+    `the object has no text "${member}" to be the key: ${shortened(text, 60)}. ${keyAdvice(text, wrapping)}`,
+  );
+}
+
+function keyAdvice(text: string, wrapping: Wrapping | undefined): string {
+  if (!wrapping && /"\$oid"\s*:/.test(text))
+    return "For a MongoDB export, pass --unwrap mongodb --key _id, or --key '/_id/$oid' to keep the type wrappers";
+  if (!wrapping && /\{\s*"[SN]"\s*:\s*"/.test(text))
+    return 'For a DynamoDB export, pass --unwrap dynamodb and name the key attribute with --key';
+  return 'Pass --key with the name of a member, or with a JSON Pointer such as /user/id';
+}
+
+/** Reads the value or the siblings of `{"key":…,"value":…}`. */
+function contentOf(found: Found, expiryMember = 'expiresAt'): Omit<Row, 'line' | 'key'> {
+  const { text, line } = found;
   const spans = members(text, wholeText(text).span);
-  const cut = (member: string): string | undefined => {
-    const span = spans.get(member);
-    return span && text.slice(span.start, span.end);
-  };
-  const own = typeof key === 'number' ? (cut(name) ?? '') : key;
-  if (keyMember !== undefined) return { line, key: own, versions: [text], expiresAt: undefined };
-  const other = Object.keys(parsed).find((member) => !known.has(member));
+  const other = spans.keys().find((member) => !known.has(member) && member !== expiryMember);
   if (other !== undefined)
     throw new FileFault(
       line,
       `only "value" would be kept, and there is "${other}", too. --key key keeps the whole object`,
     );
-  const versions = versionsOf(text, { value: cut('value'), siblings: spans.get('siblings') });
-  if (versions.length === 0) throw new FileFault(line, 'the object has no "value"');
-  const { expiresAt } = parsed;
-  const end = typeof expiresAt === 'string' ? expiryOf(expiresAt, line) : undefined;
-  return { line, key: own, versions, expiresAt: end };
+  const expiry = expiryAt(found, expiryMember);
+  const value = slice(text, spans.get('value'));
+  const siblings = siblingsOf(found, spans.get('siblings'), expiry.expiresAt);
+  // A keyspace with a `resolve` rule shows one value for a key in conflict, but the siblings are the data.
+  const isInConflict = slice(text, spans.get('inConflict')) === 'true' && siblings.length > 0;
+  if (value !== undefined && value !== 'null' && !isInConflict)
+    return { versions: [value], ...expiry };
+  const [first] = siblings;
+  if (!first)
+    throw new FileFault(
+      line,
+      value === 'null' ? 'a value cannot be null. Remove the object' : 'the object has no "value"',
+    );
+  if (siblings.length === 1) return { versions: [first.json], expiresAt: first.expiresAt };
+  const siblingExpiries = siblings.map(({ expiresAt }) => expiresAt);
+  return { versions: siblings.map(({ json }) => json), expiresAt: undefined, siblingExpiries };
 }
 
-type Spans = ReturnType<typeof members>;
-
-function versionsOf(
-  text: string,
-  {
-    value,
-    siblings,
-  }: { readonly value: string | undefined; readonly siblings: ReturnType<Spans['get']> },
-): readonly string[] {
-  if (value !== undefined && value !== 'null') return [value];
-  if (!siblings) return [];
-  return elements(text, siblings).flatMap((span) => {
-    const version = members(text, span).get('value');
-    const json = version && text.slice(version.start, version.end);
-    return json === undefined || json === 'null' ? [] : [json];
+/** A sibling that says nothing about expiry takes that of its key. */
+function siblingsOf(
+  { text, line }: Found,
+  list: Span | undefined,
+  keyExpiry: string | undefined,
+): readonly { readonly json: string; readonly expiresAt: string | undefined }[] {
+  return (list ? elements(text, list) : []).flatMap((span) => {
+    const sibling = { text: text.slice(span.start, span.end), line };
+    const json = jsonAt(sibling.text, 'value');
+    if (json === undefined)
+      throw new FileFault(line, 'each sibling must be an object with a "value"');
+    const { expiresAt, isPermanent } = expiryAt(sibling, 'expiresAt');
+    return json === 'null'
+      ? []
+      : [{ json, expiresAt: isPermanent ? undefined : (expiresAt ?? keyExpiry) }];
   });
 }
 
-function parsedAt(text: string, line: number): Readonly<Record<string, unknown>> {
-  try {
-    return JSON.parse(text) as Record<string, unknown>;
-  } catch (error) {
-    throw new FileFault(line, `this is no JSON: ${(error as Error).message}`);
+function expiryAt(
+  { text, line }: Found,
+  member: string | undefined,
+): Pick<Row, 'expiresAt' | 'isPermanent'> {
+  const json = member === undefined ? undefined : jsonAt(text, member);
+  return json === undefined ? { expiresAt: undefined } : readExpiry(plainText(json), line);
+}
+
+/** Returns the JSON of the member with this name, or else of the value at this JSON Pointer (RFC 6901). */
+function jsonAt(text: string, member: string): string | undefined {
+  const root = wholeText(text).span;
+  const named = members(text, root).get(member);
+  if (named || !member.startsWith('/')) return slice(text, named);
+  let span: Span | undefined = root;
+  for (const token of member.split('/').slice(1)) {
+    if (!span) break;
+    const element: Span | undefined = /^(0|[1-9]\d*)$/.test(token)
+      ? elements(text, span)[Number(token)]
+      : undefined;
+    span = element ?? members(text, span).get(token.replaceAll('~1', '/').replaceAll('~0', '~'));
   }
+  return slice(text, span);
+}
+
+function slice(text: string, span: Span | undefined): string | undefined {
+  return span && text.slice(span.start, span.end);
+}
+
+/** The content of a JSON string, or any other JSON as it is written. */
+function plainText(json: string): string {
+  return json.startsWith('"') ? (JSON.parse(json) as string) : json;
 }

@@ -8,6 +8,8 @@ export interface Found {
 
 /** Far beyond any value that a keyspace takes: a quotation mark or a bracket is missing. */
 const charsMax = 16_777_216;
+/** Each parsed object or array takes about 64 bytes of heap, however short its text is. */
+const maxContainers = 1_000_000;
 
 /**
  * The objects of a JSON file, in whatever form: a line each, spread over lines, or in one list. Only one of them
@@ -30,7 +32,9 @@ class ObjectCutter {
   #start: { readonly at: number; readonly line: number } | undefined;
   /** Brackets that are open within it. */
   #depth = 0;
+  #containers = 0;
   #isInText = false;
+  #previous = '';
   /** Where the list begins that is open around the objects. */
   #listLine: number | undefined;
 
@@ -38,7 +42,7 @@ class ObjectCutter {
     this.#text += chunk;
     for (; this.#at < this.#text.length; this.#at++) {
       const char = this.#text.charAt(this.#at);
-      if (char === '\n') this.#line++;
+      this.#countLine(char);
       if (this.#isInText) this.#readText(char);
       else if (!this.#start) this.#readBetween(char);
       else if (this.#closes(char)) {
@@ -59,6 +63,11 @@ class ObjectCutter {
     throw new FileFault(line, missing);
   }
 
+  #countLine(char: string): void {
+    if (char === '\r' || (char === '\n' && this.#previous !== '\r')) this.#line++;
+    this.#previous = char;
+  }
+
   #readText(char: string): void {
     if (char === '\\') this.#at++;
     else if (char === '"') this.#isInText = false;
@@ -67,13 +76,27 @@ class ObjectCutter {
   /** Whether the present object ends with this character. */
   #closes(char: string): boolean {
     if (char === '"') this.#isInText = true;
-    else if (char === '{' || char === '[') this.#depth++;
+    else if (char === '{' || char === '[') this.#open();
     else if (char === '}' || char === ']') this.#depth--;
     return this.#depth === 0;
   }
 
+  #open(): void {
+    this.#depth++;
+    if (++this.#containers > maxContainers)
+      throw this.#tooLarge(`${maxContainers} objects and arrays`);
+  }
+
+  #tooLarge(limit: string): FileFault {
+    return new FileFault(
+      this.#start?.line ?? this.#line,
+      `the object that begins here has more than ${limit}. Check for a missing quotation mark or bracket, and give each key an object of its own`,
+    );
+  }
+
   #readBetween(char: string): void {
-    if (char === '{') [this.#start, this.#depth] = [{ at: this.#at, line: this.#line }, 1];
+    if (char === '{')
+      [this.#start, this.#depth, this.#containers] = [{ at: this.#at, line: this.#line }, 1, 1];
     else if (char === '[' && this.#listLine === undefined) this.#listLine = this.#line;
     else if (char === ']' && this.#listLine !== undefined) this.#listLine = undefined;
     else if (!/[\s,\ufeff]/.test(char))
@@ -89,6 +112,6 @@ class ObjectCutter {
     this.#text = this.#text.slice(keep);
     this.#at -= keep;
     if (this.#start) this.#start = { ...this.#start, at: 0 };
-    if (this.#text.length > charsMax) this.end();
+    if (this.#text.length > charsMax) throw this.#tooLarge(`${charsMax} characters`);
   }
 }

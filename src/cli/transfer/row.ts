@@ -1,3 +1,6 @@
+import { checkKey } from '../../consistency/arguments.ts';
+import { nesting, wholeText } from '../../graphql/execution/json-source.ts';
+import { shortened } from '../data/printable.ts';
 import { FileFault } from './decode.ts';
 
 /** One key of a file, and where it stands there. */
@@ -6,13 +9,40 @@ export interface Row {
   readonly key: string;
   /** Exact JSON texts: nearly always one; several of a key that was exported in conflict. */
   readonly versions: readonly string[];
-  /** ISO 8601. */
+  /** The expiry of a single version, in ISO 8601. */
   readonly expiresAt: string | undefined;
+  /** The expiry of each version, in the order of `versions`. Set only for a key in conflict. */
+  readonly siblingExpiries?: readonly (string | undefined)[];
+  /** True if the file says that the key does not expire, rather than saying nothing about it. */
+  readonly isPermanent?: boolean;
 }
 
-/** When a value ends, as a file says it. A time without an offset is another one in every country. */
-export function expiryOf(text: string, line: number): string | undefined {
-  if (text === '') return undefined;
-  if (/T.*(Z|[+-]\d\d:?\d\d)$/.test(text) && !Number.isNaN(Date.parse(text))) return text;
-  throw new FileFault(line, `"expiresAt" is such as 2027-01-31T12:00:00Z, and it is "${text}"`);
+/** The deepest nesting that the gateway accepts in a value. */
+const maxDepth = 500;
+
+/** Rejects a row that no keyspace accepts. The gateway would reject the whole batch without naming the row. */
+export function checkRow({ line, key, versions }: Row): void {
+  try {
+    checkKey(key);
+  } catch (error) {
+    throw new FileFault(line, (error as Error).message.replace('Argument "key"', 'the key'));
+  }
+  for (const json of versions) checkDepth(json, line, maxDepth);
+}
+
+/** Rejects JSON that is nested more than `limit` levels deep. */
+export function checkDepth(json: string, line: number, limit: number): void {
+  const depth = json.length > 2 * limit ? nesting(json, wholeText(json).span) : 0;
+  if (depth > limit)
+    throw new FileFault(line, `the value is nested ${depth} levels deep; the limit is ${limit}`);
+}
+
+/** Quotes text from the file for a message. */
+export function excerpt(text: string): string {
+  return JSON.stringify(shortened(text, 40));
+}
+
+/** Quotes a column name for a suggested option, so that pasting it into a shell runs nothing. */
+export function shellWord(name: string): string {
+  return /^[\w.-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 }

@@ -1,7 +1,7 @@
 import { batchesOf, type Batch } from './batches.ts';
 import { Pace } from './pace.ts';
-import type { Row } from './row.ts';
-import { storeBatch, type Destination, type Stored } from './store-batch.ts';
+import { excerpt, type Row } from './row.ts';
+import { storeBatch, type StoreContext, type Stored } from './store-batch.ts';
 
 /** How far an import is. */
 export interface Progress extends Stored {
@@ -17,14 +17,21 @@ export interface Progress extends Stored {
  */
 export async function storeRows(
   rows: AsyncIterable<Row>,
-  to: Omit<Destination, 'onRefused'>,
+  to: Omit<StoreContext, 'onRefused'>,
   { isStopped, onProgress }: { isStopped: () => boolean; onProgress: (progress: Progress) => void },
 ): Promise<Progress> {
   const pace = new Pace();
   const destination = { ...to, onRefused: () => pace.refused() };
   const running = new Map<Batch, Promise<void>>();
   let failure: { readonly error: unknown } | undefined;
-  let progress: Progress = { written: 0, kept: 0, expired: 0, replaced: 0, through: 0 };
+  let progress: Progress = {
+    written: 0,
+    kept: 0,
+    expired: 0,
+    conflicts: 0,
+    replaced: 0,
+    through: 0,
+  };
   let begun = 0;
 
   const tell = (stored: Stored): void => {
@@ -33,6 +40,7 @@ export async function storeRows(
       written: progress.written + stored.written,
       kept: progress.kept + stored.kept,
       expired: progress.expired + stored.expired,
+      conflicts: progress.conflicts + stored.conflicts,
       replaced: progress.replaced,
       through: first?.before ?? begun,
     };
@@ -53,25 +61,38 @@ export async function storeRows(
     running.set(batch, storing);
     begun = batch.until;
   };
-  const counted = async function* () {
-    for await (const row of rows) {
-      if (isStopped()) return;
-      yield row;
-    }
-  };
-  const onReplaced = (): void => {
+  const onReplaced = (earlier: Row, { line, key }: Row): void => {
+    to.notify(
+      'duplicate keys',
+      line,
+      `key ${excerpt(key)} is also on line ${earlier.line}; the later row replaces it.`,
+    );
     progress = { ...progress, replaced: progress.replaced + 1 };
   };
 
-  for await (const batch of batchesOf(counted(), onReplaced)) {
-    while (!failure && (running.size >= pace.allowed || sharesKey(batch, running.keys())))
-      await Promise.race(running.values());
-    if (failure) break;
-    begin(batch);
+  try {
+    for await (const batch of batchesOf(until(isStopped, rows), onReplaced)) {
+      while (!failure && (running.size >= pace.allowed || sharesKey(batch, running.keys())))
+        await Promise.race(running.values());
+      if (failure) break;
+      begin(batch);
+    }
+  } finally {
+    // After a fault in the file too, so that the reported progress is final.
+    await Promise.all(running.values());
   }
-  await Promise.all(running.values());
   if (failure) throw failure.error;
   return progress;
+}
+
+async function* until(
+  isStopped: () => boolean,
+  rows: AsyncIterable<Row>,
+): AsyncGenerator<Row, void, void> {
+  for await (const row of rows) {
+    if (isStopped()) return;
+    yield row;
+  }
 }
 
 function sharesKey({ rows }: Batch, others: Iterable<Batch>): boolean {

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { cellOfJson } from '../../../src/cli/transfer/cells.ts';
 import { csvFormat, jsonFormat } from '../../../src/cli/transfer/formats.ts';
-import { rowReaderOf } from '../../../src/cli/transfer/import.ts';
+import { rowReaderOf } from '../../../src/cli/transfer/row-reader.ts';
 import { RawJson } from '../../../src/graphql/execution/raw-json.ts';
 
 const inPieces = async function* (bytes, size) {
@@ -67,7 +67,7 @@ describe('a row of columns becomes an object', () => {
   const table = 'sku;price;since;zip\nA1;1.234,50;31.12.2026;01234\nB2;7;1.2.26 4:05 PM;\n';
 
   test('with numbers and dates as the options say', async () => {
-    const given = { key: 'sku', decimal: 'comma', dates: 'dmy', text: 'zip' };
+    const given = { key: 'sku', decimal: 'comma', dates: 'dmy', 'first-year': '1970', text: 'zip' };
     expect(await read(table, given)).toEqual([
       ['A1', '{"sku":"A1","price":1234.50,"since":"2026-12-31","zip":"01234"}'],
       ['B2', '{"sku":"B2","price":7,"since":"2026-02-01T16:05:00"}'],
@@ -137,7 +137,7 @@ describe('a fault of a file is told with its line', () => {
     ['key,value\na,1\nb,"2"3\n', 'Line 3: a quotation mark'],
     ['key,value\na,1\nb,"2\n', 'a quotation mark'],
     ['key,value,note\na,1,x\n', 'Line 2: column "note" has "x"'],
-    ['key,value,expiresAt\na,1,tomorrow\n', 'Line 2: "expiresAt" is such as'],
+    ['key,value,expiresAt\na,1,tomorrow\n', 'Line 2: the expiry must be a time'],
     ['{"key":"a","value":1}\n{"key":"b","valu":1}\n', 'Line 2: only "value" would be kept'],
     ['{"key":"a","value":1}\n{"key":"b","value":1,}\n', 'Line 2: this is no JSON'],
     ['{"key":"a","value":1}\n\n{"key":"b', 'Line 3: the object that begins here does not end'],
@@ -163,6 +163,9 @@ const text = fc.oneof(
     '1.2.2026',
     'TRUE',
     'null',
+    'Total',
+    'key',
+    'value',
     '',
     ' a ',
     '"',
@@ -177,6 +180,7 @@ const text = fc.oneof(
 const value = fc
   .oneof(
     text.map((one) => JSON.stringify(one)),
+    fc.constantFrom('"cut \\ud83d"', '"\\ude00"', '"1.2.3"', '"Total"'),
     fc.json(),
     fc.constantFrom(
       '-5',
@@ -244,7 +248,7 @@ test.each([
             }
         },
       ),
-      { seed: 18, numRuns: 150 },
+      { numRuns: 150 },
     );
   },
 );

@@ -173,7 +173,7 @@ test('what the gateway refuses for now is written later, and what it has written
   );
 });
 
-test('a write that cannot be settled yet holds up no other, and what is seen to be there is not asked for', async () => {
+test('writes of unknown outcome are retried, applied once, and never passed to resolveWrite', async () => {
   const rows = Array.from({ length: 9 }, (_, nth) => `{"key":"u${nth}","value":1}`).join('\n');
   writes.instead = async (caller, what, asked) => {
     writes.instead = undefined;
@@ -186,21 +186,18 @@ test('a write that cannot be settled yet holds up no other, and what is seen to 
   const settled = [];
   instead.resolveWrite = (caller, { key }) => {
     settled.push(key);
-    const isFirst = settled.filter((one) => one === 'u7').length === 1;
-    return key === 'u7' && isFirst
-      ? Promise.reject(new StoreError('CONTENDED', 'others were faster', { retryAfterMs: 5 }))
-      : Promise.resolve('NEVER');
+    return Promise.reject(new StoreError('BAD_USER_INPUT', 'not in this keyspace'));
   };
   const { code, out } = await runAt(edge, ['import', 'faults'], { input: rows });
   delete instead.resolveWrite;
   expect([code, JSON.parse(out)]).toEqual([0, { written: 9, kept: 0, expired: 0, replaced: 0 }]);
-  expect(settled.toSorted()).toEqual(['u6', 'u7', 'u7', 'u8']);
+  expect(settled).toEqual([]);
   const found = await run('range', 'faults', '--prefix', 'u');
   expect(found.out.match(/"value":1,"inConflict":false/g)).toHaveLength(9);
+  expect(found.out.match(/"deleted":false/g)).toHaveLength(9);
 });
 
 test('a quota that is used up by reading is enough, because what was read is kept for a write that was refused', async () => {
-  await run('put', 'faults', 'there', '1'); // where nothing is, nothing is read
   let isFull = true;
   const charge = () => {
     isFull = !isFull;

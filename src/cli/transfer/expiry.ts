@@ -1,0 +1,38 @@
+import { isCalendarDay } from './dates.ts';
+import { FileFault } from './decode.ts';
+import { excerpt, type Row } from './row.ts';
+
+/** ISO 8601, and the variations that psql, pandas and BigQuery print. */
+const timestamp =
+  /^(\d{4})-(\d\d)-(\d\d)[T ]([01]\d|2[0-3]):([0-5]\d)(:[0-5]\d(?:\.\d+)?)? ?(?:Z|UTC|GMT|([+-](?:[01]\d|2[0-3]))(?::?([0-5]\d))?)$/i;
+
+/**
+ * Reads the expiry that a file gives for a row. Empty text, `null` and Postgres's `infinity` mean that the key does
+ * not expire. A time without a UTC offset is rejected, because it is a different instant in every time zone.
+ */
+export function readExpiry(written: string, line: number): Pick<Row, 'expiresAt' | 'isPermanent'> {
+  const text = written.trim();
+  if (/^(|null|infinity)$/i.test(text)) return { expiresAt: undefined, isPermanent: true };
+  const expiresAt = fromTimestamp(text) ?? fromUnixTime(text);
+  if (expiresAt !== undefined) return { expiresAt };
+  throw new FileFault(
+    line,
+    `the expiry must be a time with a UTC offset, such as 2027-01-31T12:00:00Z, or Unix time in seconds (10 digits) or milliseconds (13 digits); got ${excerpt(text)}`,
+  );
+}
+
+function fromTimestamp(text: string): string | undefined {
+  const match = timestamp.exec(text);
+  if (!match) return undefined;
+  const [, year, month, day, hour, minute, seconds = ':00', zoneHours, zoneMinutes = '00'] = match;
+  if (!isCalendarDay(Number(year), Number(month), Number(day))) return undefined;
+  const zone = zoneHours === undefined ? 'Z' : `${zoneHours}:${zoneMinutes}`;
+  return `${[year, month, day].join('-')}T${[hour, minute].join(':')}${seconds}${zone}`;
+}
+
+/** The digit counts cover 2001 to 2286 in both units. A smaller number is probably a duration, not a time. */
+function fromUnixTime(text: string): string | undefined {
+  if (/^[1-9]\d{9}(\.\d+)?$/.test(text)) return new Date(Number(text) * 1_000).toISOString();
+  if (/^[1-9]\d{12}(\.\d+)?$/.test(text)) return new Date(Number(text)).toISOString();
+  return undefined;
+}

@@ -1,0 +1,50 @@
+import { printable } from '../data/printable.ts';
+import { counted } from './progress.ts';
+
+/** The kinds of notice, as the summary of suppressed notices names them. */
+export type NoticeKind =
+  | 'skipped rows'
+  | 'possible totals'
+  | 'columns with mixed types'
+  | 'duplicate keys'
+  | 'unusual keys'
+  | 'ignored expiry times'
+  | 'kept expiry times'
+  | 'removed expiry times'
+  | 'incomplete scans'
+  | 'keys that another client changed'
+  | 'keys in conflict';
+
+/** Reports something that the user should know and that does not stop the import. */
+export type Notify = (kind: NoticeKind, line: number, message: string) => void;
+
+const maxPrintedPerKind = 10;
+
+/** Prints the first notices of each kind and counts the rest, so that a large file cannot flood the terminal. */
+export class Notices {
+  readonly #counts = new Map<NoticeKind, number>();
+  readonly #print: (text: string) => void;
+
+  constructor(print: (text: string) => void) {
+    this.#print = print;
+  }
+
+  readonly notify: Notify = (kind, line, message) => {
+    const count = this.count(kind) + 1;
+    this.#counts.set(kind, count);
+    if (count <= maxPrintedPerKind) this.#print(`Line ${line}: ${printable(message)}\n`);
+  };
+
+  count(kind: NoticeKind): number {
+    return this.#counts.get(kind) ?? 0;
+  }
+
+  /** Prints the total of each kind that had more notices than were printed. */
+  printTotals(): void {
+    for (const [kind, count] of this.#counts)
+      if (count > maxPrintedPerKind)
+        this.#print(
+          `${counted(count)} ${kind}; the first ${maxPrintedPerKind} are listed above.\n`,
+        );
+  }
+}

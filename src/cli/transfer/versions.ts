@@ -1,0 +1,96 @@
+import { canonicalText, textOfTree, treeOf, type JsonTree } from '../../merging/json-tree.ts';
+import { FileFault } from './decode.ts';
+import type { Destination } from './destination.ts';
+import { oneLine } from './one-line.ts';
+import type { Row } from './row.ts';
+import type { StoredState } from './stored-keys.ts';
+
+/** A value and its expiry. `expiresAtMs` is Infinity for a value that does not expire. */
+export interface Version {
+  readonly json: string;
+  readonly expiresAtMs: number;
+}
+
+/** Writes give a TTL in whole seconds, so the stored expiry is slightly later than the file's. */
+const expiryToleranceMs = 2_000;
+
+const conflictAdvice = 'resolve the conflict and export again, or give the line one "value"';
+
+/** Returns the versions of a row that have not expired. Rejects siblings that the keyspace cannot all keep. */
+export function liveVersions(
+  row: Row,
+  destination: Destination,
+  nowMs: number,
+): readonly Version[] {
+  const { line, versions, expiresAt, siblingExpiries } = row;
+  const all = versions.map((json, index) => versionOf(json, siblingExpiries?.[index] ?? expiresAt));
+  const live = distinct(all.filter(({ expiresAtMs }) => expiresAtMs > nowMs));
+  if (live.length < 2) return live;
+  const refuse = (reason: string): never => {
+    throw new FileFault(
+      line,
+      `the key has ${live.length} siblings, and ${reason}: ${conflictAdvice}`,
+    );
+  };
+  if (destination.whyOneVersion !== undefined) refuse(destination.whyOneVersion);
+  if (!destination.merges) return live;
+  const onClash = (): never => refuse('merging them would keep only one value of a member');
+  const merged = live.map(({ json }) => treeOf(json)).reduce((a, b) => union(a, b, onClash));
+  return [{ json: textOfTree(merged), expiresAtMs: latestExpiry(live) }];
+}
+
+/** Returns the distinct values that a key holds. */
+export function storedVersions(state: StoredState): readonly Version[] {
+  const stored = state.inConflict ? state.siblings : [state];
+  return distinct(
+    stored.flatMap(({ value, expiresAt }) => (value ? [versionOf(value.text, expiresAt)] : [])),
+  );
+}
+
+/** When the last of the versions expires; -Infinity if there are none. */
+export function latestExpiry(versions: readonly Version[]): number {
+  return Math.max(...versions.map(({ expiresAtMs }) => expiresAtMs));
+}
+
+/** Whether writing `wanted` would leave the key as it is. */
+export function isStored(
+  wanted: readonly Version[],
+  stored: readonly Version[],
+  { merges, hasExpiry }: Pick<Destination, 'merges' | 'hasExpiry'>,
+): boolean {
+  // A MERGE keyspace sorts members, and an export puts each value on one line.
+  const normalize = merges ? canonicalText : oneLine;
+  const expiries = new Map(stored.map(({ json, expiresAtMs }) => [normalize(json), expiresAtMs]));
+  return (
+    wanted.length === stored.length &&
+    wanted.every(({ json, expiresAtMs }) => {
+      const storedMs = expiries.get(normalize(json));
+      if (storedMs === undefined) return false;
+      if (expiresAtMs === Infinity) return storedMs === Infinity || hasExpiry;
+      return Math.abs(storedMs - expiresAtMs) <= expiryToleranceMs;
+    })
+  );
+}
+
+function versionOf(json: string, expiresAt: string | null | undefined): Version {
+  return { json, expiresAtMs: expiresAt ? Date.parse(expiresAt) : Infinity };
+}
+
+/** Equal values are one value, which lasts as long as any of them. */
+function distinct(versions: readonly Version[]): readonly Version[] {
+  if (versions.length < 2) return versions;
+  const expiries = new Map<string, number>();
+  for (const { json, expiresAtMs } of versions)
+    expiries.set(json, Math.max(expiresAtMs, expiries.get(json) ?? 0));
+  return [...expiries].map(([json, expiresAtMs]) => ({ json, expiresAtMs }));
+}
+
+function union(a: JsonTree, b: JsonTree, onClash: () => never): JsonTree {
+  if (typeof a === 'string' || typeof b === 'string') return a === b ? a : onClash();
+  const members = new Map(a);
+  for (const [name, member] of b) {
+    const other = members.get(name);
+    members.set(name, other === undefined ? member : union(other, member, onClash));
+  }
+  return members;
+}
