@@ -17,11 +17,7 @@ import { firstOutcome } from './idempotency.ts';
 import { withKeptExpiry } from './kept-expiry.ts';
 import { policies } from './policies.ts';
 import { sameJson } from './same-json.ts';
-import type { Expectation } from './store.ts';
-import type { WriteOrder, Written } from './write-order.ts';
-
-/** An expectation with its context opened. */
-export type OpenedExpectation = Exclude<Expectation, { context: string }> | { readonly seen: Seen };
+import type { OpenedExpectation, WriteOrder, Written } from './write-order.ts';
 
 interface Result {
   readonly applied: boolean;

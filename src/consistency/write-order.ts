@@ -11,7 +11,6 @@ import { StoreError } from '../errors.ts';
 import { checkKey, expiryOf } from './arguments.ts';
 import type { RequestScope } from './request-scope.ts';
 import type { Cluster } from './cluster.ts';
-import type { OpenedExpectation } from './consensus-write.ts';
 import { retryable, writeIdOf, type Retryable } from './idempotency.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { levels, type Level } from './levels.ts';
@@ -21,7 +20,7 @@ import type { Reader } from './reader.ts';
 import { levelsThat, type ResolvedLevel } from './request-plan.ts';
 import type { Sealer } from './seal.ts';
 import { dependenciesOf, floorOf, type Session } from './sessions/session.ts';
-import type { CompareAndSetArguments, KeyRef, WriteOptions } from './store.ts';
+import type { CompareAndSetArguments, Expectation, KeyRef, WriteOptions } from './store.ts';
 
 /** One write, with its arguments opened and checked. */
 export interface WriteOrder {
@@ -48,6 +47,9 @@ export interface Written {
   /** Live versions that a LINEARIZABLE write replaced unseen; absent for other writes. */
   readonly overwritten?: number;
 }
+
+/** An expectation with its context opened. */
+export type OpenedExpectation = Exclude<Expectation, { context: string }> | { readonly seen: Seen };
 
 interface OrderDeps {
   readonly coordinator: Deps;

@@ -8,12 +8,12 @@ import type { Change } from '../coordinator/write/change.ts';
 import { write, writeNewest } from '../coordinator/write/write.ts';
 import { StoreError } from '../errors.ts';
 import { majority } from '../placement/quorum.ts';
-import { writeByConsensus, type OpenedExpectation } from './consensus-write.ts';
+import { writeByConsensus } from './consensus-write.ts';
 import { writeDocument } from './documents.ts';
 import { firstOutcome } from './idempotency.ts';
 import { withKeptExpiry } from './kept-expiry.ts';
 import { policies } from './policies.ts';
-import type { WriteOrder, Written } from './write-order.ts';
+import type { OpenedExpectation, WriteOrder, Written } from './write-order.ts';
 
 /**
  * Writes one version, by the route of its level. Errors: those of `write`, `writeNewest` and

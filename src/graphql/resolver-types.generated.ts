@@ -1433,7 +1433,7 @@ export type Sibling = {
   readonly expiresAt?: Maybe<Scalars['DateTime']['output']>;
   /** The value, exactly as it was sent. */
   readonly value?: Maybe<Scalars['JSON']['output']>;
-  /** When it was written, by the clock of the gateway that wrote it. */
+  /** When it was written, by the median of the replicas' clocks. */
   readonly writtenAt: Scalars['DateTime']['output'];
 };
 

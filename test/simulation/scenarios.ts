@@ -3,6 +3,7 @@ import { availability } from './workloads/availability.ts';
 import { causal } from './workloads/causal.ts';
 import { changes, changesMoved, changesOfKeys } from './workloads/changes.ts';
 import { changesReplaced } from './workloads/changes-replaced.ts';
+import { clocks } from './workloads/clocks.ts';
 import { cutting } from './workloads/cutting.ts';
 import { deletions } from './workloads/deletions.ts';
 import { linearizableDisks, quorumDisks, quorumStandbys } from './workloads/disks.ts';
@@ -76,6 +77,7 @@ export const scenarios: readonly Scenario[] = [
   changesMoved,
   changesReplaced,
   availability,
+  clocks,
   ...[quorum, linearizable, leader, session, causal].map((scenario) => moving(scenario)),
   ...[oneSiblings, oneLww].map((scenario) => moving(scenario)),
   moving(repair, { slowness: 2 }),

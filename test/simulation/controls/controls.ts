@@ -26,6 +26,7 @@ import {
   withoutRecall,
   withTheFirstSieve,
 } from './logs.ts';
+import { clockControls } from './clocks.ts';
 import { cuttingControls } from './cuts.ts';
 import { documentControls } from './documents.ts';
 import { movingControls } from './moves.ts';
@@ -502,6 +503,7 @@ export const controls: readonly Control[] = [
   ...leaderControls,
   ...movingControls,
   ...replacedKeyspaceControls,
+  ...clockControls,
   ...documentControls,
   ...attemptControls,
   ...lossControls,
