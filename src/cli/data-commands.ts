@@ -8,6 +8,9 @@ const file = {
 } as const;
 const asText = { help: 'the value is a text, taken as it is, and no JSON' } as const;
 const ttl = { value: 'SECONDS', help: 'until the value expires' } as const;
+const keepExpiry = {
+  help: 'keep the expiry that the key has; --ttl then applies only to a new key',
+} as const;
 const context = {
   value: 'CONTEXT',
   help: 'what you have seen of the key, from the JSON of an earlier answer',
@@ -35,7 +38,9 @@ export const dataCommands = {
       file,
       text: asText,
       ttl,
+      'keep-expiry': keepExpiry,
       resolve: { help: 'replace all versions of a key that is in conflict' },
+      overwrite: { help: 'replace whatever is there, without reading it first' },
       beside: { help: 'replace nothing: what is there stays as another version' },
       context: { ...context, help: `replace just that: ${context.help}` },
       ...data,
@@ -44,7 +49,8 @@ export const dataCommands = {
     notes: [
       'The value is JSON: 1.50, true, \'"Ada"\', \'{"name":"Ada"}\'; with --text, Ada is enough.',
       'It replaces what a read just before has found. Where that is several versions, which you have',
-      'not seen, nothing is written, and they are shown: exit code 4.',
+      'not seen, nothing is written, and they are shown: exit code 4. The same happens at LINEARIZABLE',
+      'if the key changed after it was read.',
     ],
   },
   delete: {
@@ -55,6 +61,10 @@ export const dataCommands = {
       ...data,
       help,
     },
+    notes: [
+      'Exit code 4: the key changed after --context was read, and this keyspace or level cannot keep',
+      'the newer version. Nothing was deleted.',
+    ],
   },
   cas: {
     summary: 'compare and set: write a key only if it is as expected, as if there were one copy',
@@ -68,6 +78,7 @@ export const dataCommands = {
       file,
       text: { help: 'both values are texts, taken as they are, and no JSON' },
       ttl,
+      'keep-expiry': keepExpiry,
       url: data.url,
       'api-key': data['api-key'],
       session: data.session,

@@ -29,7 +29,29 @@ export function askGateway<T>(
   query: string,
   variables: Readonly<Record<string, unknown>>,
 ): Promise<T> {
-  return exchange(address, JSON.stringify({ query, variables }), (text) => JSON.parse(text));
+  return withNewFields(query, (text) =>
+    exchange(address, JSON.stringify({ query: text, variables }), (body) => JSON.parse(body)),
+  );
+}
+
+/** Marks a field that gateways of earlier versions lack; see `withNewFields`. */
+export function newField(name: string): string {
+  return `${name} #new\n`;
+}
+
+/** Sends a document, and sends it again without its `newField`s if the gateway does not know them. */
+export async function withNewFields<T>(
+  query: string,
+  send: (query: string) => Promise<T>,
+): Promise<T> {
+  try {
+    return await send(query);
+  } catch (error) {
+    const older = query.replaceAll(/\w+ #new\n/g, '');
+    const isInvalid = error instanceof Refusal && error.code === 'GRAPHQL_VALIDATION_FAILED';
+    if (!isInvalid || older === query) throw error;
+    return send(older);
+  }
 }
 
 /** The same for a request that is JSON text already, and an answer that is to be read in another way. */
@@ -41,17 +63,19 @@ export async function exchange<T>(
   const { url, timeoutMs, clock } = address;
   const stop = new AbortController();
   const cancel = clock.after(timeoutMs, () => stop.abort());
+  let status: number | undefined;
   try {
     const response = await post(address, body, {
       accept: 'application/graphql-response+json',
       signal: stop.signal,
     });
+    ({ status } = response);
     return dataOf(read(await response.text())) as T;
   } catch (error) {
     if (error instanceof Refusal) throw error;
     if (stop.signal.aborted)
       throw new Unanswered(`${url} has not answered within ${timeoutMs} ms`, { cause: error });
-    throw unanswered(url, error);
+    throw unanswered(url, error, status);
   } finally {
     cancel();
   }
@@ -82,17 +106,37 @@ export function dataOf(answer: unknown): unknown {
   const { data, errors } = answer as Answer;
   const [error] = errors ?? [];
   if (error) throw new Refusal(error);
+  if (typeof data !== 'object' || data === null) throw new Error('the response has no data');
   return data;
 }
 
 /** The gateway could not be heard: what was asked of it may have been done. */
-export class Unanswered extends Error {}
+export class Unanswered extends Error {
+  /** False only if the request certainly never reached a gateway. */
+  readonly mayHaveApplied: boolean;
+
+  constructor(message: string, options: ErrorOptions & { mayHaveApplied?: boolean } = {}) {
+    super(message, options);
+    this.mayHaveApplied = options.mayHaveApplied ?? true;
+  }
+}
+
+/** Failures of name resolution, connecting and the TLS handshake, and refusals of `fetch` itself. */
+const beforeSending =
+  /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER|bad port|unexpected redirect)$|CERT|^UNABLE_TO_VERIFY/;
 
 /** Why a gateway could not be heard, as one sentence. */
-export function unanswered(url: string, error: unknown): Unanswered {
+export function unanswered(url: string, error: unknown, status?: number): Unanswered {
   const { cause, message } = error as Error;
   const reason = cause instanceof Error ? cause.message : message;
-  return new Unanswered(`${url} does not answer as a gateway: ${reason}`, { cause: error });
+  const { code = reason, syscall } = (cause ?? {}) as NodeJS.ErrnoException;
+  const isRejected = status !== undefined && status >= 400 && status < 500;
+  const mayHaveApplied = !isRejected && syscall !== 'connect' && !beforeSending.test(code);
+  const detail = status !== undefined && status >= 400 ? `HTTP ${status}, ${reason}` : reason;
+  return new Unanswered(`${url} does not answer as a gateway: ${detail}`, {
+    cause: error,
+    mayHaveApplied,
+  });
 }
 
 /** What the gateway itself said: it is there, and does not do it. */
@@ -102,12 +146,15 @@ export class Refusal extends Error {
   /** When, where it said so. */
   readonly retryAfterMs: number | undefined;
   readonly code: string | undefined;
+  /** Whether the outcome is UNKNOWN. */
+  readonly mayHaveApplied: boolean;
 
   constructor({ message, extensions }: GatewayError) {
     super(`${message} (${extensions?.code ?? 'no code'})`);
     this.isRetryable = extensions?.retryable === true;
     this.retryAfterMs = extensions?.retryAfterMs;
     this.code = extensions?.code;
+    this.mayHaveApplied = extensions?.outcome === 'UNKNOWN';
   }
 }
 

@@ -1,6 +1,7 @@
 import { keyspaceSchema } from '../config/keyspaces.ts';
 import { type GivenOptions, UsageError, textOf } from './command-line.ts';
-import { type Act, runAct } from './acts.ts';
+import { type Act, type Ask, runAct } from './acts.ts';
+import { newField } from './graphql-client.ts';
 import type { Surroundings } from './surroundings.ts';
 import { table } from './table.ts';
 
@@ -10,12 +11,17 @@ interface KeyspaceAnswer {
   readonly partitioner: string;
   readonly replication: string;
   readonly replicationFactor: number;
+  /** Gateways of earlier versions have neither of these two. */
+  readonly targetReplicationFactor?: number | null;
+  readonly strictContext?: boolean;
   readonly defaultReadLevel: string;
   readonly defaultWriteLevel: string;
 }
 
-const fields =
-  'name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds';
+const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('targetReplicationFactor')}`;
+
+/** Options that `keyspace update` refuses. */
+const fixedOptions = ['conflicts', 'partitioner', 'split-keys'];
 
 /**
  * `quorate keyspace …`: what an ADMIN does in the own tenant, through GraphQL, at a gateway that runs.
@@ -40,7 +46,7 @@ const acts = {
     variables: {},
     tell: ({ keyspaces }) =>
       table(
-        ['KEYSPACE', 'CONFLICTS', 'PARTITIONER', 'COPIES', 'READS', 'WRITES', 'REPLICATION'],
+        ['KEYSPACE', 'CONFLICTS', 'PARTITIONER', 'COPIES', 'READS', 'WRITES', 'REPLICATION', ''],
         keyspaces.map(row),
       ),
   }),
@@ -48,8 +54,24 @@ const acts = {
     query: `mutation ($input: CreateKeyspaceInput!) { createKeyspace(input: $input) { ${fields} } }`,
     variables: { input: { name, ...settingsOf(given) } },
     tell: ({ createKeyspace }) =>
-      `Keyspace ${name} is there: ${createKeyspace.conflicts}, ${createKeyspace.replicationFactor} copies of each key${createKeyspace.replication === 'LEADER' ? ', with leaders' : ''}.\n`,
+      `Keyspace ${name} is there: ${createKeyspace.conflicts}, ${createKeyspace.replicationFactor} copies of each key${createKeyspace.replication === 'LEADER' ? ', with leaders' : ''}${createKeyspace.strictContext ? ', strict context' : ''}.\n`,
+    confirm: async (ask) => {
+      const found = await findKeyspace(ask, name);
+      return found && { createKeyspace: found };
+    },
   }),
+  update: (name: string, given: GivenOptions): Act<{ updateKeyspace: KeyspaceAnswer }> => {
+    const input = changesOf(given);
+    return {
+      query: `mutation ($name: String!, $input: UpdateKeyspaceInput!) { updateKeyspace(name: $name, input: $input) { ${fields} } }`,
+      variables: { name, input },
+      tell: ({ updateKeyspace }) => `Updated keyspace ${name}.\n${moveText(updateKeyspace)}`,
+      confirm: async (ask) => {
+        const found = await findKeyspace(ask, name);
+        return found && hasSettings(found, input) ? { updateKeyspace: found } : undefined;
+      },
+    };
+  },
   drop: (name: string): Act<{ dropKeyspace: boolean }> => ({
     query: 'mutation ($name: String!) { dropKeyspace(name: $name) }',
     variables: { name },
@@ -58,20 +80,43 @@ const acts = {
         ? `Keyspace ${name} is dropped; its rows are being removed.\n`
         : `There is no keyspace ${name}.\n`,
     isInVain: ({ dropKeyspace }) => !dropKeyspace,
+    confirm: async (ask) => ((await findKeyspace(ask, name)) ? undefined : { dropKeyspace: true }),
   }),
 };
+
+/** Uses the list, which is read from a majority; `keyspace(name:)` may come from the gateway's cache. */
+async function findKeyspace(ask: Ask, name: string): Promise<KeyspaceAnswer | undefined> {
+  const { keyspaces } = await ask<{ keyspaces: readonly KeyspaceAnswer[] }>(
+    `{ keyspaces { ${fields} } }`,
+  );
+  return keyspaces.find((keyspace) => keyspace.name === name);
+}
+
+function hasSettings(keyspace: KeyspaceAnswer, input: Readonly<Record<string, unknown>>): boolean {
+  const replicationFactor = keyspace.targetReplicationFactor ?? keyspace.replicationFactor;
+  const actual: Record<string, unknown> = { ...keyspace, replicationFactor };
+  return Object.entries(input).every(([field, value]) => actual[field] === value);
+}
+
+function moveText({ targetReplicationFactor: target }: KeyspaceAnswer): string {
+  return typeof target === 'number'
+    ? `A move to ${target} ${target === 1 ? 'copy' : 'copies'} of each key has started; requests continue meanwhile. To see its progress: quorate topology watch\n`
+    : '';
+}
 
 function row(keyspace: KeyspaceAnswer): readonly string[] {
   const { name, conflicts, partitioner, replicationFactor: copies } = keyspace;
   const { defaultReadLevel, defaultWriteLevel, replication } = keyspace;
+  const target = keyspace.targetReplicationFactor ?? copies;
   return [
     name,
     conflicts,
     partitioner,
-    String(copies),
+    target === copies ? String(copies) : `${copies} → ${target}`,
     defaultReadLevel,
     defaultWriteLevel,
     replication,
+    keyspace.strictContext ? 'strict context' : '',
   ];
 }
 
@@ -109,7 +154,24 @@ function settingsOf(given: GivenOptions): Readonly<Record<string, unknown>> {
     const problem = error?.issues[0]?.message;
     if (problem !== undefined) throw new UsageError(`--${option}: ${problem}.`);
   }
-  return Object.fromEntries(found.map(([option, value]) => [fieldOf(option), value]));
+  const named = Object.fromEntries(found.map(([option, value]) => [fieldOf(option), value]));
+  return { ...named, ...strictContextOf(given) };
+}
+
+function strictContextOf(given: GivenOptions): { readonly strictContext?: boolean } {
+  const [isOn, isOff] = [given['strict-context'] === true, given['no-strict-context'] === true];
+  if (isOn && isOff) throw new UsageError('Give either --strict-context or --no-strict-context.');
+  return isOn || isOff ? { strictContext: isOn } : {};
+}
+
+function changesOf(given: GivenOptions): Readonly<Record<string, unknown>> {
+  const fixed = fixedOptions.find((option) => given[option] !== undefined);
+  if (fixed !== undefined)
+    throw new UsageError(`--${fixed} cannot be changed after a keyspace is created.`);
+  const changes = settingsOf(given);
+  if (Object.keys(changes).length === 0)
+    throw new UsageError('"keyspace update" needs a setting to change, such as --strict-context.');
+  return changes;
 }
 
 function fieldOf(option: string): string {

@@ -1,4 +1,4 @@
-import { type Act, runAct } from './acts.ts';
+import { type Act, type Ask, runAct } from './acts.ts';
 import { type GivenOptions, UsageError, textOf } from './command-line.ts';
 import { parseDateTime } from '../runtime/date-time.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -58,6 +58,10 @@ const tenantActs = {
     variables: { name, quota: quotaOf(given) },
     tell: () =>
       `Tenant ${name} is there. Its first key:\n\n  quorate tenant key create ${name} --role ADMIN\n\nWith that in QUORATE_API_KEY, "quorate keyspace create NAME" makes its keyspaces.\n`,
+    confirm: async (ask) => {
+      const createTenant = await findTenant(ask, name);
+      return createTenant && { createTenant };
+    },
   }),
   update: (name: string, given: GivenOptions): Act<{ updateTenant: TenantAnswer }> => ({
     query: `mutation ($name: String!, $quota: QuotaInput) { updateTenant(name: $name, input: { quota: $quota }) { ${tenant} } }`,
@@ -72,6 +76,7 @@ const tenantActs = {
         ? `Tenant ${name} is dropped; its rows are being removed.\n`
         : `There is no tenant ${name}.\n`,
     isInVain: ({ dropTenant }) => !dropTenant,
+    confirm: async (ask) => ((await findTenant(ask, name)) ? undefined : { dropTenant: true }),
   }),
 };
 
@@ -107,6 +112,7 @@ const keyActs = {
       },
       tell: ({ createApiKey }) =>
         `A key for ${name}, role ${createApiKey.apiKey.role}. It is shown this once:\n\n${createApiKey.secret}\n`,
+      retryWarning: `A response was lost, so an earlier attempt may have created another key whose secret was never shown. "quorate tenant key list ${name}" lists the keys, and "quorate tenant key revoke PREFIX" revokes one.`,
     };
   },
   revoke: (prefix: string): Act<{ revokeApiKey: boolean }> => ({
@@ -119,6 +125,11 @@ const keyActs = {
     isInVain: ({ revokeApiKey }) => !revokeApiKey,
   }),
 };
+
+async function findTenant(ask: Ask, name: string): Promise<TenantAnswer | undefined> {
+  const { tenants } = await ask<{ tenants: readonly TenantAnswer[] }>(`{ tenants { ${tenant} } }`);
+  return tenants.find((one) => one.name === name);
+}
 
 function tenantRow({ name, createdAt, apiKeys, quota: given }: TenantAnswer): readonly string[] {
   const live = apiKeys.filter(({ revokedAt }) => revokedAt === null);

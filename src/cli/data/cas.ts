@@ -1,33 +1,31 @@
-import { UsageError, numberOf, textOf, type GivenOptions } from '../command-line.ts';
+import { UsageError, textOf, type GivenOptions } from '../command-line.ts';
 import type { Surroundings } from '../surroundings.ts';
-import { dataGatewayOf, keyAnswerFields, type KeyAnswer } from './data-gateway.ts';
 import { entryText, flatAnswer, isForPerson, nameOf, printJson } from './entry-text.ts';
 import { exitCodes } from './exit-codes.ts';
 import { givenValue, valueOf } from './given-value.ts';
-import { secondsMax } from './put.ts';
-
-const casQuery = `mutation ($keyspace: String!, $key: String!, $expect: Expectation!, $value: JSON, $ttlSeconds: Int, $session: SessionToken) {
-  compareAndSet(keyspace: $keyspace, key: $key, expect: $expect, value: $value, ttlSeconds: $ttlSeconds, session: $session) { applied writeId ${keyAnswerFields} } }`;
+import { KeyWriter } from './key-writer.ts';
+import { expiryOf } from './put.ts';
 
 /** `quorate cas`: writes only if what is expected of the key holds, as if there were one copy of it. */
 export async function casCommand(
   given: GivenOptions,
   around: Surroundings,
-  [keyspace, key, word]: readonly string[],
+  [keyspace = '', key = '', word]: readonly string[],
 ): Promise<number> {
   const expect = expectationOf(given);
   const isDeletion = given['delete'] === true;
   if (isDeletion && word !== undefined)
     throw new UsageError('A value is given and --delete, too: which one is it?');
-  const gateway = dataGatewayOf(given, around);
+  const expiry = expiryOf(given);
+  if (isDeletion && expiry.keepExpiry)
+    throw new UsageError('--keep-expiry needs a value to write; it cannot be used with --delete.');
+  const writer = new KeyWriter({ keyspace, key }, given, around);
   const value = isDeletion ? undefined : await givenValue(word, given, around);
-  const ttlSeconds = numberOf(given, 'ttl', { min: 1, max: secondsMax });
-  const { session } = gateway.asked();
-  const variables = { keyspace, key, expect, value, ttlSeconds, session };
-  const { compareAndSet: answer } = await gateway.ask<{
-    compareAndSet: KeyAnswer & { readonly applied: boolean };
-  }>(casQuery, variables);
-  gateway.remember(answer.session);
+  const replaces = !isDeletion && given['absent'] !== true;
+  const dropsExpiry = replaces && !expiry.keepExpiry && expiry.ttlSeconds === undefined;
+  const before = dropsExpiry ? await writer.peek() : undefined;
+  const answer = await writer.write('compareAndSet', { expect, value, ...expiry });
+  if (answer.applied) writer.reportDroppedExpiry(before, answer.entry);
   if (!isForPerson(given, around)) printJson(flatAnswer(answer), around);
   else if (answer.applied) around.print(`Written: ${nameOf(answer.entry)}.\n`);
   else around.print(`Nothing was written. What is there:\n${entryText(answer, around)}`);

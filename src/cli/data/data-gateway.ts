@@ -3,7 +3,7 @@ import type { RawJson } from '../../graphql/execution/raw-json.ts';
 import { stringifyResult } from '../../graphql/execution/raw-json.ts';
 import { gatewayOf } from '../acts.ts';
 import { UsageError, textOf, type GivenOptions } from '../command-line.ts';
-import { exchange } from '../graphql-client.ts';
+import { exchange, withNewFields } from '../graphql-client.ts';
 import { levelNames } from '../options.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { parseExactly } from './exact-json.ts';
@@ -13,6 +13,8 @@ export interface SiblingAnswer {
   readonly value: RawJson | null;
   readonly deleted: boolean;
   readonly writtenAt: string;
+  /** Present only where the query selects it. */
+  readonly expiresAt?: string | null;
 }
 
 /** A key as one request saw it. */
@@ -67,7 +69,9 @@ export function dataGatewayOf(given: GivenOptions, around: Surroundings): DataGa
   let session = file === undefined ? undefined : sessionIn(file);
   return {
     ask: (query, variables) =>
-      exchange(address, stringifyResult({ query, variables }), parseExactly),
+      withNewFields(query, (text) =>
+        exchange(address, stringifyResult({ query: text, variables }), parseExactly),
+      ),
     asked: () => ({ consistency, session }),
     remember(seen) {
       if (file === undefined) return;

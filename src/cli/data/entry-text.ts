@@ -11,7 +11,8 @@ export function isForPerson(given: GivenOptions, { streams }: Surroundings): boo
 
 /** Prints one answer on a line of JSON, values as they are stored. At a terminal it does no harm. */
 export function printJson(answer: object, { print, streams }: Surroundings): void {
-  const line = stringifyResult(answer);
+  // A raw line break can only stand between tokens, so removing it changes no string and no number.
+  const line = stringifyResult(answer).replace(/[\n\r][\t\n\r ]*/g, '');
   print(`${streams?.columns === undefined ? line : printable(line)}\n`);
 }
 

@@ -3,7 +3,7 @@ export const exitCodes = {
   done: 0,
   /** The key does not exist, or what was expected of it does not hold. */
   notSo: 3,
-  /** The key has several versions, and one was needed. */
+  /** The key has several versions, or one that the write had not seen. */
   inConflict: 4,
   /** A backup was written or read, but it may lack keys because replicas were unavailable. */
   incomplete: 5,

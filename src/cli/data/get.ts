@@ -10,9 +10,9 @@ import {
   versionsText,
 } from './entry-text.ts';
 import { exitCodes } from './exit-codes.ts';
-import { printable } from './printable.ts';
+import { printable, printableJson } from './printable.ts';
 
-export const getQuery = `query ($keyspace: String!, $key: String!, $consistency: ConsistencyLevel, $session: SessionToken) {
+const getQuery = `query ($keyspace: String!, $key: String!, $consistency: ConsistencyLevel, $session: SessionToken) {
   get(keyspace: $keyspace, key: $key, consistency: $consistency, session: $session) { ${keyAnswerFields} } }`;
 
 /** `quorate get`: one key, for a person, a program, or as the value alone. */
@@ -41,7 +41,8 @@ function printAlone({ entry }: KeyAnswer, given: GivenOptions, around: Surroundi
   if (value === null)
     return tell(`${nameOf(entry)} has several versions:\n${versionsText(siblings, around)}`);
   const isTerminal = streams?.columns !== undefined;
-  if (given['text'] !== true) return print(`${isTerminal ? printable(value.text) : value.text}\n`);
+  if (given['text'] !== true)
+    return print(`${isTerminal ? printableJson(value.text) : value.text}\n`);
   const text: unknown = JSON.parse(value.text);
   if (typeof text !== 'string')
     throw new Error(`${nameOf(entry)} is no text: --value prints what it is.`);

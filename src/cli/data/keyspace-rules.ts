@@ -1,3 +1,5 @@
+import type { LevelName } from '../../consistency/levels.ts';
+import { newField } from '../graphql-client.ts';
 import type { DataGateway } from './data-gateway.ts';
 
 const query = `query ($name: String!) {
@@ -14,6 +16,10 @@ interface KeyspaceAnswer {
 export interface KeyspaceRules {
   readonly hasExpiry: boolean;
   readonly merges: boolean;
+  /** Whether the last write wins. */
+  readonly keepsNewest: boolean;
+  /** The level of the writes: that of `--level`, or the keyspace's default. */
+  readonly level: LevelName;
   /** Why a write replaces even the versions that it has not seen; undefined where they stay. */
   readonly whyOneVersion: string | undefined;
 }
@@ -21,9 +27,11 @@ export interface KeyspaceRules {
 export async function keyspaceRules(gateway: DataGateway, name: string): Promise<KeyspaceRules> {
   const { keyspace } = await gateway.ask<{ keyspace: KeyspaceAnswer | null }>(query, { name });
   if (!keyspace)
-    throw new Error(`There is no keyspace "${name}": "quorate keyspace create ${name}" makes it`);
+    throw new Error(
+      `There is no keyspace "${name}": "quorate keyspace create ${name}" makes it (KEYSPACE_NOT_FOUND)`,
+    );
   const { defaultTtlSeconds, conflicts, defaultWriteLevel } = keyspace;
-  const level = gateway.asked()['consistency'] ?? defaultWriteLevel;
+  const level = (gateway.asked()['consistency'] ?? defaultWriteLevel) as LevelName;
   const reasons = [
     conflicts === 'LAST_WRITE_WINS' && `keyspace ${name} keeps only the last write`,
     level === 'LINEARIZABLE' && 'a LINEARIZABLE write replaces all other versions',
@@ -31,6 +39,17 @@ export async function keyspaceRules(gateway: DataGateway, name: string): Promise
   return {
     hasExpiry: defaultTtlSeconds !== null,
     merges: conflicts === 'MERGE',
+    keepsNewest: conflicts === 'LAST_WRITE_WINS',
+    level,
     whyOneVersion: reasons.find((reason) => reason !== false),
   };
+}
+
+/** Whether the keyspace checks LINEARIZABLE writes against their context. False at gateways of earlier versions. */
+export async function hasStrictContext(gateway: DataGateway, name: string): Promise<boolean> {
+  const { keyspace } = await gateway.ask<{ keyspace: { strictContext?: boolean } | null }>(
+    `query ($name: String!) { keyspace(name: $name) { name ${newField('strictContext')} } }`,
+    { name },
+  );
+  return keyspace?.strictContext === true;
 }

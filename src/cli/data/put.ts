@@ -1,13 +1,8 @@
+import { levels } from '../../consistency/levels.ts';
 import type { RawJson } from '../../graphql/execution/raw-json.ts';
 import { UsageError, numberOf, textOf, type GivenOptions } from '../command-line.ts';
 import type { Surroundings } from '../surroundings.ts';
-import {
-  dataGatewayOf,
-  keyAnswerFields,
-  type DataGateway,
-  type EntryAnswer,
-  type KeyAnswer,
-} from './data-gateway.ts';
+import type { EntryAnswer } from './data-gateway.ts';
 import {
   dimmed,
   flatAnswer,
@@ -18,18 +13,23 @@ import {
   versionsText,
 } from './entry-text.ts';
 import { exitCodes } from './exit-codes.ts';
-import { getQuery } from './get.ts';
 import { givenValue } from './given-value.ts';
-import { keyspaceRules } from './keyspace-rules.ts';
-
-const putQuery = `mutation ($keyspace: String!, $key: String!, $value: JSON!, $context: CausalContext, $ttlSeconds: Int, $consistency: ConsistencyLevel, $session: SessionToken) {
-  put(keyspace: $keyspace, key: $key, value: $value, context: $context, ttlSeconds: $ttlSeconds, consistency: $consistency, session: $session) { writeId ${keyAnswerFields} } }`;
-
-const deleteQuery = `mutation ($keyspace: String!, $key: String!, $context: CausalContext, $consistency: ConsistencyLevel, $session: SessionToken) {
-  delete(keyspace: $keyspace, key: $key, context: $context, consistency: $consistency, session: $session) { writeId ${keyAnswerFields} } }`;
+import { KeyWriter, type WriteAnswer, type WriteArguments } from './key-writer.ts';
+import { hasStrictContext, keyspaceRules, type KeyspaceRules } from './keyspace-rules.ts';
 
 /** The longest time that GraphQL's Int can say. */
-export const secondsMax = 2_147_483_647;
+const secondsMax = 2_147_483_647;
+
+/** `--ttl` and `--keep-expiry`, as arguments of a write. */
+export function expiryOf(given: GivenOptions): {
+  readonly ttlSeconds: number | undefined;
+  readonly keepExpiry: true | undefined;
+} {
+  return {
+    ttlSeconds: numberOf(given, 'ttl', { min: 1, max: secondsMax }),
+    keepExpiry: given['keep-expiry'] === true || undefined,
+  };
+}
 
 /**
  * `quorate put`: replaces the value that is there, as a person expects who sees one key with one value. A
@@ -40,80 +40,119 @@ export async function putCommand(
   around: Surroundings,
   [keyspace = '', key = '', word]: readonly string[],
 ): Promise<number> {
-  const choices = ['beside', 'resolve', 'context'].filter((name) => given[name] !== undefined);
+  const choices = ['beside', 'resolve', 'context', 'overwrite'].filter(
+    (name) => given[name] !== undefined,
+  );
   if (choices.length > 1)
     throw new UsageError(`--${choices.join(' and --')} say different things: give one of them.`);
-  const ttlSeconds = numberOf(given, 'ttl', { min: 1, max: secondsMax });
-  const gateway = dataGatewayOf(given, around);
+  const [choice] = choices;
+  const expiry = expiryOf(given);
+  const writer = new KeyWriter({ keyspace, key }, given, around);
   const value = await givenValue(word, given, around);
-  const at = { keyspace, key };
-  if (given['beside'] === true) {
-    const { whyOneVersion } = await keyspaceRules(gateway, keyspace);
-    if (whyOneVersion !== undefined)
-      throw new Error(
-        `Nothing was written: --beside cannot keep what is there, because ${whyOneVersion}.`,
-      );
-  }
+  const rules = await writer.prepare(() => keyspaceRules(writer.gateway, keyspace));
+  if (choice === 'beside' && rules.whyOneVersion !== undefined)
+    throw new Error(
+      `Nothing was written: --beside cannot keep what is there, because ${rules.whyOneVersion}.`,
+    );
   let context = textOf(given, 'context');
-  if (choices.length === 0 || given['resolve'] === true) {
-    const present = await entryAt(gateway, at);
-    if (present.current.inConflict && given['resolve'] !== true) {
-      const versions = versionsText(present.current.siblings, around);
+  let before: EntryAnswer | undefined;
+  if (choice === undefined || choice === 'resolve') {
+    // A weaker read could be stale, and the write would then be refused for no reason.
+    const level = rules.level === 'LINEARIZABLE' ? rules.level : undefined;
+    ({ entry: before } = await writer.prepare(() => writer.read(level)));
+    if (before.current.inConflict && choice !== 'resolve') {
+      const versions = versionsText(before.current.siblings, around);
       around.tell(
-        `Nothing was written: ${nameOf(present)} has several versions.\n${versions}--resolve puts the new value in place of all of them, --beside adds it.\n`,
+        `Nothing was written: ${nameOf(before)} has several versions.\n${versions}--resolve puts the new value in place of all of them, --beside adds it.\n`,
       );
       return exitCodes.inConflict;
     }
-    ({ context } = present.current);
+    ({ context } = before.current);
   }
-  const variables = { ...at, value, context, ttlSeconds, ...gateway.asked() };
-  const { put } = await gateway.ask<{ put: KeyAnswer }>(putQuery, variables);
-  return written(put, { done: 'Written', value }, { gateway, given, around });
+  const dropsExpiry = choice !== 'beside' && !expiry.keepExpiry && expiry.ttlSeconds === undefined;
+  const expiring = dropsExpiry ? (before ?? (await writer.peek())) : undefined;
+  const args = { ...expiry, overwrite: choice === 'overwrite' || undefined };
+  const answer = await replaceSeen(writer, { keyspace, rules, value, context, before, args });
+  if (answer.applied !== false) writer.reportDroppedExpiry(expiring, answer.entry);
+  return report(answer, value, { given, around });
 }
 
 /** `quorate delete`: what is there now, or what a context has seen. */
 export async function deleteCommand(
   given: GivenOptions,
   around: Surroundings,
-  [keyspace, key]: readonly string[],
+  [keyspace = '', key = '']: readonly string[],
 ): Promise<number> {
-  const gateway = dataGatewayOf(given, around);
-  const variables = { keyspace, key, context: textOf(given, 'context'), ...gateway.asked() };
-  const answer = await gateway.ask<{ delete: KeyAnswer }>(deleteQuery, variables);
-  return written(answer.delete, { done: 'Deleted' }, { gateway, given, around });
+  const context = textOf(given, 'context');
+  const writer = new KeyWriter({ keyspace, key }, given, around);
+  const rules = await writer.prepare(() => keyspaceRules(writer.gateway, keyspace));
+  return report(await replaceSeen(writer, { keyspace, rules, context }), undefined, {
+    given,
+    around,
+  });
 }
 
-async function entryAt(
-  gateway: DataGateway,
-  at: { readonly keyspace: string; readonly key: string },
-): Promise<EntryAnswer> {
-  const variables = { ...at, ...gateway.asked() };
-  return (await gateway.ask<{ get: KeyAnswer }>(getQuery, variables)).get.entry;
-}
-
-interface Asked {
-  readonly gateway: DataGateway;
-  readonly given: GivenOptions;
-  readonly around: Surroundings;
-}
-
-interface Act {
-  readonly done: string;
-  /** What was written. */
+interface Replacement {
+  readonly keyspace: string;
+  readonly rules: KeyspaceRules;
+  /** Undefined for a deletion. */
   readonly value?: RawJson;
+  readonly context: string | undefined;
+  /** The read that `context` came from, if this command made it. */
+  readonly before?: EntryAnswer | undefined;
+  readonly args?: WriteArguments;
 }
 
-function written(
-  answer: KeyAnswer,
-  { done, value }: Act,
-  { gateway, given, around }: Asked,
+/** Writes or deletes the key. With a context, it replaces no version that the context has not seen. */
+async function replaceSeen(
+  writer: KeyWriter,
+  { keyspace, rules, value, context, before, args }: Replacement,
+): Promise<WriteAnswer> {
+  if (context !== undefined && rules.level === 'LINEARIZABLE') {
+    // Only a strict MERGE keyspace can apply a write whose context is stale without losing another one.
+    const merges =
+      rules.merges && (await writer.prepare(() => hasStrictContext(writer.gateway, keyspace)));
+    if (!merges) {
+      const answer = await writer.write('compareAndSet', { ...args, value, expect: { context } });
+      return { ...answer, overwritten: 0 };
+    }
+  }
+  // LAST_WRITE_WINS has no compare-and-set, so a read just before the write is the closest check.
+  if (context !== undefined && rules.keepsNewest && !before) {
+    const present = await writer.prepare(() => writer.read());
+    if (present.entry.current.context !== context)
+      return { ...present, writeId: null, applied: false };
+  }
+  const isApplied = ({ current }: EntryAnswer): boolean =>
+    value === undefined
+      ? !current.exists
+      : current.context !== context &&
+        current.siblings.some((sibling) => sibling.value?.text === value.text);
+  const needsOne = levels[rules.level].writeNeed(3) === 1;
+  const mutation = value === undefined ? 'delete' : 'put';
+  return writer.write(mutation, { ...args, value, context }, needsOne ? isApplied : undefined);
+}
+
+function report(
+  { applied, ...answer }: WriteAnswer,
+  value: RawJson | undefined,
+  { given, around }: { readonly given: GivenOptions; readonly around: Surroundings },
 ): number {
-  gateway.remember(answer.session);
+  const { entry, receipt, overwritten = 0 } = answer;
+  if (applied === false) {
+    around.tell(staleText(entry, value === undefined, around));
+    return exitCodes.inConflict;
+  }
+  // A deletion without a context is meant to remove every version.
+  if (overwritten > 0 && (value !== undefined || given['context'] !== undefined))
+    around.tell(
+      `This write replaced ${overwritten} ${overwritten === 1 ? 'version' : 'versions'} that it had not seen.\n`,
+    );
   if (!isForPerson(given, around)) {
     printJson(flatAnswer(answer), around);
     return exitCodes.done;
   }
-  const { entry, receipt } = answer;
+  const done = value === undefined ? 'Deleted' : 'Written';
   around.print(`${done}: ${nameOf(entry)}. ${dimmed(around)(receiptText(receipt))}\n`);
   const { siblings } = entry.current;
   const own = value ? siblings.findIndex((one) => one.value?.text === value.text) : -1;
@@ -123,4 +162,11 @@ function written(
       `Still there, because this write had not seen it:\n${versionsText(others, around)}`,
     );
   return exitCodes.done;
+}
+
+function staleText(entry: EntryAnswer, isDeletion: boolean, around: Surroundings): string {
+  const { exists, siblings } = entry.current;
+  const now = exists ? `It now has:\n${versionsText(siblings, around)}` : 'It no longer exists.\n';
+  const force = isDeletion ? 'leave out --context to delete' : 'use --overwrite to replace';
+  return `Nothing was ${isDeletion ? 'deleted' : 'written'}: ${nameOf(entry)} changed after it was read. ${now}Read it again and retry, or ${force} whatever is there.\n`;
 }

@@ -1,0 +1,37 @@
+import type { Ask } from './acts.ts';
+import type { RangeAnswer } from './topology-ranges.ts';
+
+type Ranges = readonly RangeAnswer[];
+
+interface RangeName {
+  readonly keyspace: string;
+  readonly tenant: string | undefined;
+  /** The first key of the range. */
+  readonly at: string;
+}
+
+/** For each change of a range, whether a keyspace's ranges show that it was made or has started. */
+const isDone = {
+  splitRange: (ranges: Ranges, at: string) => ranges.some(({ from }) => from === at),
+  mergeRange: (ranges: Ranges, at: string) =>
+    ranges.length > 0 && !ranges.some(({ from }) => from === at),
+  moveRange: (ranges: Ranges, at: string, to: readonly string[]) =>
+    ranges.some(
+      ({ from, replicas, movingTo }) =>
+        from === at && to.every((id) => replicas.includes(id) || movingTo.includes(id)),
+    ),
+} as const;
+
+/** The `confirm` function of an action that changes a range. `fields` is the selection of its mutation. */
+export function confirmRanges(
+  mutation: keyof typeof isDone,
+  { keyspace, tenant, at, to = [] }: RangeName & { readonly to?: readonly string[] },
+  fields: string,
+): (ask: Ask) => Promise<{ ranges: Ranges } | undefined> {
+  const query = `query ($keyspace: String, $tenant: String) {
+    cluster { ranges(keyspace: $keyspace, tenant: $tenant) { ${fields} } } }`;
+  return async (ask) => {
+    const { cluster } = await ask<{ cluster: { ranges: Ranges } }>(query, { keyspace, tenant });
+    return isDone[mutation](cluster.ranges, at, to) ? cluster : undefined;
+  };
+}
