@@ -91,3 +91,12 @@ test('events are read however the stream is cut', async () => {
     ]);
   }
 });
+
+test.each([[{}], [{ columns: 80 }]])('an indented value is one line: %j', async (at) => {
+  const key = `indented-${at.columns}`;
+  while (memory.listeners() > 0) await systemClock.sleep(5);
+  const { ended } = watching(['demo', key, '--count', '1'], at);
+  while (memory.listeners() === 0) await systemClock.sleep(5);
+  await runAt(edge, ['put', 'demo', key, '{\r\n  "a": [\n    1.50\n  ]\n}']);
+  expect((await ended).out).toMatch(/indented-.*\{ ?"a": \[ ?1\.50 ?\] ?\}.*\n$/);
+});

@@ -1,13 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { assembleStore } from '../../../src/assembly/store.ts';
-import { MemoryReplica } from '../../../src/replica/memory/memory-replica.ts';
-import { ReplicaError } from '../../../src/replica/replica.ts';
-import { systemClock as clock } from '../../../src/runtime/clock.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import { systemRandom } from '../../../src/runtime/random.ts';
 import { runAt } from '../../support/command.ts';
 import { send, startMemoryEdge } from '../../support/edge.ts';
+import { memoryReplicas, openSite } from '../backup/cluster.ts';
 import { after, faults, refuse, startLossyGateway } from '../lossy-gateway.ts';
 
 const keyspaces = {
@@ -23,20 +17,7 @@ const keyspaces = {
 /** A gateway over three replicas, behind a proxy. Replicas whose ids are in `down` refuse reads and writes. */
 async function startSite() {
   const down = new Set();
-  const replicas = ['r1', 'r2', 'r3'].map((id) => {
-    const replica = new MemoryReplica({ id, incarnation: `of-${id}`, clock });
-    for (const call of ['ping', 'read', 'readMany', 'readDigests', 'swap', 'prepare']) {
-      const real = replica[call].bind(replica);
-      replica[call] = (...args) =>
-        down.has(id) ? Promise.reject(new ReplicaError('DOWN', 'stopped', false)) : real(...args);
-    }
-    return replica;
-  });
-  const assembled = assembleStore({
-    ...{ clock, random: systemRandom, log: silentLog, metrics: createMetrics() },
-    ...{ replicas, partitions: 16, signingKeys: ['the key that signs now, long enough'] },
-    timeouts: { requestMs: 5_000, mintMs: 500 },
-  });
+  const { assembled } = openSite(memoryReplicas((id) => down.has(id)));
   const edge = await startMemoryEdge({ store: assembled.store });
   for (const [name, settings] of Object.entries(keyspaces))
     await send(edge, `mutation { createKeyspace(input: { name: "${name}" ${settings} }) { id } }`);

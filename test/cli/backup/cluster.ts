@@ -1,0 +1,80 @@
+import { PassThrough, Readable } from 'node:stream';
+import { assembleStore } from '../../../src/assembly/store.ts';
+import { openRecords } from '../../../src/assembly/tenancy.ts';
+import { openBackup } from '../../../src/cli/backup/backup-source.ts';
+import { restoreBackup } from '../../../src/cli/backup/restore.ts';
+import { MemoryReplica } from '../../../src/replica/memory/memory-replica.ts';
+import { ReplicaError } from '../../../src/replica/replica.ts';
+import { systemClock as clock } from '../../../src/runtime/clock.ts';
+import { silentLog } from '../../../src/runtime/log.ts';
+import { createMetrics } from '../../../src/runtime/metrics.ts';
+import { systemRandom as random } from '../../../src/runtime/random.ts';
+
+const shop = { tenant: 'shop' };
+
+/** Three replicas in memory. A call fails while `fails(replica, call)` is true. */
+export function memoryReplicas(fails = (_id, _call) => false) {
+  return ['r1', 'r2', 'r3'].map((id) => {
+    const replica = new MemoryReplica({ id, incarnation: `of-${id}`, clock });
+    for (const call of ['ping', 'read', 'readMany', 'keyDigests', 'scan', 'swap', 'prepare']) {
+      const real = replica[call].bind(replica);
+      replica[call] = (...args) =>
+        fails(id, call)
+          ? Promise.reject(new ReplicaError('DOWN', 'stopped', false))
+          : real(...args);
+    }
+    return replica;
+  });
+}
+
+/** A store over the replicas, as a gateway or a command has it, with shortcuts for the tenant `shop`. */
+export function openSite(replicas = memoryReplicas(), ownClock = clock) {
+  const assembled = assembleStore({
+    ...{ clock: ownClock, random, log: silentLog, metrics: createMetrics() },
+    ...{ replicas, partitions: 16, signingKeys: ['the key that signs now, long enough'] },
+    timeouts: { requestMs: 5_000, mintMs: 500 },
+  });
+  const { tenantRecords: tenants, apiKeyRecords: apiKeys } = openRecords(assembled, 30);
+  const { store, directory } = assembled;
+  return {
+    ...{ assembled, tenants, apiKeys },
+    create: (name, settings = {}) => directory.create('shop', name, settings),
+    put: (keyspace, key, value, more = { overwrite: true }) =>
+      store.put(shop, { keyspace, key, value, ...more }, { level: 'ALL' }),
+    delete: (keyspace, key) => store.delete(shop, { keyspace, key }, { level: 'ALL' }),
+    values: async (keyspace, key) =>
+      (await store.get(shop, { keyspace, key }, {})).entry.live.map(({ value }) => value),
+  };
+}
+
+/** Surroundings that record what a command prints. Its waits are recorded in `events` and take no time. */
+export function recorder({ input, env = {} } = {}) {
+  const seen = { out: '', err: '', events: [] };
+  const around = {
+    ...{ env, random, colour: false },
+    clock: { ...clock, sleep: async (ms) => void seen.events.push(ms) },
+    print: (text) => {
+      seen.out += text;
+      seen.events.push('print');
+    },
+    tell: (text) => void (seen.err += text),
+    streams: { input: Readable.from(input ? [input] : []), output: new PassThrough() },
+  };
+  return { seen, around };
+}
+
+/** Runs `quorate restore FILE` against a site. `onVerified` runs between the two passes over the file. */
+export async function restore(file, site, given = {}, { onVerified, ...options } = {}) {
+  const { seen, around } = recorder(options);
+  const open = async () => {
+    onVerified?.();
+    return { ...site, assembled: { ...site.assembled, close: async () => undefined } };
+  };
+  const source = await openBackup(file, around);
+  try {
+    const code = await restoreBackup(source, { open, timeoutMs: 200 }, { given, around });
+    return { code, ...seen };
+  } finally {
+    await source.close();
+  }
+}
