@@ -14,7 +14,7 @@ export interface Act<T> {
    * For a mutation that is refused when it is repeated. Reads the state, and returns the data that the mutation would
    * have returned if its effect is in place.
    */
-  readonly confirm?: (ask: Ask) => Promise<T | undefined>;
+  readonly confirm?: (ask: Ask) => Promise<object | undefined>;
   /** For a mutation that takes effect again when it is repeated: the warning to print after a retry. */
   readonly retryWarning?: string;
 }
@@ -25,8 +25,8 @@ export type Ask = <T>(query: string, variables?: Readonly<Record<string, unknown
 const advice = 'Check the current state before you repeat the command.';
 
 /** Does it at the gateway of the options or of the environment; resolves with the exit code. */
-export async function runAct<T>(
-  act: Act<T>,
+export async function runAct(
+  act: Act<never>,
   given: GivenOptions,
   around: Surroundings,
 ): Promise<number> {
@@ -34,7 +34,7 @@ export async function runAct<T>(
   const address = gatewayOf(given, around);
   const data = act.query.startsWith('mutation')
     ? await mutate(act, address, around)
-    : await askGateway<T>(address, act.query, act.variables);
+    : await askGateway<never>(address, act.query, act.variables);
   print(given['json'] === true ? `${JSON.stringify(data, undefined, 2)}\n` : act.tell(data));
   return act.isInVain?.(data) === true ? 1 : 0;
 }
@@ -47,7 +47,7 @@ async function mutate<T>(act: Act<T>, address: GatewayAddress, around: Surroundi
   const { confirm } = act;
   const before =
     confirm && (await withRetries(() => confirm(ask), retries).catch(unlessUnanswered));
-  const confirmed = async (): Promise<T | undefined> => (before ? undefined : confirm?.(ask));
+  const confirmed = async () => (before ? undefined : await confirm?.(ask)) as T | undefined;
   const send = (): Promise<T> => ask<T>(act.query, act.variables);
   const resend = async (): Promise<T> => {
     const done = await confirmed();

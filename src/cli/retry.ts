@@ -33,8 +33,9 @@ export function mayHaveApplied(error: unknown): error is Refusal | Unanswered {
  */
 export async function withRetries<T>(
   attempt: (isUncertain: boolean) => Promise<T>,
-  { clock, random, timeoutMs, advice }: RetryOptions,
+  options: RetryOptions,
 ): Promise<T> {
+  const { clock, advice } = options;
   const startMs = clock.monotonicMs();
   let uncertainSinceMs: number | undefined;
   for (let attempts = 1; ; attempts += 1) {
@@ -42,19 +43,36 @@ export async function withRetries<T>(
       return await attempt(uncertainSinceMs !== undefined);
     } catch (error) {
       if (!(error instanceof Refusal || error instanceof Unanswered)) throw error;
-      const nowMs = clock.monotonicMs();
-      if (advice !== undefined && error.mayHaveApplied) uncertainSinceMs ??= nowMs;
-      const refusal = error instanceof Refusal ? error : undefined;
-      const ceilingMs = Math.min(backoffMaxMs, backoffMs * 2 ** (attempts - 1));
-      const waitMs = refusal?.retryAfterMs ?? (ceilingMs * (1 + random.next())) / 2;
-      const isTransient = !refusal || refusal.isRetryable || refusal.mayHaveApplied;
-      const persists = uncertainSinceMs !== undefined && refusal?.code !== 'INTERNAL_SERVER_ERROR';
-      const hasTime = nowMs + waitMs < (uncertainSinceMs ?? startMs) + timeoutMs;
-      const isFirstFew = attempts < attemptsMin && waitMs <= backoffMaxMs;
-      const mayRetry = isFirstFew || (hasTime && (persists || attempts < attemptsMax));
-      if (!isTransient || !mayRetry || nowMs + waitMs - startMs > windowMs)
+      if (advice !== undefined && error.mayHaveApplied) uncertainSinceMs ??= clock.monotonicMs();
+      const waitMs = waitAfter(error, { attempts, startMs, uncertainSinceMs }, options);
+      if (waitMs === undefined)
         throw uncertainSinceMs === undefined ? error : new OutcomeUnknown(error, advice ?? '');
       await clock.sleep(waitMs);
     }
   }
+}
+
+interface Progress {
+  readonly attempts: number;
+  readonly startMs: number;
+  /** When an attempt first ended with an unknown outcome. */
+  readonly uncertainSinceMs: number | undefined;
+}
+
+/** The delay before the next attempt; undefined if there is to be none. */
+function waitAfter(
+  error: Refusal | Unanswered,
+  { attempts, startMs, uncertainSinceMs }: Progress,
+  { clock, random, timeoutMs }: RetryOptions,
+): number | undefined {
+  const { isRetryable = true, retryAfterMs, code } = error as Partial<Refusal>;
+  if (!isRetryable && !error.mayHaveApplied) return undefined;
+  const ceilingMs = Math.min(backoffMaxMs, backoffMs * 2 ** (attempts - 1));
+  const waitMs = retryAfterMs ?? (ceilingMs * (1 + random.next())) / 2;
+  const nextMs = clock.monotonicMs() + waitMs;
+  if (nextMs - startMs > windowMs) return undefined;
+  if (attempts < attemptsMin && waitMs <= backoffMaxMs) return waitMs;
+  const persists = uncertainSinceMs !== undefined && code !== 'INTERNAL_SERVER_ERROR';
+  const hasTime = nextMs < (uncertainSinceMs ?? startMs) + timeoutMs;
+  return hasTime && (persists || attempts < attemptsMax) ? waitMs : undefined;
 }

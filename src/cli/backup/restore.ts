@@ -137,29 +137,29 @@ export async function restoreParts(
   const tenants = new RestoredTenants(site, rules);
   const report = new RestoreReport();
   const { assembled } = site;
-  const { staysOpen = false } = rules;
+  const staysOpen = rules.staysOpen === true;
   let keyspace: Keyspace | undefined;
   let cells: CellLoader | undefined;
+  const start = async (found: Extract<Part, { keyspace: unknown }>['keyspace']): Promise<void> => {
+    const tenant = await tenants.filedFor(found);
+    if (tenant === undefined) return;
+    keyspace = await keyspaceFor({ ...found, tenant }, assembled, staysOpen);
+    if (keyspace.isBeingRestored || staysOpen) report.hasChangedRecords = true;
+    cells = new CellLoader(keyspace, site, report);
+  };
+  const finish = async (): Promise<void> => {
+    await cells?.flush();
+    if (keyspace?.isBeingRestored) await assembled.directory.open(keyspace.tenant, keyspace.name);
+    [keyspace, cells] = [undefined, undefined];
+  };
   try {
     for await (const part of parts) {
-      if ('key' in part) {
-        await cells?.add(part);
-        rules.onCells(report.total);
-        continue;
-      }
-      await cells?.flush();
-      // What comes next says that all of it was there.
-      if (keyspace?.isBeingRestored) await assembled.directory.open(keyspace.tenant, keyspace.name);
-      keyspace = undefined;
+      // Any line that is not a cell ends the keyspace before it.
+      await ('key' in part ? cells?.add(part) : finish());
       if ('tenant' in part) tenants.add(part.tenant);
       if ('apiKey' in part) tenants.addApiKey(part.apiKey);
-      if ('keyspace' in part) {
-        const tenant = await tenants.filedFor(part.keyspace);
-        const meant = tenant !== undefined && { ...part.keyspace, tenant };
-        keyspace = meant ? await keyspaceFor(meant, assembled, staysOpen) : undefined;
-      }
-      if (keyspace && (keyspace.isBeingRestored || staysOpen)) report.hasChangedRecords = true;
-      cells = keyspace && new CellLoader(keyspace, site, report);
+      if ('keyspace' in part) await start(part.keyspace);
+      rules.onCells(report.total);
     }
   } catch (error) {
     throw keyspace?.isBeingRestored ? leftClosed(keyspace, error) : error;

@@ -4,7 +4,7 @@ import { entryText, flatAnswer, isForPerson, nameOf, printJson } from './entry-t
 import { exitCodes } from './exit-codes.ts';
 import { givenValue, valueOf } from './given-value.ts';
 import { KeyWriter } from './key-writer.ts';
-import { expiryOf } from './put.ts';
+import { expiryOf, setsExpiry } from './put.ts';
 
 /** `quorate cas`: writes only if what is expected of the key holds, as if there were one copy of it. */
 export async function casCommand(
@@ -22,8 +22,7 @@ export async function casCommand(
   const writer = new KeyWriter({ keyspace, key }, given, around);
   const value = isDeletion ? undefined : await givenValue(word, given, around);
   const replaces = !isDeletion && given['absent'] !== true;
-  const dropsExpiry = replaces && !expiry.keepExpiry && expiry.ttlSeconds === undefined;
-  const before = dropsExpiry ? await writer.peek() : undefined;
+  const before = replaces && !setsExpiry(given) ? await writer.peek() : undefined;
   const answer = await writer.write('compareAndSet', { expect, value, ...expiry });
   if (answer.applied) writer.reportDroppedExpiry(before, answer.entry);
   if (!isForPerson(given, around)) printJson(flatAnswer(answer), around);

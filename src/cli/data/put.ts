@@ -31,6 +31,21 @@ export function expiryOf(given: GivenOptions): {
   };
 }
 
+/** Whether the command line says what becomes of the key's expiry. */
+export function setsExpiry(given: GivenOptions): boolean {
+  return given['ttl'] !== undefined || given['keep-expiry'] === true;
+}
+
+/** The option that says which versions a put replaces; undefined for the default. */
+function choiceOf(given: GivenOptions): string | undefined {
+  const choices = ['beside', 'resolve', 'context', 'overwrite'].filter(
+    (name) => given[name] !== undefined,
+  );
+  if (choices.length > 1)
+    throw new UsageError(`--${choices.join(' and --')} say different things: give one of them.`);
+  return choices[0];
+}
+
 /**
  * `quorate put`: replaces the value that is there, as a person expects who sees one key with one value. A
  * conflict that its writer has not seen is shown, and replaced only when asked to.
@@ -40,12 +55,7 @@ export async function putCommand(
   around: Surroundings,
   [keyspace = '', key = '', word]: readonly string[],
 ): Promise<number> {
-  const choices = ['beside', 'resolve', 'context', 'overwrite'].filter(
-    (name) => given[name] !== undefined,
-  );
-  if (choices.length > 1)
-    throw new UsageError(`--${choices.join(' and --')} say different things: give one of them.`);
-  const [choice] = choices;
+  const choice = choiceOf(given);
   const expiry = expiryOf(given);
   const writer = new KeyWriter({ keyspace, key }, given, around);
   const value = await givenValue(word, given, around);
@@ -69,7 +79,7 @@ export async function putCommand(
     }
     ({ context } = before.current);
   }
-  const dropsExpiry = choice !== 'beside' && !expiry.keepExpiry && expiry.ttlSeconds === undefined;
+  const dropsExpiry = choice !== 'beside' && !setsExpiry(given);
   const expiring = dropsExpiry ? (before ?? (await writer.peek())) : undefined;
   const args = { ...expiry, overwrite: choice === 'overwrite' || undefined };
   const answer = await replaceSeen(writer, { keyspace, rules, value, context, before, args });
