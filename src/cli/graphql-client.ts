@@ -47,11 +47,17 @@ export async function withNewFields<T>(
   try {
     return await send(query);
   } catch (error) {
-    const older = query.replaceAll(/\w+ #new\n/g, '');
-    const isInvalid = error instanceof Refusal && error.code === 'GRAPHQL_VALIDATION_FAILED';
-    if (!isInvalid || older === query) throw error;
+    const older = olderQuery(query, error);
+    if (older === undefined) throw error;
     return send(older);
   }
+}
+
+/** The document without its `newField`s, if they may have caused this error; otherwise undefined. */
+export function olderQuery(query: string, error: unknown): string | undefined {
+  const older = query.replaceAll(/\w+ #new\n/g, '');
+  const isInvalid = error instanceof Refusal && error.code === 'GRAPHQL_VALIDATION_FAILED';
+  return isInvalid && older !== query ? older : undefined;
 }
 
 /** The same for a request that is JSON text already, and an answer that is to be read in another way. */

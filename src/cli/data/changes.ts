@@ -1,6 +1,13 @@
 import { stringifyResult } from '../../graphql/execution/raw-json.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { dataOf, post, Refusal, unanswered, type GatewayAddress } from '../graphql-client.ts';
+import {
+  dataOf,
+  olderQuery,
+  post,
+  Refusal,
+  unanswered,
+  type GatewayAddress,
+} from '../graphql-client.ts';
 import type { Bounds } from './bounds.ts';
 import { entryFields, type EntryAnswer } from './data-gateway.ts';
 import { eventsOf } from './event-stream.ts';
@@ -55,10 +62,11 @@ export async function* changesOf(
   following: Following,
 ): AsyncGenerator<Change, void, void> {
   let place = what;
+  let query = changesQuery;
   let waitMs = againMs;
   for (;;) {
     try {
-      for await (const change of connection(place, following)) {
+      for await (const change of connection({ query, variables: place }, following)) {
         waitMs = againMs;
         // What a snapshot had still to send is told by nothing: the next connection sends it all again.
         place = { ...place, after: change.cursor };
@@ -66,6 +74,9 @@ export async function* changesOf(
       }
       following.onLost('The gateway has ended the stream');
     } catch (error) {
+      const older = olderQuery(query, error);
+      query = older ?? query;
+      if (older !== undefined) continue;
       if (error instanceof Refusal && !error.isRetryable) throw error;
       following.onLost((error as Error).message);
     }
@@ -75,7 +86,7 @@ export async function* changesOf(
 }
 
 async function* connection(
-  variables: Followed,
+  request: { readonly query: string; readonly variables: Followed },
   { address, clock }: Following,
 ): AsyncGenerator<Change, void, void> {
   const stop = new AbortController();
@@ -89,7 +100,7 @@ async function* connection(
     }
   };
   try {
-    const body = stringifyResult({ query: changesQuery, variables });
+    const body = stringifyResult(request);
     const accept = 'text/event-stream, application/graphql-response+json;q=0.1';
     const response = await post(address, body, { accept, signal: stop.signal });
     if (!response.headers.get('content-type')?.startsWith('text/event-stream')) {

@@ -3,7 +3,7 @@ import type { RawJson } from '../../graphql/execution/raw-json.ts';
 import { stringifyResult } from '../../graphql/execution/raw-json.ts';
 import { gatewayOf } from '../acts.ts';
 import { UsageError, textOf, type GivenOptions } from '../command-line.ts';
-import { exchange, withNewFields } from '../graphql-client.ts';
+import { exchange, newField, withNewFields } from '../graphql-client.ts';
 import { levelNames } from '../options.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { parseExactly } from './exact-json.ts';
@@ -13,7 +13,7 @@ export interface SiblingAnswer {
   readonly value: RawJson | null;
   readonly deleted: boolean;
   readonly writtenAt: string;
-  /** Present only where the query selects it. */
+  /** Gateways of earlier versions do not return it. */
   readonly expiresAt?: string | null;
 }
 
@@ -46,8 +46,7 @@ export interface KeyAnswer {
   readonly session: string;
 }
 
-export const entryFields =
-  'keyspace key current { exists value inConflict siblings { value deleted writtenAt } context updatedAt expiresAt }';
+export const entryFields = `keyspace key current { exists value inConflict siblings { value deleted writtenAt ${newField('expiresAt')} } context updatedAt expiresAt }`;
 export const keyAnswerFields = `entry { ${entryFields} }
   receipt { level replicationFactor required answered stale repaired hinted elapsedMs replicas { replica role status elapsedMs reason } }
   session`;

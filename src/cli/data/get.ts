@@ -12,7 +12,7 @@ import {
 import { exitCodes } from './exit-codes.ts';
 import { printable, printableJson } from './printable.ts';
 
-const getQuery = `query ($keyspace: String!, $key: String!, $consistency: ConsistencyLevel, $session: SessionToken) {
+export const getQuery = `query ($keyspace: String!, $key: String!, $consistency: ConsistencyLevel, $session: SessionToken) {
   get(keyspace: $keyspace, key: $key, consistency: $consistency, session: $session) { ${keyAnswerFields} } }`;
 
 /** `quorate get`: one key, for a person, a program, or as the value alone. */

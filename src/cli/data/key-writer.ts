@@ -11,6 +11,7 @@ import {
   type KeyAnswer,
 } from './data-gateway.ts';
 import { nameOf, timeText } from './entry-text.ts';
+import { getQuery } from './get.ts';
 
 const argumentTypes = {
   keyspace: 'String!',
@@ -31,10 +32,6 @@ const resultFields = {
   delete: `writeId ${newField('overwritten')}`,
   compareAndSet: 'applied writeId',
 } as const;
-
-const readQuery = `query ($keyspace: String!, $key: String!, $consistency: ConsistencyLevel, $session: SessionToken) {
-  get(keyspace: $keyspace, key: $key, consistency: $consistency, session: $session) {
-    ${keyAnswerFields} entry { current { siblings { deleted ${newField('expiresAt')} } } } } }`;
 
 const advice = 'Read the key before you repeat the command.';
 
@@ -75,7 +72,7 @@ export class KeyWriter {
   /** Reads the key once. `consistency` overrides the level of the command line. */
   async read(consistency?: string): Promise<KeyAnswer> {
     const variables = { ...this.#at, ...this.gateway.asked(), ...(consistency && { consistency }) };
-    return (await this.gateway.ask<{ get: KeyAnswer }>(readQuery, variables)).get;
+    return (await this.gateway.ask<{ get: KeyAnswer }>(getQuery, variables)).get;
   }
 
   /** Reads the key for a notice only, so a failure does not stop the write. */

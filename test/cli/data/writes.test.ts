@@ -252,3 +252,16 @@ test('an indented value is printed on one line, with its numbers and strings unc
   }
   expect((await direct('get', 'plain', 'pretty', '--value')).out).toBe(`${pretty}\n`);
 });
+
+test('watch asks a gateway of an earlier version again without the new fields', async () => {
+  site.proxy.intercept(refuse({ code: 'GRAPHQL_VALIDATION_FAILED' }), /subscription/);
+  site.proxy.intercept(refuse({ code: 'FORBIDDEN' }), /^(?!.*#new).*subscription/);
+  await expect(run('watch', 'plain')).rejects.toThrow('FORBIDDEN');
+});
+
+test('a range of default-sized pages shows the expiry of each version', async () => {
+  for (const more of [['1', '--ttl', '5000'], ['2']])
+    await direct('put', 'plain', 'versions', ...more, '--beside');
+  const { siblings } = JSON.parse((await direct('range', 'plain', '--prefix', 'versions')).out);
+  expect(siblings.map(({ expiresAt }) => expiresAt)).toEqual([null, expect.any(String)]);
+});
