@@ -85,7 +85,10 @@ function parserOptions(
     // Accepts 24" screen. It also accepts text after a closing quotation mark, which `RecordLocator` rejects.
     relax_quotes: true,
     skip_empty_lines: true,
-    on_record: (record) => void onRecord(record as unknown as Parsed),
+    on_record(record) {
+      onRecord(record as unknown as Parsed);
+      return null; // The parser does not need to keep it.
+    },
   };
 }
 

@@ -19,7 +19,6 @@ import type { Surroundings } from '../surroundings.ts';
 import { exportFormatOf } from './export-format.ts';
 import { patiently } from './patience.ts';
 import { counted, progressLine } from './progress.ts';
-import { withSiblingExpiries } from './stored-keys.ts';
 
 /** `quorate export`: the keys of a keyspace or a part of it, for an import, a program or a spreadsheet. */
 export async function exportCommand(
@@ -42,14 +41,14 @@ export async function exportCommand(
   const target =
     file === undefined ? streamTarget(given, around) : fileTarget(file, what, isResumed);
   const line = progressLine(around);
-  let [rows, conflicts] = [0, 0];
+  let [rows, conflicts, lacksExpiry] = [0, 0, false];
   if (target.after === undefined) await target.write(encode(format.head), undefined);
   const wanted = { keyspace, ...boundsOf(given), after: target.after };
-  for await (const page of pagesOf(gateway, wanted)) {
-    const reread = await withSiblingExpiries(page.entries, { gateway, keyspace });
-    // A key in conflict may have been deleted between the two reads.
-    const entries = reread.filter(({ current }) => current.siblings.length > 0);
-    await target.write(encode(entries.map(format.row).join('')), page.cursor ?? undefined);
+  for await (const { entries, cursor } of pagesOf(gateway, wanted)) {
+    await target.write(encode(entries.map(format.row).join('')), cursor ?? undefined);
+    lacksExpiry ||= entries.some(
+      ({ current }) => current.inConflict && current.siblings[0]?.expiresAt === undefined,
+    );
     rows += entries.length;
     conflicts += entries.filter(({ current }) => current.inConflict).length;
     line.show({ rows });
@@ -57,6 +56,10 @@ export async function exportCommand(
   await target.finish();
   line.clear();
   around.tell(`${counted(rows)} keys exported.\n`);
+  if (lacksExpiry)
+    around.tell(
+      'This gateway does not report the expiry of keys in conflict, so the export lacks it. Upgrade the gateway and export again.\n',
+    );
   if (conflicts === 0 || !format.losesConflicts) return exitCodes.done;
   around.tell(
     `${counted(conflicts)} of them have several versions, and a row has room for the newest only: --format json keeps them all.\n`,

@@ -121,7 +121,7 @@ function sourceOf(file: string, { streams }: Surroundings): Source {
   return {
     // On macOS, opening /dev/stdin again continues at the same position, even if it is a file.
     canReread: stats.isFile() && !/^\/dev\/(stdin$|fd\/)/.test(file),
-    chunks: async function* () {
+    async *chunks() {
       stream = createReadStream(file, { highWaterMark: 262_144 });
       yield* stream as AsyncIterable<Uint8Array>;
     },

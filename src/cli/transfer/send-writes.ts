@@ -30,7 +30,7 @@ export interface Failure {
 /** `metConcurrent`: the key also holds a version that the import had not read. */
 export type Outcome =
   | { readonly status: 'written'; readonly metConcurrent: boolean }
-  | { readonly status: 'changed'; readonly current: StoredState }
+  | { readonly status: 'changed' }
   | Failure;
 
 const putMany = (fields: string): string =>
@@ -43,7 +43,7 @@ const compareAndSet = (keepsExpiry: boolean): string =>
   `mutation ($keyspace: String!, $key: String!, $value: JSON, $context: CausalContext!, $ttlSeconds: Int, $idempotencyKey: String, $timeoutMs: Int, $session: SessionToken) {
   compareAndSet(keyspace: $keyspace, key: $key, value: $value, expect: { context: $context }, ttlSeconds: $ttlSeconds,
     idempotencyKey: $idempotencyKey, timeoutMs: $timeoutMs, session: $session${keepsExpiry ? ', keepExpiry: true' : ''}) {
-    applied entry { current { value inConflict context expiresAt siblings { value } } } } }`;
+    applied } }`;
 
 interface ItemResult {
   readonly entry: {
@@ -106,11 +106,9 @@ async function swap(write: Write, { gateway, keyspace }: Destination): Promise<O
     session: gateway.asked()['session'],
   };
   const { compareAndSet: result } = await gateway.ask<{
-    compareAndSet: { applied: boolean; entry: { current: StoredState } };
+    compareAndSet: { applied: boolean };
   }>(compareAndSet(write.keepsExpiry), variables);
-  return result.applied
-    ? { status: 'written', metConcurrent: false }
-    : { status: 'changed', current: result.entry.current };
+  return result.applied ? { status: 'written', metConcurrent: false } : { status: 'changed' };
 }
 
 async function putAll(
@@ -152,8 +150,9 @@ function outcomeOf({ row, read }: Write, result: ItemResult | undefined): Outcom
   }
   if (!result?.error) throw new Error(`The gateway returned no result for line ${row.line}.`);
   const { code, message, outcome } = result.error;
+  if (code === 'CONFLICT') return { status: 'changed' };
   const isUncertain = outcome === 'UNKNOWN';
-  const canRetry = code !== 'BAD_USER_INPUT' && (isUncertain || failureKind(code)?.retry === true);
+  const canRetry = code !== 'BAD_USER_INPUT' && (isUncertain || isRetryable(code));
   if (!canRetry) throw new FileFault(row.line, `${message} (${code})`);
   return { status: 'failed', reason: new Error(`${message} (${code})`), code, isUncertain };
 }
@@ -161,10 +160,10 @@ function outcomeOf({ row, read }: Write, result: ItemResult | undefined): Outcom
 /** Classifies the error of a whole request. Throws if a retry cannot help. */
 function failureOf(error: unknown, { row }: Write): Failure {
   if (error instanceof Unanswered)
-    return { status: 'failed', reason: error, code: undefined, isUncertain: true };
+    return { status: 'failed', reason: error, code: undefined, isUncertain: error.mayHaveApplied };
   if (!(error instanceof Refusal)) throw error;
   if (isBadInput(error)) throw new FileFault(row.line, error.message);
-  const isUncertain = failureKind(error.code)?.outcome === 'UNKNOWN';
+  const isUncertain = error.mayHaveApplied;
   if (!isUncertain && !error.isRetryable) throw error;
   return { status: 'failed', reason: error, code: error.code, isUncertain };
 }
@@ -173,8 +172,6 @@ function isBadInput(error: unknown): boolean {
   return error instanceof Refusal && error.code === 'BAD_USER_INPUT';
 }
 
-function failureKind(code: string | undefined): (typeof failures)[FailureCode] | undefined {
-  return code !== undefined && Object.hasOwn(failures, code)
-    ? failures[code as FailureCode]
-    : undefined;
+function isRetryable(code: string): boolean {
+  return Object.hasOwn(failures, code) && failures[code as FailureCode].retry;
 }

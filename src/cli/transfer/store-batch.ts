@@ -167,14 +167,14 @@ async function attemptAll(
   );
   const outcomes = await sendWrites(writes, context);
   const remaining = writes.slice(outcomes.length);
+  const refused: Pending[] = [];
   let failure: Failure | undefined;
   for (const [index, write] of writes.entries()) {
     const outcome = outcomes[index];
     if (outcome?.status === 'failed') {
       failure ??= outcome;
       remaining.push(retryOf(write, outcome, context));
-    } else if (outcome?.status === 'changed')
-      countChanged(write, outcome.current, unwritten, context);
+    } else if (outcome?.status === 'changed') refused.push(write);
     else if (outcome?.metConcurrent)
       context.notify(
         'keys in conflict',
@@ -182,6 +182,11 @@ async function attemptAll(
         `another client wrote key ${excerpt(write.row.key)} during the import. Both versions are in its siblings.`,
       );
   }
+  const stateOf = await read(
+    refused.map(({ row }) => row.key),
+    context,
+  );
+  for (const write of refused) countChanged(write, stateOf(write.row.key), unwritten, context);
   return { remaining, failure };
 }
 

@@ -11,6 +11,15 @@ export interface Progress extends Stored {
   readonly through: number;
 }
 
+const noProgress: Progress = {
+  written: 0,
+  kept: 0,
+  expired: 0,
+  conflicts: 0,
+  replaced: 0,
+  through: 0,
+};
+
 /**
  * Stores rows with as many batches under way as the gateway takes. Two batches with the same key go one after the
  * other, so that the last row of a key stands. Whatever the file's length, no more is held than what is under way.
@@ -24,14 +33,7 @@ export async function storeRows(
   const destination = { ...to, onRefused: () => pace.refused() };
   const running = new Map<Batch, Promise<void>>();
   let failure: { readonly error: unknown } | undefined;
-  let progress: Progress = {
-    written: 0,
-    kept: 0,
-    expired: 0,
-    conflicts: 0,
-    replaced: 0,
-    through: 0,
-  };
+  let progress = noProgress;
   let begun = 0;
 
   const tell = (stored: Stored): void => {

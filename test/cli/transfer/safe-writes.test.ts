@@ -66,6 +66,7 @@ const linearizable = [
   ['LINEARIZABLE', '', ['--level', 'linearizable']],
   ['LINEARIZABLE with strictContext', 'strictContext: true', ['--level', 'linearizable']],
   ['LEADER and MERGE', 'replication: LEADER, conflicts: MERGE', []],
+  ['strict MERGE', 'replication: LEADER, conflicts: MERGE, strictContext: true', []],
 ];
 
 describe.each([
@@ -115,6 +116,7 @@ describe('a write is applied but reported as uncertain', () => {
     ['SIBLINGS', ''],
     ['MERGE', 'conflicts: MERGE'],
     ['LEADER', 'replication: LEADER'],
+    ['LEADER with strictContext', 'replication: LEADER, strictContext: true'],
     ['LAST_WRITE_WINS', 'conflicts: LAST_WRITE_WINS'],
   ];
 
@@ -147,6 +149,11 @@ describe('a write is applied but reported as uncertain', () => {
     await load(keyspace, row);
     expect(await valuesOf(keyspace, 'k')).toEqual([]);
   });
+});
+
+test('a weaker level in a LEADER keyspace is refused, not run as an unconditional put', async () => {
+  const keyspace = await createKeyspace('replication: LEADER');
+  await expect(load(keyspace, row, '--level', 'quorum')).rejects.toThrow('LEVEL_NOT_ALLOWED');
 });
 
 test('--level one writes without an idempotency key when there is no majority', async () => {
