@@ -1,7 +1,7 @@
-import { withoutReplacedAttempts } from '../causality/attempts.ts';
 import { emptyCell, type Cell } from '../causality/cell.ts';
 import { goneAt } from '../causality/gone.ts';
 import { covers, includes } from '../causality/version-vector.ts';
+import { revealsDuplicate } from './duplicate-attempts.ts';
 import { expiryOf, type Expiry } from './expiry.ts';
 import { ForgottenKeys } from './forgotten-keys.ts';
 import { newestDotOf, newestOf } from './newest.ts';
@@ -263,10 +263,8 @@ export class SeenKeys {
   /** Whether a client that was sent `a` learns nothing from `b`. */
   #knows(a: Cell, b: Cell): boolean {
     if (!includes(a.context, b.context)) return this.#rules.join(a, b) === a;
-    // It may learn that a version was the other attempt of a write which has been replaced.
     if (!b.outcomes || a.siblings.length < 2) return true;
-    const standing = ({ outcomes }: Cell) => withoutReplacedAttempts(a.siblings, outcomes).length;
-    return standing(this.#rules.join(a, b)) >= standing(a);
+    return !revealsDuplicate(a, this.#rules.join(a, b));
   }
 
   #change<T>(key: string, record: Record, work: () => T): T {

@@ -243,3 +243,20 @@ describe('what a subscriber is told', () => {
     ).toEqual(['x?']);
   });
 });
+
+test('a document is sent again, once, when two of its versions turn out to be one retried write', () => {
+  const both = join(v1, other);
+  const attempts = both.siblings.map(({ dot }) => [dot.actor, dot.counter]).sort();
+  const recording = (edited) => ({
+    ...both,
+    outcomes: new Map([['retried', { fingerprint: 'f', applied: true, atUs: 2000, edited }]]),
+  });
+  const seen = new SeenKeys(rules);
+  const cells = [both, recording(attempts.slice(0, 1)), recording(attempts), recording(attempts)];
+  expect(cells.map((cell) => seen.offer('A', 'k', { cell }).kind)).toEqual([
+    'emit',
+    'nothing',
+    'emit',
+    'nothing',
+  ]);
+});

@@ -171,7 +171,7 @@ browserTest('the write page shows an existing value before it replaces it', asyn
   expect(await keyspace.values()).toEqual([2]);
 });
 
-browserTest('an uncertain MERGE write offers a retry instead of resolveWrite', async () => {
+browserTest('an uncertain write can be sent again after resolveWrite fails', async () => {
   const keyspace = await newKeyspace({ conflicts: 'MERGE' });
   const page = await open(`write/${keyspace.name}/k`);
   const keys = [];
@@ -179,13 +179,14 @@ browserTest('an uncertain MERGE write offers a retry instead of resolveWrite', a
     const response = await route.fetch();
     if (keys.push(route.request().postDataJSON().variables.idempotencyKey) > 3)
       return route.fulfill({ response });
-    const extensions = { code: 'WRITE_UNCERTAIN', writeId: 'w1' };
+    const extensions = { code: 'WRITE_UNCERTAIN', writeId: 'not one that resolveWrite accepts' };
     return route.fulfill({ json: { errors: [{ message: 'Too few responded', extensions }] } });
   });
   await page.locator('textarea').fill('1');
   await click(page, 'Write');
+  await click(page, 'Find out what became of it');
+  await page.getByText(/is still unknown/).waitFor();
   await page.getByText(/it is applied only once/).waitFor();
-  expect(await page.getByRole('button', { name: /^Find out/ }).count()).toBe(0);
   await click(page, 'Write');
   await written(page);
   expect(keys).toEqual(Array(4).fill(keys[0]));

@@ -94,7 +94,7 @@ function useDeletion(
       {survivor === state.revision && (
         <p role="status">Someone wrote to the key meanwhile, and that write was not deleted.</p>
       )}
-      <WriteFailure writing={writing} conflicts={keyspace.conflicts} />
+      <WriteFailure writing={writing} />
     </>
   );
   return { button, messages };

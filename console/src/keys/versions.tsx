@@ -30,7 +30,7 @@ export function Versions({ keyspace, name: key, state, mayWrite, onDone }: Versi
       {state.inConflict && (
         <VersionList {...{ state, mayWrite }} disabled={writing.isRunning} onKeep={keep} />
       )}
-      <WriteFailure writing={writing} conflicts={keyspace.conflicts} />
+      <WriteFailure writing={writing} />
     </>
   );
 }

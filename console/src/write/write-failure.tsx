@@ -1,22 +1,13 @@
 import { useState } from 'preact/hooks';
 import { ask, type RequestError } from '../api/client.ts';
-import {
-  ResolveWriteDocument,
-  type ConflictPolicy,
-  type WriteResolution,
-} from '../api/operations.generated.ts';
+import { ResolveWriteDocument, type WriteResolution } from '../api/operations.generated.ts';
 import { Failure } from '../parts/failure.tsx';
 import { isUncertain, type Write } from './key-writer.ts';
 import { useAct } from './use-act.ts';
 import type { Writing } from './use-write.ts';
 
-interface WriteFailureProps {
-  readonly writing: Writing;
-  readonly conflicts: ConflictPolicy;
-}
-
 /** Reports why the latest write was refused or failed; renders nothing otherwise. */
-export function WriteFailure({ writing, conflicts }: WriteFailureProps) {
+export function WriteFailure({ writing }: { readonly writing: Writing }) {
   const { error, refusal, sent, reset } = writing;
   if (refusal)
     return (
@@ -28,26 +19,24 @@ export function WriteFailure({ writing, conflicts }: WriteFailureProps) {
     );
   if (!error || !sent) return null;
   if (!isUncertain(error)) return <Failure error={error} />;
-  // `resolveWrite` refuses in MERGE keyspaces.
-  const writeId = conflicts === 'MERGE' ? undefined : error.details['writeId'];
-  return <UncertainWrite {...{ error, sent, writeId }} onNever={reset} />;
+  return <UncertainWrite {...{ error, sent }} onNever={reset} />;
 }
 
 interface UncertainWriteProps {
   readonly error: RequestError;
   readonly sent: Write;
-  readonly writeId: unknown;
   readonly onNever: () => void;
 }
 
 const became: Readonly<Record<WriteResolution, string>> = {
   APPLIED: 'It is written.',
-  SUPERSEDED: 'It was written, and something later has replaced it.',
+  SUPERSEDED: 'It was written, and later writes have followed.',
   NEVER: 'It is not written, and never will be. You can write it again.',
 };
 
-function UncertainWrite({ error, sent, writeId, onNever }: UncertainWriteProps) {
+function UncertainWrite({ error, sent, onNever }: UncertainWriteProps) {
   const { keyspace, key, withoutRetry } = sent;
+  const { writeId } = error.details;
   const [resolution, setResolution] = useState<WriteResolution>();
   const settle = useAct(async (id: string) => {
     const { resolveWrite } = await ask(ResolveWriteDocument, { keyspace, key, writeId: id });
@@ -61,7 +50,9 @@ function UncertainWrite({ error, sent, writeId, onNever }: UncertainWriteProps) 
   return (
     <>
       <Failure error={error} advice={advice} />
-      {settle.error && <Failure error={settle.error} />}
+      {settle.error && (
+        <Failure error={settle.error} advice="The outcome of the write is still unknown." />
+      )}
       {typeof writeId === 'string' && (
         <button type="button" disabled={settle.isRunning} onClick={() => void settle.run(writeId)}>
           {settle.isRunning ? 'Asking…' : 'Find out what became of it'}

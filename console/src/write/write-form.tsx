@@ -68,7 +68,7 @@ export function WriteForm(props: WriteFormProps) {
           {writing.isRunning ? 'Writing…' : submit}
         </button>
       </p>
-      <WriteFailure writing={writing} conflicts={keyspace.conflicts} />
+      <WriteFailure writing={writing} />
       {newer && <NewerState state={newer} {...{ shown, guard }} onContinue={() => accept(newer)} />}
     </form>
   );
