@@ -54,7 +54,9 @@ export async function runCommand(
   }
   const command = await run[name]();
   const { streams = standardStreams() } = around;
-  if (!gateways.has(name))
+  // A backup whose reader stops early is cut off, so that is a failure; the command reports it.
+  const streamsBackup = name === 'backup' && words[0] === '-';
+  if (!gateways.has(name) && !streamsBackup)
     streams.output.on('error', (error) => process.exit(endOfOutput(error, around.tell)));
   if (spec.takes === undefined) return command(given, around, words);
   return command(given, { ...around, streams }, words);

@@ -25,6 +25,11 @@ export async function streamParts(
     }
   };
   await pipeline(Readable.from(lines()), createGzip({ level: 4 }), target, { end });
+  // The process may exit next, so wait until a stream that stays open has passed everything on.
+  if (!end)
+    await new Promise<void>((resolve, reject) =>
+      target.write('', (error) => (error ? reject(error) : resolve())),
+    );
 }
 
 /** Writes a backup to a temporary file and renames it to `finalName()` when it is done. Returns that name. */

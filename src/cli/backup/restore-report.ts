@@ -1,6 +1,6 @@
 import { visible, type Cell } from '../../causality/cell.ts';
 import { entryOf } from '../../consistency/entry.ts';
-import type { Keyspace } from '../../consistency/keyspaces/keyspace.ts';
+import type { Keyspace, KeyspaceSettings } from '../../consistency/keyspaces/keyspace.ts';
 import { printable, shortened } from '../data/printable.ts';
 import { counted } from '../transfer/progress.ts';
 import { keyCount, labelOf } from './verify.ts';
@@ -33,6 +33,7 @@ export class RestoreReport {
   /** Whether a keyspace, tenant or API key was created or opened. Gateways cache those records. */
   hasChangedRecords = false;
   readonly #examples = { merged: [] as string[], left: [] as string[] };
+  readonly #settingNotes: string[] = [];
 
   get total(): number {
     return Object.values(this.counts).reduce((sum, count) => sum + count, 0);
@@ -43,6 +44,20 @@ export class RestoreReport {
     this.counts[outcome] += 1;
     if ((outcome === 'merged' || outcome === 'left') && this.counts[outcome] <= examplesMax)
       this.#examples[outcome].push(`${labelOf(keyspace)}/${printable(shortened(joined.key, 60))}`);
+  }
+
+  /** Notes settings that the restore did not apply: the keyspace existed, or the cluster has too few replicas. */
+  compareSettings(keyspace: Keyspace, backup: KeyspaceSettings): void {
+    const differences = Object.entries(backup).flatMap(([name, wanted]) => {
+      const actual = keyspace[name as keyof KeyspaceSettings] ?? 'unset';
+      // Ranges are split and merged as the data grows.
+      if (name === 'splitKeys' || actual === wanted) return [];
+      return `${name} is ${String(actual)} (backup: ${String(wanted)})`;
+    });
+    if (differences.length > 0)
+      this.#settingNotes.push(
+        `The settings of ${labelOf(keyspace)} differ from the backup: ${printable(differences.join(', '))}.`,
+      );
   }
 
   text(): string {
@@ -57,6 +72,7 @@ export class RestoreReport {
         `Combined with a concurrent write: ${keyCount(merged)} (${examples('merged')}).`,
       left > 0 &&
         `Not restored, because a newer write or deletion was kept: ${keyCount(left)} (${examples('left')}).`,
+      ...this.#settingNotes,
       merged + left > 0 &&
         'To return to the state of the backup, restore with --replace. It discards everything written to these keyspaces since.',
     ];

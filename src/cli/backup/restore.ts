@@ -145,6 +145,7 @@ export async function restoreParts(
     if (tenant === undefined) return;
     keyspace = await keyspaceFor({ ...found, tenant }, assembled, staysOpen);
     if (keyspace.isBeingRestored || staysOpen) report.hasChangedRecords = true;
+    report.compareSettings(keyspace, found.settings);
     cells = new CellLoader(keyspace, site, report);
   };
   const finish = async (): Promise<void> => {

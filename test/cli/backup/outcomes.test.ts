@@ -71,6 +71,15 @@ test('a backup carries strictContext', async () => {
   expect((await target.assembled.directory.require('shop', 'locks')).strictContext).toBe(true);
 });
 
+test('a keyspace that exists keeps its settings, and the difference is reported', async () => {
+  const [source, target] = [newSite(), newSite()];
+  await source.create('locks', { strictContext: true });
+  await target.create('locks');
+  expect((await restore((await backUp(source)).file, target)).out).toContain(
+    'The settings of shop/locks differ from the backup: strictContext is false (backup: true).\n',
+  );
+});
+
 describe('success is printed when clients can get in', () => {
   test('after the caches of gateways have expired, if a keyspace was created or replaced', async () => {
     const [source, target] = [newSite(), newSite()];
