@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { buildSchema, findBreakingChanges } from 'graphql';
 import { parse as parseYaml } from 'yaml';
 import * as apollo from '../packages/client/src/quorate-link.ts';
@@ -7,29 +7,42 @@ import { commands } from '../src/cli/help.ts';
 import { parseConfig } from '../src/config/config.ts';
 import { GatewayBudget, showBudget } from '../src/quotas/gateway-budget.ts';
 import { createMetrics } from '../src/runtime/metrics.ts';
+import { startSurfaceGateway } from './surface/observed.ts';
+import { sections } from './surface/sections.ts';
 
 /**
- * What programs, operators and dashboards rely on, as it was offered first (`fixtures/offered`): it
- * may grow, and nothing of it may go. The fixtures are never made anew; what is offered later is added.
+ * Everything that programs, operators and dashboards rely on may grow, but nothing may be removed. `fixtures/offered`
+ * holds the first published surface, and one directory for each later commit (see surface/record.ts). A fixture never
+ * changes.
  */
+const commits = ['b7a170a'];
+const directories = ['.', ...commits];
+
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
 const offered = (name) => read(`./fixtures/offered/${name}`);
 const names = JSON.parse(offered('names.json'));
 const schema = read('../schema.graphql');
 
-const broken = (text) =>
-  findBreakingChanges(buildSchema(offered('schema.graphql')), buildSchema(text)).map(
+const broken = (text, directory = '.') =>
+  findBreakingChanges(buildSchema(offered(`${directory}/schema.graphql`)), buildSchema(text)).map(
     ({ description }) => description,
   );
+
+/** A JSON member that was null when it was recorded may have any type now. */
+const removed = (recorded, current) =>
+  recorded.filter((fact) => !current.some((now) => now === fact || now.startsWith(`${fact}: `)));
 
 const leaves = (value, path = []) =>
   value !== null && typeof value === 'object' && Object.keys(value).length > 0
     ? Object.entries(value).flatMap(([name, inner]) => leaves(inner, [...path, name]))
     : [path.join('.')];
 
-test('every operation that the offered schema took is still one', () => {
-  expect(broken(schema)).toEqual([]);
-});
+test.each(directories)(
+  'every operation that the offered schema took is still one (%s)',
+  (directory) => {
+    expect(broken(schema, directory)).toEqual([]);
+  },
+);
 
 test('a field or an argument that is taken out of the schema is found, and an added one is not: the control', () => {
   const without = schema.replace('hasNextPage: Boolean!', 'hasMore: Boolean!');
@@ -37,12 +50,15 @@ test('a field or an argument that is taken out of the schema is found, and an ad
   expect(broken(schema.replace('type PageInfo {', 'type PageInfo {\n  more: Int'))).toEqual([]);
 });
 
-test('a configuration with every offered setting is read, and each setting has its effect', () => {
-  const text = offered('quorate.yaml');
-  const env = { QUORATE_PG_PASSWORD: 'secret', QUORATE_SIGNING_KEY: 'k'.repeat(32) };
-  const known = new Set(leaves(parseConfig(text, 'quorate.yaml', env)));
-  expect(leaves(parseYaml(text)).filter((path) => !known.has(path))).toEqual([]);
-});
+test.each(directories)(
+  'a configuration with every offered setting is read, and each setting has its effect (%s)',
+  (directory) => {
+    const text = offered(`${directory}/quorate.yaml`);
+    const env = { QUORATE_PG_PASSWORD: 'secret', QUORATE_SIGNING_KEY: 'k'.repeat(32) };
+    const known = new Set(leaves(parseConfig(text, 'quorate.yaml', env)));
+    expect(leaves(parseYaml(text)).filter((path) => !known.has(path))).toEqual([]);
+  },
+);
 
 test('every command takes the options that it took', () => {
   for (const [command, options] of Object.entries(names.commands))
@@ -68,4 +84,22 @@ test('the package can be entered by the doors that it had', () => {
   const { exports: doors, bin } = JSON.parse(read('../package.json'));
   expect(Object.keys(doors)).toEqual(expect.arrayContaining(names.doors));
   expect(Object.keys(bin)).toContain('quorate');
+});
+
+describe.each(commits)('everything that commit %s offered is still there', (commit) => {
+  const recorded = JSON.parse(offered(`${commit}/surface.json`));
+  let edge;
+  beforeAll(async () => void (edge = await startSurfaceGateway({ shared: true })));
+  afterAll(() => edge.close());
+
+  test.each(Object.keys(recorded))('%s', async (section) => {
+    expect(recorded[section].length).toBeGreaterThan(10);
+    expect(removed(recorded[section], await sections[section](edge))).toEqual([]);
+  });
+});
+
+test('control: a removed flag and a changed type are found, and additions are not', () => {
+  const recorded = ['get --text', 'get .exists: boolean', 'get .zone'];
+  const current = ['get --texts', 'get .exists: string', 'get .zone: string', 'get .more: number'];
+  expect(removed(recorded, current)).toEqual(['get --text', 'get .exists: boolean']);
 });

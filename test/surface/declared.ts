@@ -1,0 +1,113 @@
+/** The parts of the public surface that the source declares, each as a list of one-line facts. */
+import { globSync, readFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import ts from 'typescript';
+import { z } from 'zod';
+import { commands } from '../../src/cli/help.ts';
+import { configSchema } from '../../src/config/config.ts';
+import { failures } from '../../src/errors.ts';
+import { GatewayBudget, showBudget } from '../../src/quotas/gateway-budget.ts';
+import { createMetrics } from '../../src/runtime/metrics.ts';
+
+const read = (path: string): string => readFileSync(path, 'utf8');
+
+export const errorCodes = (): string[] =>
+  Object.entries(failures).map(
+    ([code, { retry, outcome, http }]) =>
+      `${code}: retryable ${retry}, outcome ${outcome}, HTTP ${http}`,
+  );
+
+/** Commands, their subcommands (without argument names), and their flags. */
+export const commandLine = (): string[] =>
+  Object.entries(commands).flatMap(([name, { words = [], options }]) => [
+    name,
+    ...words.map((usage) => `${name} ${usage.replace(/ [^a-z].*/, '')}`),
+    ...Object.entries(options).map(
+      ([flag, option]) => `${name} --${flag}${'value' in option ? ' VALUE' : ''}`,
+    ),
+  ]);
+
+/** Every setting, with its types, its allowed words and its default. */
+export const settings = (): string[] =>
+  describeSetting(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }), '');
+
+function describeSetting(schema, path: string): string[] {
+  const {
+    type,
+    properties = {},
+    items,
+    additionalProperties: values,
+    anyOf = [],
+    oneOf = [],
+  } = schema;
+  const hasDefault = schema.default !== undefined && typeof schema.default !== 'object';
+  return [
+    ...(path === '' ? [] : [type ?? []].flat().map((name) => `${path}: ${name}`)),
+    ...(schema.enum ?? []).map((word) => `${path}: may be ${word}`),
+    ...(hasDefault ? [`${path}: default ${schema.default}`] : []),
+    ...Object.entries(properties).flatMap(([name, inner]) =>
+      describeSetting(inner, path === '' ? name : `${path}.${name}`),
+    ),
+    ...(items ? describeSetting(items, `${path}[]`) : []),
+    ...(values ? describeSetting(values, `${path}.*`) : []),
+    ...[...anyOf, ...oneOf].flatMap((variant) => describeSetting(variant, path)),
+  ];
+}
+
+/** Variables that the code reads. A mention in a help text or a comment does not count. */
+export function environment(): string[] {
+  const use = /\benv(?:\.|\[')([A-Z][A-Z_]+)|'((?:QUORATE|OTEL)_[A-Z_]+)'/g;
+  return globSync('src/**/*.ts')
+    .flatMap((path) => [...read(path).matchAll(use)].map(([, read, quoted]) => read ?? quoted!))
+    .filter((name) => name !== 'PATH');
+}
+
+export async function metrics(): Promise<string[]> {
+  const all = createMetrics();
+  showBudget(new GatewayBudget({ operations: 1, bytes: 1 }), all);
+  const { registry } = all;
+  return (await registry.getMetricsAsJSON())
+    .filter(({ name }) => name.startsWith('quorate_'))
+    .flatMap(({ name, type }) => [
+      `${name}: ${type}`,
+      ...registry.getSingleMetric(name).labelNames.map((label) => `${name}: label ${label}`),
+    ]);
+}
+
+/** The programs and entry points of both packages, and the values and types that each entry point exports. */
+export const packageExports = (): string[] =>
+  ['package.json', 'packages/client/package.json'].flatMap((path) => {
+    const { name, exports, bin = {} } = JSON.parse(read(path));
+    const entryPoints = Object.entries(exports).flatMap(([subpath, target]) => {
+      const entry = `${name}${subpath.slice(1)}`;
+      if (typeof target === 'string') return [entry];
+      // Both packages are built from the client's sources.
+      const source = resolve(`packages/client/src/${basename(target.default, '.js')}.ts`);
+      return [entry, ...exportsOf(source).map((exported) => `${entry}: ${exported}`)];
+    });
+    return [...Object.keys(bin).map((program) => `${name}: bin ${program}`), ...entryPoints];
+  });
+
+function exportsOf(path: string): string[] {
+  const options = { noLib: true, types: [] };
+  const host = ts.createCompilerHost(options);
+  // Follows relative imports only: loading the types of React and Apollo would take seconds.
+  host.resolveModuleNameLiterals = (literals, from) =>
+    literals.map(({ text }) => ({
+      resolvedModule: text.startsWith('.')
+        ? { resolvedFileName: resolve(dirname(from), text), extension: '.ts' }
+        : undefined,
+    }));
+  const program = ts.createProgram([path], options, host);
+  const checker = program.getTypeChecker();
+  const module = checker.getSymbolAtLocation(program.getSourceFile(path));
+  const values = new Set(
+    checker
+      .getTypeOfSymbol(module)
+      .getProperties()
+      .map(({ name }) => name),
+  );
+  return checker
+    .getExportsOfModule(module)
+    .map(({ name }) => (values.has(name) ? name : `type ${name}`));
+}

@@ -1,0 +1,21 @@
+/** Records the public surface of this checkout in a new directory: `node test/surface/record.ts DIRECTORY`. */
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { startSurfaceGateway } from './observed.ts';
+import { sections } from './sections.ts';
+
+const [, , directory] = process.argv;
+if (directory === undefined)
+  throw new Error('Usage: node test/surface/record.ts test/fixtures/offered/COMMIT');
+mkdirSync(directory); // Fails if it exists: a recorded surface never changes.
+copyFileSync('schema.graphql', join(directory, 'schema.graphql'));
+copyFileSync('deploy/quorate.yaml', join(directory, 'quorate.yaml'));
+const edge = await startSurfaceGateway();
+try {
+  const surface: Record<string, string[]> = {};
+  for (const [name, describe] of Object.entries(sections))
+    surface[name] = [...new Set(await describe(edge))].toSorted();
+  writeFileSync(join(directory, 'surface.json'), `${JSON.stringify(surface, null, 2)}\n`);
+} finally {
+  await edge.close();
+}

@@ -1,0 +1,23 @@
+import type { Edge } from '../support/edge.ts';
+import {
+  commandLine,
+  environment,
+  errorCodes,
+  metrics,
+  packageExports,
+  settings,
+} from './declared.ts';
+import { headers, jsonOutput, requestErrors } from './observed.ts';
+
+/** The sections of a surface.json, and the function that describes each for this checkout. */
+export const sections: Readonly<Record<string, (edge: Edge) => string[] | Promise<string[]>>> = {
+  errorCodes,
+  requestErrors,
+  commandLine,
+  jsonOutput,
+  settings,
+  environment,
+  headers,
+  metrics,
+  packageExports,
+};
