@@ -1,3 +1,4 @@
+import process from 'node:process';
 import { longFiles, slowFiles } from './jest.suites.js';
 
 /** @typedef {{ readonly path: string }} Test */

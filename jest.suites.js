@@ -41,6 +41,7 @@ export const slowFiles = [
   'integration/identity',
   'integration/distant-replicas',
   'integration/outcomes',
+  'integration/quotas',
   'integration/rest',
   'integration/expiry',
   'integration/react-hooks',

@@ -64,7 +64,7 @@ function next(cell: Cell, what: { value?: string | null; expiresAtMs?: number } 
 describe.each([
   ['in memory', memory],
   ['in Postgres', postgres],
-])('the retirement of cells %s', (_, open) => {
+])('the retirement of cells %s', (where, open) => {
   let subject: Subject;
   let replica: Replica;
   let storageName: string;
@@ -166,8 +166,9 @@ describe.each([
     expect(await names()).toEqual(['fenced']);
   });
 
-  test('is ended by gateways that do not know it', async () => {
-    if (!subject.query) return; // in memory there are none
+  // No older gateway can reach a replica in memory.
+  const onPostgres = where === 'in Postgres' ? test : test.skip;
+  onPostgres('is ended by gateways that do not know it', async () => {
     await put('old', deleted());
     await replica.prepare(ref('promised'), 9, inTime());
     await retireAll();

@@ -6,7 +6,7 @@ import { revisionOf } from '../../src/consistency/entry.ts';
 import { refusal } from '../support/bench.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { generousTimeouts } from '../support/shared-databases.ts';
-import { allWell, eventually, openStore, pause } from '../support/store.ts';
+import { allWell, eventually, openStore } from '../support/store.ts';
 
 const me = { tenant: 'acme' };
 let cluster: TestCluster;
@@ -413,8 +413,7 @@ describe('values', () => {
     }
     await create('short', { defaultTtlSeconds: 1 });
     await put({ keyspace: 'short', key: 'k', value: '1' });
-    await pause(1_100);
-    expect(valuesOf(await get('k', {}, 'short'))).toEqual([]);
+    await eventually(async () => expect(valuesOf(await get('k', {}, 'short'))).toEqual([]));
   });
 });
 

@@ -66,7 +66,10 @@ test('where the last write wins, the second write of a session stays, whichever 
   const { replicas } = edge.cluster;
   const me = { tenant: 'demo' };
   const what = { keyspace: 'profiles', key: 'k' };
-  const [ahead, right] = [openStore(replicas, { aheadMs: 200 }), openStore(replicas)];
+  const [ahead, right] = [
+    openStore(replicas, { aheadMs: 200, readsClocks: false }),
+    openStore(replicas),
+  ];
   try {
     await allWell(ahead, right);
     const { session } = await ahead.store.put(me, { ...what, value: '1' }, {});

@@ -28,16 +28,21 @@ export function openStore(
     log?: Log;
     /** How far the gateway's wall clock is ahead of this machine's. */
     aheadMs?: number;
+    /** False stops the gateway from correcting its clock by the replicas' clocks. Default: true. */
+    readsClocks?: boolean;
   } = {},
 ): AssembledStore {
   const options = { ...(areShared(replicas) && generousTimeouts), ...given };
   const { aheadMs = 0 } = options;
+  const opened = replicas.map((replica) => openReplica(replica, options));
+  if (options.readsClocks === false)
+    for (const { register } of opened) register.readClock = undefined;
   return assembleStore({
     clock: { ...systemClock, nowMs: () => systemClock.nowMs() + aheadMs },
     random: systemRandom,
     log: options.log ?? silentLog,
     metrics: createMetrics(),
-    replicas: replicas.map((replica) => openReplica(replica, options)),
+    replicas: opened,
     partitions: 64,
     signingKeys: options.signingKeys ?? ['the key that all gateways of this test share'],
     timeouts: { requestMs: options.requestMs ?? requestMs, mintMs: options.mintMs ?? 500 },

@@ -1,3 +1,4 @@
+import process from 'node:process';
 import { runSeed } from '../seed.ts';
 
 /** A Jest reporter that prints the seed before the first test and again below the summary. */
