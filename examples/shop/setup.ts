@@ -19,7 +19,9 @@ async function ask<Data>(query: string, variables = {}): Promise<Data> {
 try {
   const { keyspaces } = await ask<{ keyspaces: { name: string }[] }>('{ keyspaces { name } }');
   if (!keyspaces.some(({ name }) => name === 'supper'))
-    await ask('mutation { createKeyspace(input: { name: "supper", conflicts: MERGE }) { name } }');
+    await ask(
+      'mutation { createKeyspace(input: { name: "supper", conflicts: MERGE, strictContext: true }) { name } }',
+    );
   const items = Object.entries(catalogue).flatMap(([aisle, products]) =>
     Object.entries(products).map(([name, price]) => ({
       key: `catalogue/${name}`,

@@ -11,8 +11,9 @@ import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 let edge: MemoryEdge;
 let proxy: TcpProxy;
 let client: ApolloClient;
-/** How often the credential was asked for: once for each request, and for each socket. */
-let asked = 0;
+/** How many sockets the client has opened. */
+let sockets = 0;
+const { WebSocket: RealWebSocket } = globalThis;
 
 beforeAll(async () => {
   const secretHash = createHash('sha256').update('secret').digest('hex');
@@ -21,14 +22,18 @@ beforeAll(async () => {
     authenticator: createAuthenticator({ clock: systemClock, apiKeys }),
   });
   proxy = await startTcpProxy(edge.origin);
-  const credential = async () => {
-    asked++;
-    return 'secret';
+  globalThis.WebSocket = class extends RealWebSocket {
+    constructor(...args) {
+      super(...args);
+      sockets++;
+    }
   };
+  const credential = async () => 'secret';
   client = connect(`http://127.0.0.1:${proxy.port}/graphql`, { credential, askEveryMs: 400 });
 });
 afterAll(async () => {
   client.stop();
+  globalThis.WebSocket = RealWebSocket;
   await proxy.close();
   await edge.close();
 });
@@ -57,15 +62,15 @@ test('the credential goes along by HTTP and over the socket, which is left when 
   `;
   expect((await client.mutate({ mutation: put })).error).toBeUndefined();
   await eventually(async () => expect(JSON.stringify(told)).toContain('"key":"k"'));
-  // One for the socket, one for the mutation: a socket that answers is kept, but for one whose answer a busy machine delays.
+  // A socket that answers is kept, but for one whose answer a busy machine delays.
   await pause(1_500);
-  expect(asked).toBeLessThan(4);
-  const before = asked;
+  expect(sockets).toBeLessThan(3);
+  const before = sockets;
   // The network is lost without a word, and comes back; the socket seems to be open all the time.
   proxy.swallow('toClient');
   await pause(1_000);
   proxy.swallow();
-  await eventually(async () => expect(asked).toBeGreaterThan(before));
+  await eventually(async () => expect(sockets).toBeGreaterThan(before));
   following.unsubscribe();
 });
 

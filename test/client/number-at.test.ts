@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { added, numberAt } from '../../packages/client/src/react/number-at.ts';
+import { numberAt } from '../../packages/client/src/react/number-at.ts';
+import { withChanges } from '../../packages/client/src/store/json.ts';
 
 test.each([
   ['', 3, 4],
@@ -10,7 +11,7 @@ test.each([
 ])(
   'a number at "%s" of a document is read, and added to as the gateway will',
   (path, document, after) => {
-    expect(added(document, path, 1)).toEqual(after);
+    expect(withChanges(document, [{ increment: { path } }])).toEqual(after);
     expect(numberAt(after, path)).toBe(numberAt(document, path) + 1);
   },
 );

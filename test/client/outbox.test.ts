@@ -113,20 +113,6 @@ test('a gateway that asks for time is given it, whatever else is heard', async (
   expect(attempts[1]).toBeGreaterThanOrEqual(5_000);
 });
 
-test('an increment that may have been counted is not sent when its key is forgotten; a value is', async () => {
-  const outbox = new Outbox();
-  const far = gateway();
-  const adding = outbox.add('a', () => ({ ...far.make('a1')(), isAdding: true }));
-  const failed = expect(adding).rejects.toThrow('could count twice');
-  const putting = outbox.add('b', far.make('b1'));
-  await jest.advanceTimersByTimeAsync(10 * 60_000);
-  await failed;
-  far.isAway = false;
-  await jest.advanceTimersByTimeAsync(10_000);
-  expect(await putting).toBe('b1');
-  expect(far.sent).toEqual(['b1']);
-});
-
 test('a thousand writes wait, and the next one is refused', async () => {
   const outbox = new Outbox();
   const far = gateway();

@@ -1,12 +1,14 @@
 import { ApolloProvider } from '@apollo/client/react';
 import '@fontsource-variable/atkinson-hyperlegible-next/index.css';
-import { connect } from 'quorate-client/connect';
+import { connect, indexedDbOutbox } from 'quorate-client/connect';
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';
 import './style.css';
 
-const client = connect(import.meta.env.VITE_GATEWAY ?? 'http://127.0.0.1:4000/graphql');
+const client = connect(import.meta.env.VITE_GATEWAY ?? 'http://127.0.0.1:4000/graphql', {
+  outbox: indexedDbOutbox(),
+});
 
 const root = document.getElementById('root');
 if (root)

@@ -1,13 +1,21 @@
 import { ApolloClient, ApolloLink, HttpLink, InMemoryCache } from '@apollo/client';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
 import { createClient } from 'graphql-ws';
+import { identityLinkOf, type UserContext } from './identity-link.ts';
+import { Identity, type Credential, type User } from './identity.ts';
+import { linkChain, type QuorateLinkOptions } from './link-chain.ts';
 import { kindOf } from './operation.ts';
-import { quorateLink, type QuorateLinkOptions } from './quorate-link.ts';
 import { possibleTypes, typePolicies } from './type-policies.ts';
 
+export { signIn, signOut, type SignOutOptions } from './identity-link.ts';
+export { indexedDbOutbox, type IndexedDbOutboxOptions } from './indexed-db-outbox.ts';
+
 export interface ConnectOptions extends QuorateLinkOptions {
-  /** An API key or a signed token, or what finds the one that holds now. */
-  readonly credential?: string | (() => string | Promise<string>);
+  /**
+   * An API key, a signed token, or a function that returns the current one (undefined if nobody is signed in). The
+   * client calls the function often to notice a change of user, so it should return a cached token.
+   */
+  readonly credential?: Credential;
   /** How often the gateway is asked over its socket whether it is there. Without an answer in half that time it connects again. Default: 10 000. */
   readonly askEveryMs?: number;
 }
@@ -24,27 +32,77 @@ export function connect(
   { credential, askEveryMs = 10_000, ...options }: ConnectOptions = {},
 ): ApolloClient {
   const url = new URL(address, typeof location === 'undefined' ? undefined : location.href).href;
-  const authorization = async (): Promise<Record<string, string>> => {
-    const known = typeof credential === 'function' ? await credential() : credential;
-    return known === undefined ? {} : { authorization: `Bearer ${known}` };
-  };
+  const identity = new Identity({ ...options, credential });
   const sending = ApolloLink.split(
     (operation) => kindOf(operation) === 'subscription',
-    new GraphQLWsLink(openSocket(url.replace(/^http/, 'ws'), authorization, askEveryMs)),
-    new HttpLink({
-      uri: url,
-      async fetch(input, init = {}) {
-        const late = AbortSignal.timeout(answerWithinMs);
-        const signal = init.signal ? AbortSignal.any([init.signal, late]) : late;
-        const headers = { ...(init.headers as object), ...(await authorization()) };
-        return fetch(input, { ...init, headers, signal });
-      },
-    }),
+    socketLink(url.replace(/^http/, 'ws'), identity, askEveryMs),
+    httpLink(url, identity),
   );
-  return new ApolloClient({
-    link: quorateLink(sending, options),
+  const client = new ApolloClient({
+    link: linkChain(sending, identity, options),
     cache: new InMemoryCache({ typePolicies, possibleTypes }),
   });
+  if (identity.isTracked) checkUserBeforeCacheReads(client);
+  return client;
+}
+
+function authorization(credential: string | undefined): Record<string, string> {
+  return credential === undefined ? {} : { authorization: `Bearer ${credential}` };
+}
+
+/** Sends each attempt with a current credential of the user who started the operation. */
+function httpLink(uri: string, identity: Identity): ApolloLink {
+  return new ApolloLink((operation, forward) => {
+    const { quorateUser: user = identity.user, quorateLogin } =
+      operation.getContext() as UserContext;
+    operation.setContext({ quorateLogin: undefined });
+    const link = new HttpLink({
+      uri,
+      async fetch(input, init = {}) {
+        const { credential } = quorateLogin ?? { credential: await identity.credentialOf(user) };
+        const late = AbortSignal.timeout(answerWithinMs);
+        const signal = init.signal ? AbortSignal.any([init.signal, late]) : late;
+        const headers = { ...(init.headers as object), ...authorization(credential) };
+        return fetch(input, { ...init, headers, signal });
+      },
+    });
+    return link.request(operation, forward);
+  });
+}
+
+/** Gives each user a socket of their own. It closes with its last subscription, so also when the user changes. */
+function socketLink(url: string, identity: Identity, askEveryMs: number): ApolloLink {
+  const links = new WeakMap<User, GraphQLWsLink>();
+  return new ApolloLink((operation) => {
+    const { quorateUser: user = identity.user } = operation.getContext() as UserContext;
+    const connectionParams = async () => authorization(await identity.credentialOf(user));
+    const link =
+      links.get(user) ?? new GraphQLWsLink(openSocket(url, connectionParams, askEveryMs));
+    links.set(user, link);
+    return link.request(operation);
+  });
+}
+
+/** A query that the cache can serve reaches no link, and could return the previous user's data. */
+function checkUserBeforeCacheReads(client: ApolloClient): void {
+  const link = identityLinkOf(client);
+  const { identity } = link;
+  const query = client.query.bind(client) as (options: unknown) => Promise<never>;
+  const watchQuery = client.watchQuery.bind(client);
+  const stop = client.stop.bind(client);
+  client.query = async (options: unknown) => {
+    await identity.tryCheck();
+    await link.resetting;
+    return query(options);
+  };
+  client.watchQuery = (options) => {
+    void identity.tryCheck();
+    return watchQuery(options);
+  };
+  client.stop = () => {
+    identity.stop();
+    stop();
+  };
 }
 
 /** A network that is lost without a word leaves a socket open that says nothing any more: it is asked now and then. */

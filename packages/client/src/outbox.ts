@@ -1,4 +1,4 @@
-import type { ApolloClient } from '@apollo/client';
+import { isUnauthenticated } from './errors.ts';
 import { afterPause, hasNetwork, onNetwork } from './network.ts';
 import { passes, toldToWaitMs } from './retry-policy.ts';
 
@@ -8,22 +8,22 @@ export interface OutboxState {
   readonly waiting: number;
   /** Whether there is no network, or no gateway that takes them. */
   readonly isOffline: boolean;
+  /** True while writes wait because the gateway rejects the credential. */
+  readonly needsCredential?: boolean | undefined;
+  /** Why the persistent outbox failed, or why a write from before a reload was refused. */
+  readonly error?: Error | undefined;
 }
 
 export interface Delivery<Answer> {
   /** Asks a gateway; each time with the same idempotency key, so that it is done once. */
   readonly send: () => Promise<Answer>;
-  /** Whether it would count twice when the gateways have forgotten its key. */
-  readonly isAdding?: boolean;
+  /** Whether another attempt may succeed after this failure. Default: after an outage or an unknown outcome. */
+  readonly isTemporary?: (failure: unknown) => boolean;
 }
 
 const writesMost = 1_000;
 const firstPauseMs = 500;
 const pauseMsMax = 10_000;
-/** Gateways know an idempotency key for ten minutes. */
-const keyKnownMs = 9 * 60_000;
-const forgotten =
-  'No gateway has answered for 9 minutes. This may have been counted, and is not sent again: it could count twice';
 
 /**
  * The writes of one client that no gateway has answered yet. Those of one key are sent one after the other, in the
@@ -33,8 +33,11 @@ export class Outbox {
   readonly #lines = new Map<string, Promise<void>>();
   readonly #listeners = new Set<() => void>();
   readonly #pauses = new Set<() => void>();
-  /** Deliveries that have failed, and are tried again. */
-  #failing = 0;
+  /** The last failure of each delivery that is being retried. */
+  readonly #failing = new Map<object, unknown>();
+  /** Writes that need a request of their own; `waiting` also counts those that were merged into another. */
+  #size = 0;
+  #error: Error | undefined;
   #ignoreNetwork: () => void = () => undefined;
   #state: OutboxState = { waiting: 0, isOffline: !hasNetwork() };
 
@@ -54,18 +57,43 @@ export class Outbox {
   }
 
   /** Keeps a write until a gateway has answered it. It is made when all before it that go to `place` are done. */
-  async add<Answer>(place: string, make: () => Delivery<Answer>): Promise<Answer> {
-    const { waiting } = this.#state;
-    if (waiting >= writesMost)
-      throw new Error(
-        `This write was not kept: ${waiting} others wait for a gateway already, and that is the most`,
-      );
-    this.#tell(waiting + 1);
+  async add<Answer>(
+    place: string,
+    make: () => Delivery<Answer>,
+    { ignoresLimit = false } = {},
+  ): Promise<Answer> {
+    const refusal = ignoresLimit ? undefined : this.refusal();
+    if (refusal) throw refusal;
+    this.#size++;
     try {
-      return await this.inTurn(place, () => this.#deliver(make()));
+      return await this.count(this.inTurn(place, () => this.#deliver(make())));
+    } finally {
+      this.#size--;
+    }
+  }
+
+  /** Returns the error with which `add` would refuse a write now, if any. */
+  refusal(): Error | undefined {
+    if (this.#size < writesMost) return undefined;
+    return new Error(
+      `This write was not kept: ${this.#size} others wait for a gateway already, and that is the most`,
+    );
+  }
+
+  /** Counts a write as waiting until it settles. */
+  async count<Answer>(write: Promise<Answer>): Promise<Answer> {
+    this.#tell(this.#state.waiting + 1);
+    try {
+      return await write;
     } finally {
       this.#tell(this.#state.waiting - 1);
     }
+  }
+
+  /** Reports a failure that has no caller to return to. */
+  report(error: Error): void {
+    this.#error = error;
+    this.#tell();
   }
 
   /** Does something when all before it that goes to `place` is done, once and whatever becomes of it. */
@@ -88,41 +116,22 @@ export class Outbox {
   }
 
   async #deliver<Answer>(delivery: Delivery<Answer>): Promise<Answer> {
-    const reachedAt = hasNetwork() ? Date.now() : undefined;
+    const { send, isTemporary = passes } = delivery;
     try {
-      return await delivery.send();
-    } catch (failure) {
-      if (!passes(failure)) throw failure;
-      this.#failing++;
-      this.#tell();
-      try {
-        return await this.#deliverAgain(delivery, failure, reachedAt);
-      } finally {
-        this.#failing--;
-        this.#tell();
+      for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMsMax, pauseMs * 2)) {
+        try {
+          const response = await send();
+          if (this.#failing.has(delivery)) this.wake();
+          return response;
+        } catch (failure) {
+          if (!isTemporary(failure)) throw failure;
+          this.#failing.set(delivery, failure);
+          this.#tell();
+          await this.#pause(pauseMs * (0.5 + Math.random() / 2), toldToWaitMs(failure));
+        }
       }
-    }
-  }
-
-  async #deliverAgain<Answer>(
-    { send, isAdding = false }: Delivery<Answer>,
-    failure: unknown,
-    reachedAt: number | undefined,
-  ): Promise<Answer> {
-    let last = failure;
-    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMsMax, pauseMs * 2)) {
-      await this.#pause(pauseMs * (0.5 + Math.random() / 2), toldToWaitMs(last));
-      if (hasNetwork()) reachedAt ??= Date.now();
-      if (isAdding && reachedAt !== undefined && Date.now() - reachedAt > keyKnownMs)
-        throw new Error(forgotten, { cause: last });
-      try {
-        const answer = await send();
-        this.wake();
-        return answer;
-      } catch (next) {
-        if (!passes(next)) throw next;
-        last = next;
-      }
+    } finally {
+      if (this.#failing.delete(delivery)) this.#tell();
     }
   }
 
@@ -141,18 +150,15 @@ export class Outbox {
   }
 
   #tell(waiting = this.#state.waiting): void {
-    const isOffline = !hasNetwork() || this.#failing > 0;
-    if (waiting === this.#state.waiting && isOffline === this.#state.isOffline) return;
-    this.#state = { waiting, isOffline };
+    const next: OutboxState = {
+      waiting,
+      isOffline: !hasNetwork() || this.#failing.size > 0,
+      ...([...this.#failing.values()].some(isUnauthenticated) && { needsCredential: true }),
+      ...(this.#error && { error: this.#error }),
+    };
+    const fields = ['waiting', 'isOffline', 'needsCredential', 'error'] as const;
+    if (fields.every((field) => next[field] === this.#state[field])) return;
+    this.#state = next;
     for (const listener of this.#listeners) listener();
   }
-}
-
-const outboxes = new WeakMap<ApolloClient, Outbox>();
-
-/** The outbox of a client: all that write with it share one. */
-export function outboxOf(client: ApolloClient): Outbox {
-  const known = outboxes.get(client) ?? new Outbox();
-  outboxes.set(client, known);
-  return known;
 }

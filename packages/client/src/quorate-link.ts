@@ -1,8 +1,12 @@
-import { ApolloLink } from '@apollo/client';
-import { resumeLink, type ResumeLinkOptions } from './resume-link.ts';
-import { retryLink, type RetryLinkOptions } from './retry-link.ts';
-import { SessionLink, type SessionLinkOptions } from './session-link.ts';
+import type { ApolloLink } from '@apollo/client';
+import { Identity } from './identity.ts';
+import { linkChain, type QuorateLinkOptions } from './link-chain.ts';
 
+export { ConflictError, IdentityError } from './errors.ts';
+export { signIn, signOut, type SignOutOptions } from './identity-link.ts';
+export { indexedDbOutbox, type IndexedDbOutboxOptions } from './indexed-db-outbox.ts';
+export type { QuorateLinkOptions } from './link-chain.ts';
+export type { OutboxStorage, StoredWrite } from './outbox-storage.ts';
 export { isRepeatable } from './operation.ts';
 export { pagedRanges } from './paged-ranges.ts';
 export { resumeLink, type ResumeLinkOptions } from './resume-link.ts';
@@ -17,15 +21,7 @@ export { sessionLink, SessionLink, type SessionLinkOptions } from './session-lin
 export { type TokenStorage } from './session-tokens.ts';
 export { newestRevision, possibleTypes, typePolicies } from './type-policies.ts';
 
-export interface QuorateLinkOptions {
-  readonly session?: SessionLinkOptions | SessionLink;
-  readonly retry?: RetryLinkOptions;
-  readonly resume?: ResumeLinkOptions;
-}
-
 /** The links in the order in which they must stand, before the one that sends. */
 export function quorateLink(sending: ApolloLink, options: QuorateLinkOptions = {}): ApolloLink {
-  const { session, retry, resume } = options;
-  const carrying = session instanceof SessionLink ? session : new SessionLink(session);
-  return ApolloLink.from([resumeLink(resume), retryLink(retry), carrying, sending]);
+  return linkChain(sending, new Identity(options), options);
 }

@@ -6,3 +6,8 @@ export { useEntry, type EntryOptions, type LiveEntry } from './react/use-entry.t
 export { useOutbox } from './react/use-outbox.ts';
 export { usePresence, type Present, type PresenceOptions } from './react/use-presence.ts';
 export { useRange, type LiveRange, type RangeOptions } from './react/use-range.ts';
+export { useDraft, type Draft } from './react/use-draft.ts';
+export { ConflictError, IdentityError } from './errors.ts';
+export type { DocumentChange } from './store/json.ts';
+export type { Update, WriteOptions } from './store/pending-write.ts';
+export type { RangeEntry } from './store/range-watcher.ts';

@@ -4,6 +4,7 @@ import { afterPause } from './network.ts';
 import { kindOf } from './operation.ts';
 import { askedToWaitMs, endOfFeed } from './resume-policy.ts';
 import { sendOnce } from './send-once.ts';
+import { forgetRevisions } from './type-policies.ts';
 
 export interface ResumeLinkOptions {
   /** Attempts before a subscription that has never told anything fails. Default: 5. */
@@ -137,7 +138,9 @@ class Follower {
     observer.next(this.#told(result));
     const data = (result as { data?: Readonly<Record<string, unknown>> | null }).data;
     const event = data?.[feed.fieldName] as { readonly __typename?: string } | null | undefined;
-    if (event?.__typename === 'FeedGap' && options.refetchAfterGap !== false)
+    if (event?.__typename !== 'FeedGap') return;
+    forgetRevisions(operation.client.cache);
+    if (options.refetchAfterGap !== false)
       // A query that fails tells its own watchers.
       operation.client.refetchQueries({ include: 'active' }).catch(() => undefined);
   }

@@ -1,4 +1,5 @@
 import { ApolloLink, Observable } from '@apollo/client';
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isRepeatable, kindOf } from './operation.ts';
 import { sendOnce } from './send-once.ts';
 import {
@@ -11,6 +12,11 @@ import {
 export interface RetryLinkOptions extends RetryPolicyOptions {
   /** Instead of `retryPolicy` with the other options. */
   readonly policy?: RetryPolicy;
+}
+
+/** The part of an operation's context through which the caller learns of failed attempts. */
+export interface RetryContext {
+  readonly quorateOnRetry?: (failure: unknown) => void;
 }
 
 type Result = ApolloLink.Result;
@@ -38,7 +44,8 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
         if (!isRepeatable(operation)) sendOnce(operation, maybeApplied);
         let isOver = false;
         const hasEnded = (): boolean => isOver;
-        const again = (delayMs: number): void => {
+        const again = (delayMs: number, failure: unknown): void => {
+          (operation.getContext() as RetryContext).quorateOnRetry?.(failure);
           isOver = true;
           stop();
           const timer = setTimeout(run, delayMs);
@@ -50,13 +57,13 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
             const errors = 'errors' in result ? result.errors : undefined;
             const delayMs = errors?.length ? policy({ operation, attempt, errors }) : undefined;
             if (delayMs === undefined) observer.next(result);
-            else again(delayMs);
+            else again(delayMs, new CombinedGraphQLErrors({ errors: errors ?? [] }));
           },
           error(error: unknown) {
             if (isOver) return;
             const delayMs = policy({ operation, attempt, error });
             if (delayMs !== undefined) {
-              again(delayMs);
+              again(delayMs, error);
               return;
             }
             noteUnanswered(error);

@@ -99,7 +99,8 @@ function isWorthIt({ extensions }: GraphqlError): boolean {
 
 /** No answer, or one of a proxy's that asks to come back. */
 function isPassing(error: unknown): boolean {
-  if ((error as { name?: unknown } | undefined)?.name === 'AbortError') return false;
+  const name = (error as { name?: unknown } | undefined)?.name;
+  if (name === 'AbortError' || name === 'IdentityError') return false;
   if (!ServerError.is(error) && !ServerParseError.is(error)) return true;
   const { statusCode } = error;
   return statusCode >= 500 || statusCode === 429 || statusCode === 408;

@@ -1,4 +1,5 @@
 import { ApolloLink, Observable } from '@apollo/client';
+import type { Identity } from './identity.ts';
 import { joinOperation } from './join-operation.ts';
 import { kindOf } from './operation.ts';
 import { SessionTokens, type SessionTokensOptions } from './session-tokens.ts';
@@ -41,6 +42,9 @@ export class SessionLink extends ApolloLink {
   readonly #turnstile: ReturnType<typeof createTurnstile>;
   readonly #carry: 'header' | 'body';
   #joining: Promise<void> | undefined;
+  #identity: Identity | undefined;
+  /** Counts sessions, so that a late response cannot add its token to the next one. */
+  #generation = 0;
 
   constructor(options: SessionLinkOptions = {}) {
     super();
@@ -61,6 +65,22 @@ export class SessionLink extends ApolloLink {
 
   /** Begins a new session: after another user has signed in, for one. */
   forget(): void {
+    this.#restart();
+    this.#identity?.sessionForgotten();
+  }
+
+  /** Makes the session belong to the signed-in user. `quorateLink` calls it. */
+  follow(identity: Identity): void {
+    this.#identity = identity;
+    identity.subscribe(({ type }) => {
+      if (type === 'switched') this.#restart();
+      const { name } = identity.user;
+      if (identity.isTracked && name !== undefined) this.#tokens.assignTo(name);
+    });
+  }
+
+  #restart(): void {
+    this.#generation++;
     this.#tokens.forget();
   }
 
@@ -126,10 +146,12 @@ export class SessionLink extends ApolloLink {
     watch: (result: Result, sent: string) => void,
   ): Observable<Result> {
     const sent = this.#attach(operation);
+    // A subscription outlives `forget`; `quorateLink` ends it if the user changes.
+    const generation = kindOf(operation) === 'subscription' ? undefined : this.#generation;
     return new Observable<Result>((observer) =>
       forward(operation).subscribe({
         next: (result) => {
-          watch(result, sent());
+          if ((generation ?? this.#generation) === this.#generation) watch(result, sent());
           observer.next(result);
         },
         error: (error: unknown) => observer.error(error),

@@ -69,6 +69,18 @@ export class SessionTokens {
     this.#store();
   }
 
+  /** Records whose session this is, and drops it if the storage holds that of another user from before a reload. */
+  assignTo(user: string): void {
+    const key = `${this.#storageKey}-user`;
+    try {
+      const previous = this.#storage?.getItem(key) ?? user;
+      if (previous !== user) this.forget();
+      this.#storage?.setItem(key, user);
+    } catch {
+      // Without a storage, no session survives a reload.
+    }
+  }
+
   #stored(): string {
     try {
       return this.#storage?.getItem(this.#storageKey) ?? '';

@@ -1,4 +1,4 @@
-import type { FieldMergeFunction, StoreObject, TypePolicies } from '@apollo/client';
+import type { ApolloCache, FieldMergeFunction, StoreObject, TypePolicies } from '@apollo/client';
 import type { FieldNode, SelectionNode } from 'graphql';
 
 /**
@@ -31,6 +31,17 @@ export const newestRevision: FieldMergeFunction<StoreObject> = (
   if (known === came) return mergeObjects(existing, incoming);
   return came > known ? incoming : existing;
 };
+
+/**
+ * Lets the next response replace the cached entries (default: all), whatever its revision. A keyspace that was restored
+ * or created again has smaller revisions than the cache.
+ */
+export function forgetRevisions(cache: ApolloCache, ids?: readonly string[]): void {
+  const current = <T>(known: T): T =>
+    'revision' in Object(known) ? { ...known, revision: '' } : known;
+  for (const id of ids ?? Object.keys(cache.extract() as object))
+    if (id.startsWith('Entry:')) cache.modify({ id, fields: { current }, broadcast: false });
+}
 
 /** A fragment may hold it, and is not known here. */
 function asksForRevision(field: FieldNode | null): boolean {

@@ -71,27 +71,102 @@ export const entryQuery: TypedDocumentNode<
   ${entryFields}
 `;
 
+export const entriesQuery: TypedDocumentNode<
+  { getMany: { entries: readonly EntryNode[] } },
+  { keyspace: string; keys: readonly string[]; consistency?: Level }
+> = gql`
+  query QuorateEntries($keyspace: String!, $keys: [String!]!, $consistency: ConsistencyLevel) {
+    getMany(keyspace: $keyspace, keys: $keys, consistency: $consistency) {
+      entries {
+        ...QuorateEntry
+      }
+    }
+  }
+  ${entryFields}
+`;
+
+export interface KeyspaceSettings {
+  readonly conflicts: 'SIBLINGS' | 'LAST_WRITE_WINS' | 'MERGE';
+  readonly strictContext: boolean;
+  readonly defaultReadLevel: Level;
+  readonly defaultWriteLevel: Level;
+}
+
+export const keyspaceQuery: TypedDocumentNode<
+  { keyspace: KeyspaceSettings | null },
+  { keyspace: string }
+> = gql`
+  query QuorateKeyspace($keyspace: String!) {
+    keyspace(name: $keyspace) {
+      conflicts
+      strictContext
+      defaultReadLevel
+      defaultWriteLevel
+    }
+  }
+`;
+
+/** Finds the level of a request that names none, which reveals a `quorate-consistency` header. */
+export const levelQuery: TypedDocumentNode<{ get: { receipt: { level: Level | null } } }, Place> =
+  gql`
+    query QuorateLevel($keyspace: String!, $key: String!) {
+      get(keyspace: $keyspace, key: $key) {
+        receipt {
+          level
+        }
+      }
+    }
+  `;
+
 export interface RangePage {
   readonly nodes: readonly EntryNode[];
-  readonly pageInfo: { readonly hasNextPage: boolean; readonly endCursor: string | null };
+  readonly pageInfo: {
+    readonly hasNextPage: boolean;
+    readonly hasPreviousPage: boolean;
+    readonly startCursor: string | null;
+    readonly endCursor: string | null;
+  };
+}
+
+/** The keys that a read or a feed covers. */
+export interface Selection {
+  readonly keyspace: string;
+  readonly key?: string;
+  readonly prefix?: string;
+  readonly from?: string;
+  readonly to?: string;
 }
 
 export const rangeQuery: TypedDocumentNode<
   { range: RangePage },
-  { keyspace: string; prefix?: string; first?: number; after?: string; consistency?: Level }
+  Selection & {
+    first?: number;
+    after?: string;
+    last?: number;
+    before?: string;
+    consistency?: Level;
+  }
 > = gql`
   query QuorateRange(
     $keyspace: String!
     $prefix: String
+    $from: String
+    $to: String
     $first: Int
     $after: Cursor
+    $last: Int
+    $before: Cursor
     $consistency: ConsistencyLevel
   ) {
     range(
       keyspace: $keyspace
       prefix: $prefix
+      from: $from
+      to: $to
       first: $first
       after: $after
+      last: $last
+      before: $before
       consistency: $consistency
     ) {
       nodes {
@@ -99,6 +174,8 @@ export const rangeQuery: TypedDocumentNode<
       }
       pageInfo {
         hasNextPage
+        hasPreviousPage
+        startCursor
         endCursor
       }
     }
@@ -113,10 +190,17 @@ export type FeedEvent =
 /** It has its place and all cursors, so that it is resumed as it is where only trusted documents are run. */
 export const feedSubscription: TypedDocumentNode<
   { changes: FeedEvent },
-  { keyspace: string; key?: string; prefix?: string; after?: string }
+  Selection & { after?: string }
 > = gql`
-  subscription QuorateFeed($keyspace: String!, $key: String, $prefix: String, $after: Cursor) {
-    changes(keyspace: $keyspace, key: $key, prefix: $prefix, after: $after) {
+  subscription QuorateFeed(
+    $keyspace: String!
+    $key: String
+    $prefix: String
+    $from: String
+    $to: String
+    $after: Cursor
+  ) {
+    changes(keyspace: $keyspace, key: $key, prefix: $prefix, from: $from, to: $to, after: $after) {
       ... on EntryChanged {
         cursor
         entry {
@@ -133,129 +217,3 @@ export const feedSubscription: TypedDocumentNode<
   }
   ${entryFields}
 `;
-
-/** What a write answers, under one name whatever it is. */
-export interface Written {
-  readonly written: { readonly entry: EntryNode };
-}
-
-export const putMutation: TypedDocumentNode<
-  Written,
-  Place & {
-    value: unknown;
-    context?: string;
-    ttlSeconds?: number;
-    consistency?: Level;
-    idempotencyKey: string;
-  }
-> = gql`
-  mutation QuoratePut(
-    $keyspace: String!
-    $key: String!
-    $value: JSON!
-    $context: CausalContext
-    $ttlSeconds: Int
-    $consistency: ConsistencyLevel
-    $idempotencyKey: String!
-  ) {
-    written: put(
-      keyspace: $keyspace
-      key: $key
-      value: $value
-      context: $context
-      ttlSeconds: $ttlSeconds
-      consistency: $consistency
-      idempotencyKey: $idempotencyKey
-    ) {
-      entry {
-        ...QuorateEntry
-      }
-    }
-  }
-  ${entryFields}
-`;
-
-export const deleteMutation: TypedDocumentNode<
-  Written,
-  Place & { context?: string; consistency?: Level; idempotencyKey: string }
-> = gql`
-  mutation QuorateDelete(
-    $keyspace: String!
-    $key: String!
-    $context: CausalContext
-    $consistency: ConsistencyLevel
-    $idempotencyKey: String!
-  ) {
-    written: delete(
-      keyspace: $keyspace
-      key: $key
-      context: $context
-      consistency: $consistency
-      idempotencyKey: $idempotencyKey
-    ) {
-      entry {
-        ...QuorateEntry
-      }
-    }
-  }
-  ${entryFields}
-`;
-
-export const incrementMutation: TypedDocumentNode<
-  Written,
-  Place & { path: string; by: number; consistency?: Level; idempotencyKey: string }
-> = gql`
-  mutation QuorateIncrement(
-    $keyspace: String!
-    $key: String!
-    $path: String!
-    $by: Float!
-    $consistency: ConsistencyLevel
-    $idempotencyKey: String!
-  ) {
-    written: increment(
-      keyspace: $keyspace
-      key: $key
-      path: $path
-      by: $by
-      consistency: $consistency
-      idempotencyKey: $idempotencyKey
-    ) {
-      entry {
-        ...QuorateEntry
-      }
-    }
-  }
-  ${entryFields}
-`;
-
-export const compareAndSetMutation: TypedDocumentNode<
-  { compareAndSet: { readonly applied: boolean; readonly entry: EntryNode } },
-  Place & { expect: Expectation; value?: unknown; ttlSeconds?: number; idempotencyKey: string }
-> = gql`
-  mutation QuorateCompareAndSet(
-    $keyspace: String!
-    $key: String!
-    $expect: Expectation!
-    $value: JSON
-    $ttlSeconds: Int
-    $idempotencyKey: String!
-  ) {
-    compareAndSet(
-      keyspace: $keyspace
-      key: $key
-      expect: $expect
-      value: $value
-      ttlSeconds: $ttlSeconds
-      idempotencyKey: $idempotencyKey
-    ) {
-      applied
-      entry {
-        ...QuorateEntry
-      }
-    }
-  }
-  ${entryFields}
-`;
-
-export type Expectation = { readonly absent: true } | { readonly context: string };

@@ -4,14 +4,6 @@ export function numberAt(document: unknown, path: string): number {
   return typeof found === 'number' ? found : 0;
 }
 
-/** The document with a number added at a place. Objects on the way there are made. */
-export function added(document: unknown, path: string, by: number): unknown {
-  const [step, ...rest] = stepsOf(path);
-  if (step === undefined) return numberAt(document, '') + by;
-  const inner = (Object(document) as Members)[step];
-  return { ...(document as Members | null), [step]: added(inner, pointerTo(rest), by) };
-}
-
 /** The JSON Pointer to what is reached by these names. */
 export function pointerTo(names: readonly string[]): string {
   return names.map((one) => `/${one.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
@@ -19,7 +11,8 @@ export function pointerTo(names: readonly string[]): string {
 
 type Members = Readonly<Record<string, unknown>>;
 
-function stepsOf(path: string): string[] {
+/** Splits a JSON Pointer into member names. */
+export function stepsOf(path: string): string[] {
   const steps = path.split('/').slice(1);
   return steps.map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
 }

@@ -1,9 +1,14 @@
 import type { ErrorLike } from '@apollo/client';
-import { useCallback, useEffect, useRef, useState } from 'react';
-import { compareAndSetMutation } from './documents.ts';
-import { useOutcome, type Done } from './use-outcome.ts';
-import { useShown } from './use-shown.ts';
-import { newName } from './writer.ts';
+import { useMemo } from 'react';
+import { randomId } from '../random-id.ts';
+import { sameJson } from '../store/json.ts';
+import { mutations } from '../store/mutations.ts';
+import type { WriteOptions } from '../store/pending-write.ts';
+import { expiryOf } from '../store/plan-write.ts';
+import { useStateOf, type Done } from './use-outcome.ts';
+import { useKey } from './use-store.ts';
+
+type ExpiryOptions = Omit<WriteOptions, 'consistency'>;
 
 export interface Claim<Value> {
   /** Undefined while it is read, and where the key does not exist. */
@@ -13,66 +18,63 @@ export interface Claim<Value> {
    * told `false`, and shown what is there. It does not wait for a gateway that is away. While one is under way another
    * does nothing.
    */
-  readonly compareAndSet: (next: Value | null, options?: { readonly ttlSeconds?: number }) => Done;
+  readonly compareAndSet: (next: Value | null, options?: ExpiryOptions) => Done;
   /** Whether one is under way. */
   readonly isPending: boolean;
   /** Whether the last one came too late. */
   readonly wasRefused: boolean;
   readonly loading: boolean;
   readonly error: ErrorLike | undefined;
+  /** Reads the key again. */
+  readonly refetch: () => Done;
 }
 
 /** One key for which one writer at a time must win: a seat, a name, a lock. Live. */
 export function useCompareAndSet<Value = unknown>(keyspace: string, key: string): Claim<Value> {
-  const { client, entry, error } = useShown({ keyspace, key }, undefined);
-  const [failure, settle] = useOutcome(keyspace, key);
-  const place = JSON.stringify([keyspace, key]);
-  const [last, setLast] = useState<Attempt>({ place });
-  const shown = useRef(entry);
-  const isUnderWay = useRef(false);
-  useEffect(() => {
-    shown.current = entry;
-  }, [entry]);
-  const compareAndSet = useCallback(
-    async (next: Value | null, options: { readonly ttlSeconds?: number } = {}) => {
-      if (isUnderWay.current) return false;
-      isUnderWay.current = true;
-      const current = shown.current?.current;
-      const expect = current?.exists ? { context: current.context } : ({ absent: true } as const);
+  const { store, watcher, view, rendered, settle, status } = useKey(keyspace, key, undefined);
+  const [phase, setPhase] = useStateOf<'pending' | 'refused'>(watcher);
+  const compareAndSet = useMemo(() => {
+    let isInFlight = false;
+    let written: { value: unknown } | undefined;
+    return async (value: Value | null, options: ExpiryOptions = {}): Done => {
+      if (isInFlight) return false;
+      isInFlight = true;
+      setPhase('pending');
+      // React may not have rendered this hook's previous write yet.
+      const latest = store.keys.get({ keyspace, key }).confirmed?.current;
+      const seen =
+        written && latest && sameJson(latest.value, written.value) ? latest : rendered.view.basis;
+      const expect = seen?.exists ? { context: seen.context } : { absent: true };
       const variables = {
         keyspace,
         key,
         expect,
-        value: next,
-        ...options,
-        idempotencyKey: newName(),
+        value,
+        ...expiryOf(options),
+        idempotencyKey: randomId(),
       };
-      setLast({ place, isPending: true });
-      let applied = false;
-      const isDone = await settle(
-        client.mutate({ mutation: compareAndSetMutation, variables }).then(({ data }) => {
-          applied = data?.compareAndSet.applied ?? false;
-        }),
-      );
-      isUnderWay.current = false;
-      setLast({ place, wasRefused: isDone && !applied });
-      return applied;
-    },
-    [client, keyspace, key, place, settle],
-  );
-  const { isPending = false, wasRefused = false } = last.place === place ? last : {};
+      const outcome = { applied: false };
+      const isDone = await settle(async () => {
+        const startedAt = store.keys.tick();
+        const { written: response } = await store.transport.request(
+          mutations.compareAndSet,
+          variables,
+        );
+        if (!store.keys.hasGapSince(keyspace, startedAt))
+          store.keys.accept(keyspace, response.entry, startedAt);
+        outcome.applied = response.applied === true;
+        written = outcome.applied ? { value } : undefined;
+      });
+      isInFlight = false;
+      setPhase(isDone && !outcome.applied ? 'refused' : undefined);
+      return outcome.applied;
+    };
+  }, [store, keyspace, key, rendered, settle, setPhase]);
   return {
-    value: (entry?.current.value ?? undefined) as Value | undefined,
+    value: view.value as Value | undefined,
     compareAndSet,
-    isPending,
-    wasRefused,
-    loading: !entry && !error,
-    error: failure ?? error,
+    isPending: phase === 'pending',
+    wasRefused: phase === 'refused',
+    ...status,
   };
-}
-
-interface Attempt {
-  readonly place: string;
-  readonly isPending?: boolean;
-  readonly wasRefused?: boolean;
 }

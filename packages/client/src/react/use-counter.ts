@@ -1,12 +1,11 @@
 import type { ErrorLike } from '@apollo/client';
-import { useCallback, useEffect, useRef } from 'react';
-import { outboxOf } from '../outbox.ts';
-import { incrementMutation, type Level } from './documents.ts';
-import { onlyValue, showGuess } from './guess.ts';
-import { added, numberAt, pointerTo } from './number-at.ts';
-import { useOutcome, type Done } from './use-outcome.ts';
-import { useShown } from './use-shown.ts';
-import { lineOf, newName } from './writer.ts';
+import { useCallback } from 'react';
+import { pointerOf } from '../store/json.ts';
+import type { WriteOptions } from '../store/pending-write.ts';
+import type { Level } from './documents.ts';
+import { numberAt } from './number-at.ts';
+import type { Done } from './use-outcome.ts';
+import { useKey } from './use-store.ts';
 
 export interface CounterOptions {
   /**
@@ -23,7 +22,9 @@ export interface Counter {
   readonly loading: boolean;
   readonly error: ErrorLike | undefined;
   /** Adds 1, or another number, and shows it at once. All increments count, however many come together. */
-  readonly increment: (by?: number) => Done;
+  readonly increment: (by?: number, options?: WriteOptions) => Done;
+  /** Reads the key again. */
+  readonly refetch: () => Done;
 }
 
 /** A number that many count at once, live. Its keyspace has `conflicts: MERGE`. */
@@ -32,29 +33,16 @@ export function useCounter(
   key: string,
   { path: where = '', consistency }: CounterOptions = {},
 ): Counter {
-  const path = typeof where === 'string' ? where : pointerTo(where);
-  const { client, entry, error } = useShown({ keyspace, key }, consistency);
-  const [failure, settle] = useOutcome(keyspace, key);
-  const shown = useRef(entry);
-  useEffect(() => {
-    shown.current = entry;
-  }, [entry]);
+  const path = pointerOf(where);
+  const { view, write, status } = useKey(keyspace, key, consistency);
   const increment = useCallback(
-    (by = 1) => {
-      const takeBack = showGuess(client.cache, shown.current, ({ value }) =>
-        onlyValue(added(value, path, by)),
-      );
-      const variables = { keyspace, key, path, by, idempotencyKey: newName() };
-      const send = () => client.mutate({ mutation: incrementMutation, variables });
-      const counting = outboxOf(client).add(lineOf(variables), () => ({ send, isAdding: true }));
-      return settle(counting.finally(takeBack));
-    },
-    [client, keyspace, key, path, settle],
+    (by = 1, options?: WriteOptions) =>
+      write(() => {
+        if (!Number.isFinite(by))
+          throw new TypeError(`An increment must be a finite number; got ${by}.`);
+        return { kind: 'changes', changes: [{ increment: { path, by } }] };
+      }, options),
+    [write, path],
   );
-  return {
-    value: numberAt(entry?.current.value, path),
-    loading: !entry && !error,
-    error: failure ?? error,
-    increment,
-  };
+  return { value: numberAt(view.value, path), ...status, increment };
 }

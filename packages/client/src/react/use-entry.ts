@@ -1,10 +1,10 @@
 import type { ErrorLike } from '@apollo/client';
-import { useCallback, useEffect, useMemo } from 'react';
+import { useCallback } from 'react';
+import { toJson, type DocumentChange } from '../store/json.ts';
+import type { Update, WriteOptions } from '../store/pending-write.ts';
 import type { Level, Version } from './documents.ts';
-import { isGuess } from './guess.ts';
-import { useOutcome, type Done } from './use-outcome.ts';
-import { useShown } from './use-shown.ts';
-import { EntryWriter, type Update, type WriteOptions } from './writer.ts';
+import type { Done } from './use-outcome.ts';
+import { useKey } from './use-store.ts';
 
 export interface EntryOptions {
   /** Of reads. Default: the header's, then the keyspace's. */
@@ -18,17 +18,26 @@ export interface LiveEntry<Value> {
   /** The versions that are there, newest first: more than one after writers who had not seen each other. */
   readonly siblings: readonly Version<Value>[];
   readonly inConflict: boolean;
-  /** Whether nothing is known yet. */
+  /** Whether the first read is still in flight. */
   readonly loading: boolean;
+  /** Whether this client has unconfirmed writes of the key. */
+  readonly isPending: boolean;
   /** Why the last read, write or feed has failed. */
   readonly error: ErrorLike | undefined;
   /**
-   * Replaces what is shown, and shows the new value at once. A function makes it of the newest value that is
-   * known when it is sent.
+   * Replaces what is shown, and shows the new value in the same render. A function computes the value from the latest
+   * known one; it waits for the first read, and may be called more than once.
    */
   readonly set: (next: Value | Update<Value>, options?: WriteOptions) => Done;
+  /** Changes parts of a document in a MERGE keyspace, for example `update({ add: { path: '/tags', value: 'new' } })`. */
+  readonly update: (
+    changes: DocumentChange | readonly DocumentChange[],
+    options?: WriteOptions,
+  ) => Done;
   /** Deletes what is shown. */
   readonly remove: () => Done;
+  /** Reads the key again. */
+  readonly refetch: () => Done;
 }
 
 /** One key, live, with its context passed from what is shown to what is written. */
@@ -37,34 +46,36 @@ export function useEntry<Value = unknown>(
   key: string,
   { consistency }: EntryOptions = {},
 ): LiveEntry<Value> {
-  const { client, entry, error } = useShown({ keyspace, key }, consistency);
-  const [failure, settle] = useOutcome(keyspace, key);
-  const writer = useMemo(
-    () => new EntryWriter<Value>(client, { keyspace, key }),
-    [client, keyspace, key],
+  const { view, write, status } = useKey(keyspace, key, consistency);
+  const set = useCallback<LiveEntry<Value>['set']>(
+    (next, options) =>
+      write(
+        () =>
+          typeof next === 'function'
+            ? { kind: 'updater', update: next as Update<unknown> }
+            : { kind: 'set', value: toJson(next) },
+        options,
+      ),
+    [write],
   );
-  useEffect(() => {
-    if (entry && !isGuess(entry)) writer.shown = entry;
-  }, [writer, entry]);
-  const set = useCallback(
-    (next: Value | Update<Value>, options?: WriteOptions) =>
-      settle(isUpdate(next) ? writer.update(next, options) : writer.put(next, options)),
-    [settle, writer],
+  const update = useCallback<LiveEntry<Value>['update']>(
+    (changes, options) =>
+      write(
+        () => ({ kind: 'changes', changes: toJson([changes].flat()) as DocumentChange[] }),
+        options,
+      ),
+    [write],
   );
-  const remove = useCallback(() => settle(writer.delete()), [settle, writer]);
-  const current = entry?.current;
+  const remove = useCallback(() => write(() => ({ kind: 'set' })), [write]);
   return {
-    value: (current?.value ?? undefined) as Value | undefined,
-    exists: current?.exists ?? false,
-    siblings: (current?.siblings ?? []) as readonly Version<Value>[],
-    inConflict: current?.inConflict ?? false,
-    loading: !entry && !error,
-    error: failure ?? error,
+    value: view.value as Value | undefined,
+    exists: view.siblings.length > 0,
+    siblings: view.siblings as readonly Version<Value>[],
+    inConflict: view.inConflict,
+    isPending: view.isPending,
+    ...status,
     set,
+    update,
     remove,
   };
-}
-
-function isUpdate<Value>(next: Value | Update<Value>): next is Update<Value> {
-  return typeof next === 'function';
 }

@@ -1,20 +1,21 @@
-import { useApolloClient } from '@apollo/client/react';
 import { useCallback, useEffect, useSyncExternalStore } from 'react';
-import { outboxOf, type OutboxState } from '../outbox.ts';
+import type { OutboxState } from '../outbox.ts';
 import { askBeforeClosing } from './page-life.ts';
+import { useStore } from './use-store.ts';
 
 /**
- * Whether the hooks' writes reach a gateway, and how many wait for one. While some wait offline, the browser asks before
- * it closes the page: they would be lost with it.
+ * Reports whether the signed-in user's writes reach a gateway, and how many are waiting. While writes wait offline that a
+ * reload would lose, the browser asks before it closes the page.
  */
 export function useOutbox(): OutboxState {
-  const outbox = outboxOf(useApolloClient());
+  const { outbox, writes } = useStore();
   const state = useSyncExternalStore(
     useCallback((listener: () => void) => outbox.subscribe(listener), [outbox]),
     () => outbox.state,
     () => outbox.state,
   );
-  const wouldLose = state.isOffline && state.waiting > 0;
+  const wouldLose =
+    state.isOffline && state.waiting > 0 && (writes.hasUnsaved || state.error !== undefined);
   useEffect(() => (wouldLose ? askBeforeClosing() : undefined), [wouldLose]);
   return state;
 }

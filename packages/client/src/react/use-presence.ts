@@ -1,10 +1,14 @@
 import type { ErrorLike } from '@apollo/client';
-import { useApolloClient } from '@apollo/client/react';
-import { useEffect, useMemo, useState } from 'react';
+import { useEffect, useMemo } from 'react';
+import { randomId } from '../random-id.ts';
+import { mutations } from '../store/mutations.ts';
+import type { UserStore } from '../store/user-store.ts';
+import { lineOf } from '../store/write-queue.ts';
+import type { Place } from './documents.ts';
 import { holdingSeconds, onClosed, onTurned } from './page-life.ts';
-import { useOutcome } from './use-outcome.ts';
+import { useOutcome, type Done } from './use-outcome.ts';
 import { useRange } from './use-range.ts';
-import { EntryWriter, newName } from './writer.ts';
+import { useStore } from './use-store.ts';
 
 export interface PresenceOptions {
   /** How long a visitor is shown whose page has gone without a word, in seconds. Default: 30; of a hidden page at least 150. */
@@ -29,26 +33,27 @@ export function usePresence<Who = unknown>(
   room: string,
   me: Who,
   { ttlSeconds = 30 }: PresenceOptions = {},
-): { readonly present: readonly Present<Who>[]; readonly error: ErrorLike | undefined } {
-  const client = useApolloClient();
-  const [id] = useState(newName);
+): {
+  readonly present: readonly Present<Who>[];
+  readonly error: ErrorLike | undefined;
+  readonly refetch: () => Done;
+} {
+  const store = useStore();
+  const id = useMemo(randomId, [store]);
   const prefix = `${room}/`;
   const own = prefix + id;
   const writer = useMemo(
-    // A word that no page has heard is not worth repeating: the next one follows.
-    () => new EntryWriter<Who>(client, { keyspace, key: own }, { isKept: false }),
-    [client, keyspace, own],
+    () => presenceWriter(store, { keyspace, key: own }),
+    [store, keyspace, own],
   );
-  const [failure, settle] = useOutcome(keyspace, own);
+  const [failure, settle] = useOutcome(writer);
   const text = JSON.stringify(me);
   useEffect(() => {
-    const tell = (): void =>
-      void settle(
-        writer.update(() => JSON.parse(text) as Who, { ttlSeconds: holdingSeconds(ttlSeconds) }),
-      );
-    tell();
-    const timer = setInterval(tell, (ttlSeconds * 1000) / 3);
-    const ignore = onTurned(tell);
+    const announce = (): void =>
+      void settle(() => writer.announce(JSON.parse(text), holdingSeconds(ttlSeconds)));
+    announce();
+    const timer = setInterval(announce, (ttlSeconds * 1000) / 3);
+    const ignore = onTurned(announce);
     return () => {
       clearInterval(timer);
       ignore();
@@ -56,22 +61,55 @@ export function usePresence<Who = unknown>(
   }, [writer, text, ttlSeconds, settle]);
   useEffect(() => {
     // Where it fails, the key expires.
-    const leave = (): void => void writer.delete({ keepalive: true }).catch(() => undefined);
+    const leave = (): void => void writer.leave().catch(() => undefined);
     const ignore = onClosed(leave);
     return () => {
       ignore();
       leave();
     };
   }, [writer]);
-  const { entries, error } = useRange<Who>(keyspace, { prefix, first: presentMost });
+  const { present, error, refetch } = useMembers<Who>(keyspace, prefix, own);
+  return { present, error: failure ?? error, refetch };
+}
+
+function useMembers<Who>(keyspace: string, prefix: string, own: string) {
+  const { entries, hasMore, loadMore, error, refetch } = useRange<Who>(keyspace, {
+    prefix,
+    first: presentMost,
+  });
   const present = useMemo(
     () =>
-      entries.flatMap(({ key, value }) =>
-        value === undefined
-          ? []
-          : [{ id: key.slice(prefix.length), who: value, isMe: key === own }],
-      ),
+      entries
+        .map(({ key, siblings }) => ({
+          id: key.slice(prefix.length),
+          who: siblings[0]?.value as Who,
+          isMe: key === own,
+        }))
+        // The range also holds the members of rooms such as `room/sub`.
+        .filter((member) => !member.id.includes('/'))
+        .slice(0, presentMost),
     [entries, prefix, own],
   );
-  return { present, error: failure ?? error };
+  const needsMore = hasMore && present.length < presentMost;
+  useEffect(() => {
+    if (needsMore) void loadMore();
+  }, [needsMore, loadMore, entries]);
+  return { present, error, refetch };
+}
+
+/** Writes the key of this page, which nobody else writes. A failed write is not queued: the next heartbeat follows. */
+function presenceWriter({ outbox, transport, keys }: UserStore, place: Place) {
+  const send = (mutation: 'put' | 'delete', args: object, context?: object): Promise<void> =>
+    outbox.inTurn(lineOf(place), async () => {
+      const variables = { ...place, ...args, idempotencyKey: randomId() };
+      const startedAt = keys.tick();
+      const { written } = await transport.request(mutations[mutation], variables, context);
+      if (!keys.hasGapSince(place.keyspace, startedAt))
+        keys.accept(place.keyspace, written.entry, startedAt);
+    });
+  return {
+    announce: (value: unknown, ttlSeconds: number) =>
+      send('put', { value, ttlSeconds, overwrite: true }),
+    leave: () => send('delete', {}, { fetchOptions: { keepalive: true } }),
+  };
 }

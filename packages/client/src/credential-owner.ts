@@ -1,0 +1,68 @@
+/** Words in the name of a claim that selects whose data a token opens. */
+const tenantWords =
+  /^(tenant|tid|o|org|organi[sz]ation|workspace|team|account|company|customer|project)s?(id)?$/;
+const permissionWords = /^(rol|role|per|permission|scope)s?$/;
+/** Claims that differ between two tokens of one caller. */
+const volatileClaims = [
+  'exp',
+  'iat',
+  'nbf',
+  'jti',
+  'nonce',
+  'auth_time',
+  'sid',
+  'uti',
+  'rh',
+  'aio',
+];
+
+/**
+ * Names the user of a credential, without revealing the credential. A JWT belongs to its issuer, subject and tenant, so
+ * a refreshed token has the same owner. Each API key is its own owner.
+ */
+export function ownerOf(credential: string | undefined): string {
+  if (credential === undefined) return 'anonymous';
+  const claims = claimsOf(credential);
+  if (!claims) return `key:${fingerprint(credential)}`;
+  const { iss, sub } = claims;
+  const identifying =
+    sub === undefined
+      ? Object.entries(claims).filter(([name]) => !volatileClaims.includes(name))
+      : tenantClaims(claims, []);
+  const sorted = identifying.map((claim) => JSON.stringify(claim)).sort();
+  return `token:${fingerprint(JSON.stringify([iss, sub, sorted]))}`;
+}
+
+function tenantClaims(claims: object, path: readonly string[]): [string, unknown][] {
+  return Object.entries(claims).flatMap(([name, value]: [string, unknown]) => {
+    const here = [...path, name];
+    if (value === null || Array.isArray(value)) return [];
+    if (typeof value === 'object') return tenantClaims(value, here);
+    // The host in a namespaced claim, such as `https://account.example/visits`, says nothing about it.
+    const words = here.flatMap((one) =>
+      one.replace(/^.*\//, '').split(/[^a-zA-Z]+|(?<=[a-z])(?=[A-Z])/),
+    );
+    const has = (pattern: RegExp): boolean =>
+      words.some((word) => pattern.test(word.toLowerCase()));
+    return has(tenantWords) && !has(permissionWords) ? [[here.join('.'), value]] : [];
+  });
+}
+
+function claimsOf(token: string): Readonly<Record<string, unknown>> | undefined {
+  const [, payload, signature] = token.split('.');
+  if (payload === undefined || signature === undefined) return undefined;
+  try {
+    const claims: unknown = JSON.parse(atob(payload.replaceAll('-', '+').replaceAll('_', '/')));
+    return typeof claims === 'object' && claims ? (claims as Record<string, unknown>) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** FNV-1a with 64 bits. `crypto.subtle` is asynchronous, and missing on pages without TLS. */
+function fingerprint(text: string): string {
+  let hash = 0xcbf29ce484222325n;
+  for (let index = 0; index < text.length; index++)
+    hash = BigInt.asUintN(64, (hash ^ BigInt(text.charCodeAt(index))) * 0x100000001b3n);
+  return hash.toString(16);
+}

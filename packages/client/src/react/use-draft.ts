@@ -1,0 +1,77 @@
+import type { ErrorLike } from '@apollo/client';
+import { useMemo } from 'react';
+import { toJson } from '../store/json.ts';
+import type { Snapshot } from '../store/key-state.ts';
+import type { WriteOptions } from '../store/pending-write.ts';
+import type { Version } from './documents.ts';
+import type { EntryOptions } from './use-entry.ts';
+import { useStateOf, type Done } from './use-outcome.ts';
+import { useKey } from './use-store.ts';
+
+export interface Draft<Value> {
+  /** The draft if there is one; otherwise the live value. */
+  readonly value: Value | undefined;
+  /** The live value, which others may change while the user edits. */
+  readonly stored: Value | undefined;
+  readonly isDirty: boolean;
+  readonly siblings: readonly Version<Value>[];
+  readonly inConflict: boolean;
+  readonly loading: boolean;
+  readonly error: ErrorLike | undefined;
+  /** Changes the draft, and sends nothing. */
+  readonly edit: (next: Value) => void;
+  /**
+   * Replaces the value from which the draft was started. If that fails, the draft comes back with an `error`, and the
+   * next `save` replaces `stored`.
+   */
+  readonly save: (options?: WriteOptions) => Done;
+  readonly discard: () => void;
+  readonly refetch: () => Done;
+}
+
+interface Edited<Value> {
+  readonly value: Value;
+  /** The view when editing started. Undefined after a failed save. */
+  readonly from: Snapshot | undefined;
+}
+
+/** One key for a form that is saved later. A write of another client neither removes the draft nor is lost to it. */
+export function useDraft<Value = unknown>(
+  keyspace: string,
+  key: string,
+  { consistency }: EntryOptions = {},
+): Draft<Value> {
+  const { watcher, view, rendered, write, status } = useKey(keyspace, key, consistency);
+  const [draft, showDraft] = useStateOf<Edited<Value>>(watcher);
+  const actions = useMemo(() => {
+    let current: Edited<Value> | undefined;
+    let saves = 0;
+    const setDraft = (next: Edited<Value> | undefined): void => showDraft((current = next));
+    return {
+      edit: (value: Value) => setDraft({ value, from: current ? current.from : rendered.view }),
+      discard: () => setDraft(undefined),
+      async save(options?: WriteOptions): Done {
+        if (!current) return true;
+        const { value, from } = current;
+        const attempt = ++saves;
+        setDraft(undefined);
+        const isSaved = await write(() => ({ kind: 'set', value: toJson(value) }), options, from);
+        if (!isSaved && attempt === saves) setDraft(orElse(current, { value, from: undefined }));
+        return isSaved;
+      },
+    };
+  }, [rendered, write, showDraft]);
+  return {
+    value: draft ? draft.value : (view.value as Value | undefined),
+    stored: view.value as Value | undefined,
+    isDirty: draft !== undefined,
+    siblings: view.siblings as readonly Version<Value>[],
+    inConflict: view.inConflict,
+    ...status,
+    ...actions,
+  };
+}
+
+function orElse<T>(value: T | undefined, fallback: T): T {
+  return value ?? fallback;
+}

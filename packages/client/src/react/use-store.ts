@@ -1,0 +1,82 @@
+import type { OperationVariables, TypedDocumentNode } from '@apollo/client';
+import { skipToken, useApolloClient, useQuery } from '@apollo/client/react';
+import { useCallback, useInsertionEffect, useMemo, useSyncExternalStore } from 'react';
+import { storeOf } from '../store/client-store.ts';
+import type { Snapshot } from '../store/key-state.ts';
+import type { Edit, WriteOptions } from '../store/pending-write.ts';
+import type { UserStore } from '../store/user-store.ts';
+import { entryQuery, type Level } from './documents.ts';
+import { useOutcome, type Done } from './use-outcome.ts';
+
+/** Returns the store of the signed-in user. `name` identifies the data that the hook is about to show. */
+export function useStore(name = ''): UserStore {
+  const stores = storeOf(useApolloClient());
+  // Without this check, the first render could show data of a user who has just left.
+  useMemo(() => stores.checkUser(), [stores, name]);
+  return useSyncExternalStore(stores.subscribe, stores.current, stores.current);
+}
+
+const neverChanges = () => () => undefined;
+
+/** Runs a query only on the server and during hydration, so that Apollo's `prerenderStatic` waits for a hook's data. */
+export function usePrefetched<Data>(
+  query: TypedDocumentNode<Data, never>,
+  variables: OperationVariables,
+): Data | undefined {
+  const isPrerender = useSyncExternalStore(
+    neverChanges,
+    () => false,
+    () => true,
+  );
+  const { data } = useQuery(
+    query as TypedDocumentNode<Data>,
+    isPrerender ? { variables } : skipToken,
+  );
+  return isPrerender ? data : undefined;
+}
+
+/** Subscribes to one key. This is the common part of the hooks that show one. */
+export function useKey(keyspace: string, key: string, consistency: Level | undefined) {
+  const store = useStore(JSON.stringify([keyspace, key]));
+  const watcher = useMemo(
+    () => store.entry({ keyspace, key }, consistency),
+    [store, keyspace, key, consistency],
+  );
+  const prefetched = usePrefetched(entryQuery, {
+    keyspace,
+    key,
+    ...(consistency && { consistency }),
+  });
+  if (prefetched) store.keys.seed(keyspace, prefetched.get.entry);
+  const { view, error } = useSyncExternalStore(
+    watcher.subscribe,
+    watcher.getSnapshot,
+    watcher.getSnapshot,
+  );
+  // One box per key and user, so that a callback from an earlier render never gets the view of another key.
+  const rendered = useMemo(() => ({ view }), [watcher]);
+  useInsertionEffect(() => {
+    rendered.view = view;
+  }, [rendered, view]);
+  const [failure, settle] = useOutcome(watcher);
+  const write = useCallback(
+    (edit: () => Edit, options?: WriteOptions, seen: Snapshot = rendered.view): Done =>
+      settle(() => store.writes.add({ keyspace, key }, edit(), seen, options)),
+    [store, keyspace, key, rendered, settle],
+  );
+  const refetch = useRefetch(watcher);
+  const status = { loading: !view.isLoaded && !error, error: failure ?? error, refetch };
+  return { store, watcher, view, rendered, write, settle, status };
+}
+
+/** Returns a function that reads again, and resolves to whether that succeeded. */
+export function useRefetch(watcher: { refetch(): Promise<void> }): () => Done {
+  return useCallback(
+    () =>
+      watcher.refetch().then(
+        () => true,
+        () => false,
+      ),
+    [watcher],
+  );
+}

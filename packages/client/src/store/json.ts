@@ -1,0 +1,133 @@
+import { pointerTo, numberAt, stepsOf } from '../react/number-at.ts';
+
+type Members = Readonly<Record<string, unknown>>;
+
+/** One change of a document in a MERGE keyspace. A path is a JSON Pointer, or the member names that lead there. */
+export type DocumentChange =
+  | { readonly set: { readonly path: Path; readonly value: unknown } }
+  | { readonly unset: { readonly path: Path } }
+  | { readonly add: { readonly path: Path; readonly value: unknown } }
+  | { readonly remove: { readonly path: Path; readonly value: unknown } }
+  | { readonly increment: { readonly path: Path; readonly by?: number } };
+
+export type Path = string | readonly string[];
+
+/** Returns a path as a JSON Pointer. */
+export function pointerOf(path: Path): string {
+  return typeof path === 'string' ? path : pointerTo(path);
+}
+
+function isObject(value: unknown): value is Members {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  return isObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
+}
+
+/** Returns a copy of a value as the gateway would store it: a Date becomes a string, undefined members are dropped. */
+export function toJson(value: unknown): unknown {
+  const text = JSON.stringify(value) as string | undefined;
+  if (text === undefined || text === 'null')
+    throw new TypeError(
+      `A value must be JSON other than null; got ${String(value)}. Use remove() to delete the key.`,
+    );
+  return JSON.parse(text);
+}
+
+/** Compares JSON values, ignoring the order of members. */
+export function sameJson(one: unknown, other: unknown): boolean {
+  if (one === other) return true;
+  if (Array.isArray(one) && Array.isArray(other))
+    return one.length === other.length && one.every((item, index) => sameJson(item, other[index]));
+  if (!isObject(one) || !isObject(other)) return false;
+  const names = Object.keys(one);
+  return (
+    names.length === Object.keys(other).length &&
+    names.every((name) => sameJson(one[name], memberOf(other, name)))
+  );
+}
+
+/**
+ * Three-way merge: applies the edit from `base` to `mine` to `theirs`. Undefined stands for a missing value. Objects merge
+ * by member and lists by element. Where both sides changed the same scalar, `mine` wins and `onClash` is called.
+ */
+export function rebase(
+  base: unknown,
+  mine: unknown,
+  theirs: unknown,
+  onClash?: (mine: unknown, theirs: unknown) => void,
+): unknown {
+  if (sameJson(base, mine)) return theirs;
+  if (sameJson(base, theirs)) return mine;
+  if (isObject(theirs) && isObject(mine ?? base) && mine !== null)
+    return rebaseMembers([base, mine, theirs], onClash);
+  if (Array.isArray(mine) && Array.isArray(theirs))
+    return rebaseElements(Array.isArray(base) ? base : [], mine, theirs);
+  onClash?.(mine, theirs);
+  // A change survives a deletion that had not seen it, as it does at the gateway.
+  return mine === undefined ? theirs : mine;
+}
+
+function rebaseMembers(
+  [base, mine, theirs]: readonly [unknown, unknown, Members],
+  onClash: Parameters<typeof rebase>[3],
+): unknown {
+  const names = new Set([...Object.keys(mine ?? {}), ...Object.keys(theirs)]);
+  const members = [...names]
+    .map((name) => {
+      const merged = rebase(
+        memberOf(base, name),
+        memberOf(mine, name),
+        memberOf(theirs, name),
+        onClash,
+      );
+      return [name, merged] as const;
+    })
+    .filter(([, value]) => value !== undefined);
+  return mine === undefined && members.length === 0 ? undefined : Object.fromEntries(members);
+}
+
+function rebaseElements(base: unknown[], mine: unknown[], theirs: unknown[]): unknown[] {
+  return [
+    ...mine.filter((item) => has(theirs, item) || !has(base, item)),
+    ...theirs.filter((item) => !has(base, item) && !has(mine, item)),
+  ];
+}
+
+function has(list: readonly unknown[], item: unknown): boolean {
+  return list.some((one) => sameJson(one, item));
+}
+
+/** Predicts the document after an `update`. The gateway decides whether the changes are valid. */
+export function withChanges(document: unknown, changes: readonly DocumentChange[]): unknown {
+  return changes.reduce(withChange, document);
+}
+
+function withChange(document: unknown, change: DocumentChange): unknown {
+  const at = (path: Path, make: (old: unknown) => unknown): unknown =>
+    replaceAt(document, stepsOf(pointerOf(path)), make);
+  const listOf = (old: unknown): unknown[] => (Array.isArray(old) ? old : []);
+  if ('set' in change) return at(change.set.path, () => change.set.value);
+  if ('unset' in change) return at(change.unset.path, () => undefined);
+  if ('increment' in change)
+    return at(change.increment.path, (old) => numberAt(old, '') + (change.increment.by ?? 1));
+  if ('add' in change) {
+    const { path, value } = change.add;
+    return at(path, (old) => (has(listOf(old), value) ? old : [...listOf(old), value]));
+  }
+  const { path, value } = change.remove;
+  return at(path, (old) => (Array.isArray(old) ? old.filter((one) => !sameJson(one, value)) : old));
+}
+
+function replaceAt(
+  value: unknown,
+  [name, ...rest]: readonly string[],
+  make: (old: unknown) => unknown,
+): unknown {
+  if (name === undefined) return make(value);
+  if (value !== undefined && !isObject(value)) return value;
+  const next = replaceAt(memberOf(value, name), rest, make);
+  if (next !== undefined) return { ...value, [name]: next };
+  return value && Object.fromEntries(Object.entries(value).filter(([other]) => other !== name));
+}

@@ -1,0 +1,215 @@
+import type { ApolloCache } from '@apollo/client';
+import { hasCode } from '../errors.ts';
+import {
+  entriesQuery,
+  entryFields,
+  entryQuery,
+  type EntryNode,
+  type Level,
+  type Place,
+} from '../react/documents.ts';
+import { nothing, onlyValue, showGuess } from '../react/guess.ts';
+import { forgetRevisions } from '../type-policies.ts';
+import { KeyState } from './key-state.ts';
+import type { Transport } from './transport.ts';
+
+const verifyBatchSize = 100;
+
+/** The state of every key that one user's hooks have read or written. It copies that state to Apollo's cache. */
+export class KeyStore {
+  readonly #transport: Transport;
+  /** Returns Apollo's cache while this user is signed in. */
+  readonly #cache: () => ApolloCache | undefined;
+  readonly #onChange: (state: KeyState) => void;
+  readonly #keyspaces = new Map<string, Map<string, KeyState>>();
+  readonly #gaps = new Map<string, number>();
+  readonly #optimistic = new Map<KeyState, () => void>();
+  #clock = 0;
+
+  constructor(
+    transport: Transport,
+    cache: () => ApolloCache | undefined,
+    onChange: (state: KeyState) => void,
+  ) {
+    this.#transport = transport;
+    this.#cache = cache;
+    this.#onChange = onChange;
+  }
+
+  get size(): number {
+    return [...this.#keyspaces.values()].reduce((sum, keys) => sum + keys.size, 0);
+  }
+
+  /** Advances the logical clock that orders requests, gaps and the starts of feeds. */
+  tick(): number {
+    return ++this.#clock;
+  }
+
+  get({ keyspace, key }: Place): KeyState {
+    const keys = this.#keyspaces.get(keyspace) ?? new Map<string, KeyState>();
+    const state = keys.get(key) ?? new KeyState({ keyspace, key });
+    this.#keyspaces.set(keyspace, keys.set(key, state));
+    return state;
+  }
+
+  /** Gives an unread key a state from Apollo's cache. It notifies nobody, so it may run during a render. */
+  seed(keyspace: string, node: EntryNode): void {
+    const state = this.get({ keyspace, key: node.key });
+    if (!state.confirmed && state.accept(node, 0)) state.invalidate();
+  }
+
+  /** Seeds a key if Apollo's cache has it, for example because the application persists the cache. */
+  seedFromCache({ keyspace, key }: Place): void {
+    const cached = this.#cache()?.readQuery({ query: entryQuery, variables: { keyspace, key } });
+    if (cached) this.seed(keyspace, cached.get.entry);
+  }
+
+  in(keyspace: string): KeyState[] {
+    return [...(this.#keyspaces.get(keyspace)?.values() ?? [])];
+  }
+
+  /** Records that a keyspace may have been replaced: responses to earlier requests are no longer trusted. */
+  noteGap(keyspace: string): void {
+    this.#gaps.set(keyspace, this.tick());
+  }
+
+  hasGapSince(keyspace: string, time: number): boolean {
+    return (this.#gaps.get(keyspace) ?? 0) > time;
+  }
+
+  /** Runs a read, and repeats it if a gap was reported meanwhile. */
+  async read<T>(
+    keyspace: string,
+    send: () => Promise<T>,
+  ): Promise<{ result: T; startedAt: number }> {
+    for (;;) {
+      const startedAt = this.tick();
+      const result = await send();
+      if (!this.hasGapSince(keyspace, startedAt)) return { result, startedAt };
+    }
+  }
+
+  /** Reads one key. `liveAt` is as for `verify`. */
+  async readKey({ keyspace, key }: Place, liveAt: number, consistency?: Level): Promise<void> {
+    const variables = { keyspace, key, ...(consistency && { consistency }) };
+    const { result, startedAt } = await this.read(keyspace, () =>
+      this.#transport.request(entryQuery, variables),
+    );
+    const state = this.accept(keyspace, result.get.entry, startedAt);
+    await this.verify(keyspace, [state], Math.min(startedAt, liveAt));
+    const entry = state.confirmed;
+    if (entry)
+      this.#cache()?.writeQuery({
+        query: entryQuery,
+        variables,
+        data: { get: { ...result.get, entry } },
+      });
+  }
+
+  /** Takes a state from a response or an event, unless a newer one is known. */
+  accept(keyspace: string, node: EntryNode, startedAt: number): KeyState {
+    const state = this.get({ keyspace, key: node.key });
+    if (state.accept(node, startedAt)) this.#confirm(state, node);
+    return state;
+  }
+
+  /**
+   * Settles keys whose confirmed state predates the feed (`liveAt`) and was not repeated by a later read. Either that
+   * read came from a stale replica, or the key was deleted, or the keyspace was replaced. A majority decides.
+   */
+  async verify(keyspace: string, states: readonly KeyState[], liveAt: number): Promise<void> {
+    const doubtful = states.filter((state) => state.confirmed && state.confirmedAt < liveAt);
+    for (let index = 0; index < doubtful.length; index += verifyBatchSize) {
+      const keys = doubtful.slice(index, index + verifyBatchSize).map(({ key }) => key);
+      const before = new Map<string, EntryNode | undefined>();
+      const { result, startedAt } = await this.read(keyspace, () => {
+        for (const key of keys) before.set(key, this.get({ keyspace, key }).confirmed);
+        return this.#readMajority(keyspace, keys);
+      });
+      const overtaken: KeyState[] = [];
+      for (const node of result.getMany.entries) {
+        const state = this.accept(keyspace, node, startedAt);
+        if (state.confirmedAt >= liveAt) continue;
+        if (state.confirmed === before.get(node.key)) this.#replace(state, node, startedAt);
+        else overtaken.push(state);
+      }
+      await this.verify(keyspace, overtaken, liveAt);
+    }
+  }
+
+  /** Forgets the confirmed state of a keyspace that was dropped. */
+  dropKeyspace(keyspace: string): void {
+    for (const state of this.in(keyspace)) {
+      if (!state.confirmed) continue;
+      const id = this.#cacheId(state.confirmed);
+      if (id !== undefined) this.#cache()?.evict({ id });
+      state.confirmed = undefined;
+      state.confirmedAt = 0;
+      this.changed(state);
+    }
+  }
+
+  /** Forgets the keys without pending writes for which `isUnused` holds. */
+  evict(isUnused: (state: KeyState) => boolean): void {
+    for (const keys of this.#keyspaces.values())
+      for (const [key, state] of keys)
+        if (state.pending.length === 0 && isUnused(state)) keys.delete(key);
+  }
+
+  /** Rebuilds the view of a key, and publishes it. */
+  changed(state: KeyState): void {
+    state.invalidate();
+    this.publish(state);
+  }
+
+  /** Shows the current view of a key to hooks and to the application's own queries. */
+  publish(state: KeyState): void {
+    const takeBack = this.#optimistic.get(state);
+    this.#optimistic.delete(state);
+    const cache = this.#cache();
+    if (cache && state.pending.length > 0) {
+      const { value, isEdited } = state.snapshot;
+      const change = value === undefined ? nothing : onlyValue(value);
+      if (isEdited)
+        this.#optimistic.set(
+          state,
+          showGuess(cache, state.confirmed, () => change),
+        );
+    }
+    takeBack?.();
+    this.#onChange(state);
+  }
+
+  /** Removes this user's optimistic values from Apollo's cache. */
+  hideOptimistic(): void {
+    for (const takeBack of this.#optimistic.values()) takeBack();
+    this.#optimistic.clear();
+  }
+
+  async #readMajority(keyspace: string, keys: readonly string[]) {
+    try {
+      return await this.#transport.request(entriesQuery, { keyspace, keys, consistency: 'QUORUM' });
+    } catch (error) {
+      if (!hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
+      return this.#transport.request(entriesQuery, { keyspace, keys });
+    }
+  }
+
+  #replace(state: KeyState, node: EntryNode, startedAt: number): void {
+    const [cache, id] = [this.#cache(), this.#cacheId(node)];
+    if (cache && id !== undefined) forgetRevisions(cache, [id]);
+    state.confirmed = node;
+    state.confirmedAt = startedAt;
+    this.#confirm(state, node);
+  }
+
+  #confirm(state: KeyState, data: EntryNode): void {
+    const id = this.#cacheId(data);
+    if (id !== undefined) this.#cache()?.writeFragment({ id, fragment: entryFields, data });
+    this.changed(state);
+  }
+
+  #cacheId({ id }: EntryNode): string | undefined {
+    return this.#cache()?.identify({ __typename: 'Entry', id });
+  }
+}

@@ -1,0 +1,155 @@
+import { gql, type TypedDocumentNode } from '@apollo/client';
+import { entryFields, type EntryNode } from '../react/documents.ts';
+
+export type MutationName = 'put' | 'delete' | 'update' | 'increment' | 'compareAndSet';
+
+/** The response to any write. Only `compareAndSet` has `applied`. */
+export interface Written {
+  readonly written: { readonly entry: EntryNode; readonly applied?: boolean };
+}
+
+/** A mutation with all its arguments. Every retry sends exactly this. */
+export interface WriteRequest {
+  readonly mutation: MutationName;
+  readonly variables: Readonly<Record<string, unknown>>;
+}
+
+/** The documents with which hooks write. */
+export const mutations: Record<
+  MutationName,
+  TypedDocumentNode<Written, WriteRequest['variables']>
+> = {
+  put: gql`
+    mutation QuoratePut(
+      $keyspace: String!
+      $key: String!
+      $value: JSON!
+      $context: CausalContext
+      $overwrite: Boolean
+      $ttlSeconds: Int
+      $keepExpiry: Boolean
+      $consistency: ConsistencyLevel
+      $idempotencyKey: String!
+    ) {
+      written: put(
+        keyspace: $keyspace
+        key: $key
+        value: $value
+        context: $context
+        overwrite: $overwrite
+        ttlSeconds: $ttlSeconds
+        keepExpiry: $keepExpiry
+        consistency: $consistency
+        idempotencyKey: $idempotencyKey
+      ) {
+        entry {
+          ...QuorateEntry
+        }
+      }
+    }
+    ${entryFields}
+  `,
+  delete: gql`
+    mutation QuorateDelete(
+      $keyspace: String!
+      $key: String!
+      $context: CausalContext
+      $consistency: ConsistencyLevel
+      $idempotencyKey: String!
+    ) {
+      written: delete(
+        keyspace: $keyspace
+        key: $key
+        context: $context
+        consistency: $consistency
+        idempotencyKey: $idempotencyKey
+      ) {
+        entry {
+          ...QuorateEntry
+        }
+      }
+    }
+    ${entryFields}
+  `,
+  update: gql`
+    mutation QuorateUpdate(
+      $keyspace: String!
+      $key: String!
+      $changes: [DocumentChange!]!
+      $ttlSeconds: Int
+      $keepExpiry: Boolean
+      $consistency: ConsistencyLevel
+      $idempotencyKey: String!
+    ) {
+      written: update(
+        keyspace: $keyspace
+        key: $key
+        changes: $changes
+        ttlSeconds: $ttlSeconds
+        keepExpiry: $keepExpiry
+        consistency: $consistency
+        idempotencyKey: $idempotencyKey
+      ) {
+        entry {
+          ...QuorateEntry
+        }
+      }
+    }
+    ${entryFields}
+  `,
+  increment: gql`
+    mutation QuorateIncrement(
+      $keyspace: String!
+      $key: String!
+      $path: String!
+      $by: Float!
+      $ttlSeconds: Int
+      $keepExpiry: Boolean
+      $consistency: ConsistencyLevel
+      $idempotencyKey: String!
+    ) {
+      written: increment(
+        keyspace: $keyspace
+        key: $key
+        path: $path
+        by: $by
+        ttlSeconds: $ttlSeconds
+        keepExpiry: $keepExpiry
+        consistency: $consistency
+        idempotencyKey: $idempotencyKey
+      ) {
+        entry {
+          ...QuorateEntry
+        }
+      }
+    }
+    ${entryFields}
+  `,
+  compareAndSet: gql`
+    mutation QuorateCompareAndSet(
+      $keyspace: String!
+      $key: String!
+      $expect: Expectation!
+      $value: JSON
+      $ttlSeconds: Int
+      $keepExpiry: Boolean
+      $idempotencyKey: String!
+    ) {
+      written: compareAndSet(
+        keyspace: $keyspace
+        key: $key
+        expect: $expect
+        value: $value
+        ttlSeconds: $ttlSeconds
+        keepExpiry: $keepExpiry
+        idempotencyKey: $idempotencyKey
+      ) {
+        applied
+        entry {
+          ...QuorateEntry
+        }
+      }
+    }
+    ${entryFields}
+  `,
+};

@@ -1,0 +1,152 @@
+import { ConflictError } from '../errors.ts';
+import { randomId } from '../random-id.ts';
+import type { Level, Shown } from '../react/documents.ts';
+import { pointerOf, rebase, sameJson, type DocumentChange, type Path } from './json.ts';
+import type { WriteRules } from './keyspace-rules.ts';
+import type { WriteRequest } from './mutations.ts';
+import {
+  runUpdater,
+  viewOf,
+  type PendingWrite,
+  type View,
+  type WriteOptions,
+} from './pending-write.ts';
+
+/** A whole value (undefined deletes), and the state whose context goes with it. */
+interface Replacement {
+  readonly value: unknown;
+  readonly over: Shown | undefined;
+}
+
+/**
+ * Chooses the mutation for a write, given the latest confirmed state of its key.
+ *
+ * Invariant: the request replaces only versions that the user saw or that this client wrote. Throws ConflictError if the
+ * keyspace cannot keep the other versions beside it.
+ */
+export function planWrite(
+  write: PendingWrite,
+  latest: Shown | undefined,
+  rules: WriteRules,
+): WriteRequest {
+  const { keyspace, key, edit, options } = write;
+  const consistency = options.consistency ?? rules.level;
+  const common = { keyspace, key, idempotencyKey: randomId() };
+  if (edit.kind === 'changes')
+    return changeRequest(edit.changes, {
+      ...common,
+      ...expiryOf(options),
+      ...levelOf(options.consistency),
+    });
+  const { value, over } =
+    edit.kind === 'set'
+      ? replacementFor(write, edit.value, latest, rules)
+      : updatedValue(write, (view) => runUpdater(edit.update, view), latest);
+
+  const content = value === undefined ? {} : { value, ...expiryOf(options) };
+  if (mustCompare(write, rules)) {
+    if (!rules.merges && isStale(write, { value, over }, latest))
+      throw new ConflictError(write, value);
+    const expect = over?.exists ? { context: over.context } : { absent: true };
+    return { mutation: 'compareAndSet', variables: { ...common, ...content, expect } };
+  }
+  // Without a context, a deletion would remove everything.
+  if (value === undefined && !over) throw new ConflictError(write, value);
+  const variables = {
+    ...common,
+    ...content,
+    ...levelOf(consistency),
+    ...(over && { context: over.context }),
+  };
+  return { mutation: value === undefined ? 'delete' : 'put', variables };
+}
+
+function levelIsLinearizable({ options }: PendingWrite, rules: WriteRules): boolean {
+  return (options.consistency ?? rules.level ?? rules.defaultLevel) === 'LINEARIZABLE';
+}
+
+/** A LINEARIZABLE put may replace everything. Only a strict MERGE keyspace does better than compare-and-set. */
+function mustCompare(write: PendingWrite, rules: WriteRules): boolean {
+  return levelIsLinearizable(write, rules) && !(rules.merges && rules.isStrict);
+}
+
+/** Returns the expiry arguments of a write: an edit keeps the expiry unless it names a new one. */
+export function expiryOf({
+  ttlSeconds,
+  keepExpiry = ttlSeconds === undefined,
+}: WriteOptions): object {
+  return { ...(ttlSeconds !== undefined && { ttlSeconds }), ...(keepExpiry && { keepExpiry }) };
+}
+
+function levelOf(consistency: Level | undefined): object {
+  return consistency ? { consistency } : {};
+}
+
+function changeRequest(changes: readonly DocumentChange[], common: object): WriteRequest {
+  const [only] = changes;
+  if (only && changes.length === 1 && 'increment' in only) {
+    const { path, by = 1 } = only.increment;
+    return { mutation: 'increment', variables: { ...common, path: pointerOf(path), by } };
+  }
+  const withPointers = changes.map((change) =>
+    Object.fromEntries(
+      Object.entries(change as Record<string, { path: Path }>).map(([kind, args]) => [
+        kind,
+        { ...args, path: pointerOf(args.path) },
+      ]),
+    ),
+  );
+  return { mutation: 'update', variables: { ...common, changes: withPointers } };
+}
+
+function replacementFor(
+  write: PendingWrite,
+  value: unknown,
+  latest: Shown | undefined,
+  rules: WriteRules,
+): Replacement {
+  const { seen } = write;
+  if (!latest) return { value, over: seen.basis };
+  if (!rules.merges) return { value, over: hasSeenAll(seen, latest) ? latest : seen.basis };
+  const isLinearizable = levelIsLinearizable(write, rules);
+  // The gateway merges best, but it needs a context that matches what the user saw.
+  const gatewayMerges = !isLinearizable || (rules.isStrict && seen.basis !== undefined);
+  if (gatewayMerges && !seen.isEdited && (seen.basis ?? value) !== undefined)
+    return { value, over: seen.basis };
+  const merged = rebase(seen.value, value, latest.value ?? undefined, (mine, theirs) => {
+    // Of two texts the later one wins, as the policy says. A number may be a counter, whose increments must all count.
+    const isLoss = isLinearizable || mine === undefined || typeof theirs === 'number';
+    if (isLoss && (typeof theirs === 'number' || !sameJson(mine, theirs)))
+      throw new ConflictError(write, value);
+  });
+  return { value: merged, over: latest };
+}
+
+/** Runs an updater on the latest value, unless that would resolve a conflict that the user has not seen. */
+function updatedValue(
+  { seen }: PendingWrite,
+  update: (view: View) => unknown,
+  latest: Shown | undefined,
+): Replacement {
+  if (latest?.inConflict && !hasSeenAll(seen, latest))
+    return { value: update(seen), over: seen.basis };
+  return { value: update(viewOf(latest)), over: latest };
+}
+
+/** Whether every live version was in the view, or holds the value that the view showed. */
+export function hasSeenAll({ basis, value: shown }: View, latest: Shown): boolean {
+  return latest.siblings.every(
+    ({ dot, value }) => sameJson(value, shown) || basis?.siblings.some((one) => one.dot === dot),
+  );
+}
+
+/** Whether another client has written or deleted the key since the user saw it. */
+function isStale(
+  { edit, seen }: PendingWrite,
+  { value, over }: Replacement,
+  latest: Shown | undefined,
+): boolean {
+  if (!latest) return false;
+  const wasDeleted = !latest.exists && seen.basis?.exists === true && seen.value !== undefined;
+  return over !== latest || (wasDeleted && edit.kind === 'set' && value !== undefined);
+}

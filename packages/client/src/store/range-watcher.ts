@@ -1,0 +1,236 @@
+import {
+  rangeQuery,
+  type Level,
+  type RangePage,
+  type Selection,
+  type Version,
+} from '../react/documents.ts';
+import { compareKeys, withoutMixedBounds } from './key-order.ts';
+import type { KeyState, Snapshot } from './key-state.ts';
+import { Watcher, type WatcherHost } from './watcher.ts';
+
+export interface RangeArgs extends Selection {
+  readonly pageSize: number;
+  readonly reverse: boolean;
+  readonly consistency?: Level;
+}
+
+export interface RangeEntry<Value> {
+  readonly key: string;
+  /** Undefined where versions are in conflict without a rule. */
+  readonly value: Value | undefined;
+  readonly siblings: readonly Version<Value>[];
+  readonly inConflict: boolean;
+}
+
+export interface RangeSnapshot {
+  readonly entries: readonly RangeEntry<unknown>[];
+  readonly hasMore: boolean;
+  readonly isLoaded: boolean;
+  readonly error: Error | undefined;
+}
+
+/** How far a range was read. Without a cursor it was read to its end. */
+interface Edge {
+  readonly lastKey: string | undefined;
+  readonly cursor: string | undefined;
+}
+
+/** Keeps the loaded part of a range current. The entries live in the key store; the watcher knows only how far it has read. */
+export class RangeWatcher extends Watcher {
+  readonly #args: RangeArgs;
+  /** Keeps the object of an unchanged entry, for `React.memo`. */
+  readonly #entries = new WeakMap<Snapshot, RangeEntry<unknown>>();
+  #edge: Edge | undefined;
+  #readsInFlight = 0;
+  #isCheckPlanned = false;
+  #loadingMore: Promise<void> | undefined;
+  #snapshot: RangeSnapshot | undefined;
+
+  constructor(host: WatcherHost, args: RangeArgs) {
+    const { keyspace, prefix, from, to } = args;
+    const given = Object.entries({ prefix, from, to }).filter(([, value]) => value !== undefined);
+    super(host, withoutMixedBounds({ keyspace, ...Object.fromEntries(given) }));
+    this.#args = args;
+  }
+
+  readonly getSnapshot = (): RangeSnapshot => {
+    if (this.#snapshot) return this.#snapshot;
+    const entries = this.isHidden ? [] : this.#shown().map((state) => this.#entryOf(state));
+    const isLoaded = this.#edge !== undefined && !this.isHidden;
+    const hasMore = isLoaded && this.#edge?.cursor !== undefined;
+    return (this.#snapshot = { entries, hasMore, isLoaded, error: this.error });
+  };
+
+  override uses(state: KeyState): boolean {
+    // A deletion is kept while a page that predates it may still arrive.
+    return super.uses(state) && (this.#readsInFlight > 0 || this.#isShown(state));
+  }
+
+  override restart(): void {
+    this.#edge = undefined;
+    super.restart();
+  }
+
+  /** Returns the variables of the query for one page. */
+  variablesAfter(cursor: string | undefined) {
+    const { pageSize, reverse, consistency } = this.#args;
+    return {
+      ...this.selection,
+      ...(consistency && { consistency }),
+      [reverse ? 'last' : 'first']: pageSize,
+      ...(cursor !== undefined && { [reverse ? 'before' : 'after']: cursor }),
+    };
+  }
+
+  /** Shows a first page from server-side rendering until the range is read. It may run during a render. */
+  seed(page: RangePage): void {
+    if (this.#edge) return;
+    for (const node of page.nodes) this.host.keys.seed(this.selection.keyspace, node);
+    this.#edge = this.#edgeOf(page, undefined);
+    this.invalidate();
+  }
+
+  /** Reads the next page. Calls that overlap share one request. */
+  loadMore(): Promise<void> {
+    return (this.#loadingMore ??= this.#tracked(() => this.#loadMore()).finally(
+      () => (this.#loadingMore = undefined),
+    ));
+  }
+
+  override notify(): void {
+    super.notify();
+    if (this.#readsInFlight === 0 && this.liveAt < Infinity) this.#planCheck();
+  }
+
+  protected read(): Promise<void> {
+    return this.#tracked(() => this.#readAll());
+  }
+
+  async #tracked(read: () => Promise<void>): Promise<void> {
+    this.#readsInFlight++;
+    try {
+      await read();
+    } finally {
+      this.#readsInFlight--;
+    }
+    this.notify();
+  }
+
+  /** A late response may bring a key that was deleted before the feed went live, and no event would remove it. */
+  #planCheck(): void {
+    if (this.#isCheckPlanned) return;
+    this.#isCheckPlanned = true;
+    queueMicrotask(() => {
+      this.#isCheckPlanned = false;
+      const { liveAt } = this;
+      if (this.#readsInFlight > 0 || liveAt === Infinity || this.error) return;
+      const late = this.#selected().filter(
+        (state) =>
+          state.confirmed?.current.exists &&
+          state.confirmedAt < liveAt &&
+          this.#isWithin(state.key, this.#edge),
+      );
+      if (late.length === 0) return;
+      const { keyspace } = this.selection;
+      this.#tracked(() => this.host.keys.verify(keyspace, late, liveAt)).catch(() =>
+        this.refresh(),
+      );
+    });
+  }
+
+  async #readAll(): Promise<void> {
+    let edge = await this.#readPage(undefined);
+    while (edge.cursor !== undefined && this.#endsBeforeShown(edge))
+      edge = await this.#readPage(edge);
+    this.#edge = edge;
+  }
+
+  protected invalidate(): void {
+    this.#snapshot = undefined;
+  }
+
+  async #loadMore(): Promise<void> {
+    const from = this.#edge;
+    if (from?.cursor === undefined) return;
+    let edge: Edge;
+    let liveAt: number;
+    // A page that was read before the feed went live may have missed a change.
+    do {
+      liveAt = this.liveAt;
+      edge = await this.#readPage(from);
+    } while (liveAt !== this.liveAt);
+    if (this.#edge && (edge.cursor === undefined || !this.#isWithin(edge.lastKey, this.#edge)))
+      this.#edge = edge;
+  }
+
+  /** Reads up to the next entry or the end: the gateway may return empty pages. */
+  async #readPage(from: Edge | undefined): Promise<Edge> {
+    const { keys, transport } = this.host;
+    const { keyspace } = this.#args;
+    const { liveAt } = this;
+    const firstStartedAt = keys.tick();
+    let edge: Edge = { lastKey: from?.lastKey, cursor: from?.cursor };
+    do {
+      const variables = this.variablesAfter(edge.cursor);
+      const { result, startedAt } = await keys.read(keyspace, () =>
+        transport.request(rangeQuery, variables),
+      );
+      for (const node of result.range.nodes) keys.accept(keyspace, node, startedAt);
+      edge = this.#edgeOf(result.range, edge);
+    } while (edge.cursor !== undefined && edge.lastKey === from?.lastKey);
+    const covered = this.#selected().filter(
+      ({ key, confirmed }) =>
+        confirmed?.current.exists && this.#isWithin(key, edge) && !this.#isWithin(key, from),
+    );
+    await keys.verify(keyspace, covered, Math.min(liveAt, firstStartedAt));
+    return edge;
+  }
+
+  #edgeOf({ nodes, pageInfo }: RangePage, previous: Edge | undefined): Edge {
+    const { reverse, pageSize } = this.#args;
+    const hasMore = pageSize > 0 && (reverse ? pageInfo.hasPreviousPage : pageInfo.hasNextPage);
+    const cursor = (reverse ? pageInfo.startCursor : pageInfo.endCursor) ?? undefined;
+    return {
+      lastKey: nodes.at(reverse ? 0 : -1)?.key ?? previous?.lastKey,
+      cursor: hasMore ? cursor : undefined,
+    };
+  }
+
+  #endsBeforeShown(edge: Edge): boolean {
+    if (!this.#edge) return false;
+    const last = this.#edge.cursor === undefined ? this.#shown().at(-1)?.key : this.#edge.lastKey;
+    return last !== undefined && !this.#isWithin(last, edge);
+  }
+
+  #selected(): KeyState[] {
+    return this.host.keys.in(this.selection.keyspace).filter((state) => super.uses(state));
+  }
+
+  #shown(): KeyState[] {
+    return this.#selected()
+      .filter((state) => this.#isShown(state))
+      .sort((one, other) => this.#compare(one.key, other.key));
+  }
+
+  #isShown({ key, snapshot }: KeyState): boolean {
+    if (snapshot.siblings.length === 0) return false;
+    return this.#edge ? this.#isWithin(key, this.#edge) : snapshot.isPending;
+  }
+
+  #isWithin(key: string | undefined, edge: Edge | undefined): boolean {
+    if (!edge || edge.cursor === undefined) return edge !== undefined;
+    return key !== undefined && edge.lastKey !== undefined && this.#compare(key, edge.lastKey) <= 0;
+  }
+
+  #compare(one: string, other: string): number {
+    return this.#args.reverse ? compareKeys(other, one) : compareKeys(one, other);
+  }
+
+  #entryOf({ key, snapshot }: KeyState): RangeEntry<unknown> {
+    const { value, siblings, inConflict } = snapshot;
+    const entry = this.#entries.get(snapshot) ?? { key, value, siblings, inConflict };
+    this.#entries.set(snapshot, entry);
+    return entry;
+  }
+}

@@ -1,0 +1,63 @@
+import {
+  ApolloLink,
+  type ApolloClient,
+  type Observable,
+  type OperationVariables,
+  type TypedDocumentNode,
+} from '@apollo/client';
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { asError } from '../errors.ts';
+import type { User } from '../identity.ts';
+
+/**
+ * Sends one user's operations through the client's links. It bypasses `client.query`, which would merge a new read into
+ * an older one in flight, and would write late responses to the next user's cache.
+ */
+export class Transport {
+  readonly #client: ApolloClient;
+  readonly #user: User;
+
+  constructor(client: ApolloClient, user: User) {
+    this.#client = client;
+    this.#user = user;
+  }
+
+  /** Sends a query or a mutation. Rejects with CombinedGraphQLErrors if the response has errors. */
+  request<Data, Variables>(
+    query: TypedDocumentNode<Data, Variables>,
+    variables: NoInfer<Variables>,
+    context: object = {},
+  ): Promise<Data> {
+    return new Promise((resolve, reject) => {
+      this.observe(query, variables, context).subscribe({
+        next(result) {
+          const error = errorOf(result);
+          if (error) reject(error);
+          else resolve((result as { data: Data }).data);
+        },
+        error: (error: unknown) => reject(asError(error)),
+        complete: () => reject(new Error('The link completed without a response.')),
+      });
+    });
+  }
+
+  observe<Data, Variables>(
+    document: TypedDocumentNode<Data, Variables>,
+    variables: NoInfer<Variables>,
+    context: object = {},
+  ): Observable<ApolloLink.Result> {
+    const client = this.#client;
+    const request = {
+      query: client.documentTransform.transformDocument(document),
+      variables: variables as OperationVariables,
+      context: { ...client.defaultContext, ...context, quorateUser: this.#user },
+    };
+    return ApolloLink.execute(client.link, request, { client });
+  }
+}
+
+/** Returns the GraphQL errors of a result, if it has any. */
+export function errorOf(result: ApolloLink.Result): Error | undefined {
+  const errors = 'errors' in result ? result.errors : undefined;
+  return errors?.length ? new CombinedGraphQLErrors({ errors }) : undefined;
+}

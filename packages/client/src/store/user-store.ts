@@ -1,0 +1,162 @@
+import { gql, type ApolloClient } from '@apollo/client';
+import type { IdentityLink } from '../identity-link.ts';
+import type { Identity, User } from '../identity.ts';
+import { Outbox } from '../outbox.ts';
+import type { Level, Place } from '../react/documents.ts';
+import { EntryWatcher } from './entry-watcher.ts';
+import { selects } from './key-order.ts';
+import type { KeyState } from './key-state.ts';
+import { KeyStore } from './key-store.ts';
+import { KeyspaceRules } from './keyspace-rules.ts';
+import { RangeWatcher, type RangeArgs } from './range-watcher.ts';
+import { Transport } from './transport.ts';
+import type { Watcher, WatcherHost } from './watcher.ts';
+import { WriteJournal } from './write-journal.ts';
+import { WriteQueue } from './write-queue.ts';
+
+/** An active query that never reaches a gateway. When `client.refetchQueries` runs it, the hooks read again. */
+const refetchSignal = gql`
+  query QuorateHooks {
+    __typename
+  }
+`;
+
+/** Unused keys and watchers are kept for remounts until there are this many. */
+const maxUnused = 1_000;
+
+/** Everything that the hooks of one client hold for one user. */
+export class UserStore implements WatcherHost {
+  readonly transport: Transport;
+  readonly keys: KeyStore;
+  readonly outbox = new Outbox();
+  readonly writes: WriteQueue;
+  readonly #client: ApolloClient;
+  readonly #identity: Identity;
+  readonly #user: User;
+  readonly #rules: KeyspaceRules;
+  readonly #watchers = new Map<string, Watcher>();
+  readonly #running = new Set<Watcher>();
+  #refetchSignal: { unsubscribe(): void } | undefined;
+  #sweepAtSize = maxUnused;
+  #isSweepPlanned = false;
+
+  constructor(client: ApolloClient, { identity, storage }: IdentityLink, user: User) {
+    this.#client = client;
+    this.#identity = identity;
+    this.#user = user;
+    this.transport = new Transport(client, user);
+    const cache = () => (identity.user === user ? client.cache : undefined);
+    this.keys = new KeyStore(this.transport, cache, (state) => this.#onChange(state));
+    this.#rules = new KeyspaceRules(this.transport);
+    const { transport, keys, outbox } = this;
+    const journal = new WriteJournal(storage, user, (error) => outbox.report(error));
+    this.writes = new WriteQueue(
+      { transport, keys, outbox, journal, rules: this.#rules },
+      identity,
+      user,
+    );
+  }
+
+  get needsUserCheck(): boolean {
+    // Before the first credential there is no data to hide, and a server-side render cannot wait.
+    return this.#identity.isAsync && this.#user.name !== undefined && typeof window !== 'undefined';
+  }
+
+  checkUser(): unknown {
+    return this.#identity.tryCheck();
+  }
+
+  /** Returns the watcher of a key. Hooks with the same arguments share it, and so share one subscription. */
+  entry(place: Place, consistency: Level | undefined): EntryWatcher {
+    return this.#watcher(
+      ['entry', place, consistency],
+      () => new EntryWatcher(this, place, consistency),
+    );
+  }
+
+  range(args: RangeArgs): RangeWatcher {
+    return this.#watcher(['range', args], () => new RangeWatcher(this, args));
+  }
+
+  register(watcher: Watcher): () => void {
+    this.#running.add(watcher);
+    this.#refetchSignal ??= this.#client
+      .watchQuery({
+        query: refetchSignal,
+        fetchPolicy: 'cache-first',
+        errorPolicy: 'ignore',
+        context: { queryDeduplication: false, quorateRunLocally: () => this.#refetchAll() },
+      })
+      .subscribe(() => undefined);
+    return () => {
+      this.#running.delete(watcher);
+      if (this.#running.size > 0) return;
+      this.#refetchSignal?.unsubscribe();
+      this.#refetchSignal = undefined;
+    };
+  }
+
+  onGap(keyspace: string): void {
+    this.keys.noteGap(keyspace);
+    this.#rules.forget(keyspace);
+  }
+
+  onGatewayReached(): void {
+    this.outbox.wake();
+  }
+
+  /** Continues after the user has signed in or has a new credential. */
+  resume(): void {
+    this.writes.restore();
+    this.writes.resume();
+    for (const watcher of [...this.#running]) watcher.retryNow();
+  }
+
+  /** Drops all data after the user has left, except for pending writes. */
+  suspend(): void {
+    this.keys.hideOptimistic();
+    for (const watcher of [...this.#running]) watcher.stop();
+    this.#watchers.clear();
+    this.keys.evict(() => true);
+  }
+
+  /** Drops all data except for pending writes, and reads it again. */
+  reset(): void {
+    this.keys.evict(() => true);
+    this.#forgetIdleWatchers();
+    for (const watcher of [...this.#running]) watcher.restart();
+  }
+
+  #refetchAll(): Promise<unknown> {
+    return Promise.allSettled([...this.#running].map((watcher) => watcher.refetch()));
+  }
+
+  #watcher<T extends Watcher>(args: unknown, create: () => T): T {
+    const name = JSON.stringify(args);
+    const watcher = this.#watchers.get(name) ?? create();
+    this.#watchers.set(name, watcher);
+    return watcher as T;
+  }
+
+  #onChange({ keyspace, key }: KeyState): void {
+    for (const watcher of [...this.#running])
+      if (watcher.selection.keyspace === keyspace && selects(watcher.selection, key))
+        watcher.notify();
+    if (this.#isSweepPlanned || this.keys.size + this.#watchers.size < this.#sweepAtSize) return;
+    this.#isSweepPlanned = true;
+    queueMicrotask(() => this.#sweep());
+  }
+
+  #sweep(): void {
+    const running = [...this.#running];
+    this.keys.evict((state) => !running.some((watcher) => watcher.uses(state)));
+    this.#forgetIdleWatchers();
+    this.#sweepAtSize = 2 * (this.keys.size + this.#watchers.size) + maxUnused;
+    this.#isSweepPlanned = false;
+  }
+
+  #forgetIdleWatchers(): void {
+    for (const [name, watcher] of this.#watchers)
+      if (!this.#running.has(watcher)) this.#watchers.delete(name);
+  }
+}

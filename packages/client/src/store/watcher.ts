@@ -1,0 +1,216 @@
+import { asError, hasCode } from '../errors.ts';
+import { afterPause } from '../network.ts';
+import { feedSubscription, type FeedEvent, type Selection } from '../react/documents.ts';
+import { toldToWaitMs } from '../retry-policy.ts';
+import { selects } from './key-order.ts';
+import type { KeyState } from './key-state.ts';
+import type { KeyStore } from './key-store.ts';
+import { errorOf, type Transport } from './transport.ts';
+
+/** The parts of a user's store that a watcher needs. */
+export interface WatcherHost {
+  readonly transport: Transport;
+  readonly keys: KeyStore;
+  /** Whether data must stay hidden until the next check of the user has finished. */
+  readonly needsUserCheck: boolean;
+  checkUser(): unknown;
+  /** Registers a running watcher. Returns a function that removes it. */
+  register(watcher: Watcher): () => void;
+  onGap(keyspace: string): void;
+  onGatewayReached(): void;
+}
+
+const firstPauseMs = 1_000;
+const maxReadPauseMs = 15_000;
+const maxFeedPauseMs = 60_000;
+
+/**
+ * Keeps a selection of keys current while hooks subscribe to it. It reads immediately, reads again once the feed is live
+ * and after each gap, and retries reads and feeds with backoff.
+ */
+export abstract class Watcher {
+  readonly selection: Selection;
+  protected readonly host: WatcherHost;
+  /** The logical time from which the feed has missed nothing; Infinity while there is no feed. */
+  protected liveAt = Infinity;
+  protected isHidden: boolean;
+  readonly #listeners = new Set<() => void>();
+  #unregister: (() => void) | undefined;
+  #readError: Error | undefined;
+  #feedError: Error | undefined;
+  #reads = 0;
+  #readFailures = 0;
+  #feedFailures = 0;
+  #cancelRetry: (() => void) | undefined;
+  #stopFeed: (() => void) | undefined;
+
+  constructor(host: WatcherHost, selection: Selection) {
+    this.host = host;
+    this.selection = selection;
+    this.isHidden = host.needsUserCheck;
+  }
+
+  protected get error(): Error | undefined {
+    return this.#readError ?? this.#feedError;
+  }
+
+  /** Reads everything that is shown. */
+  protected abstract read(): Promise<void>;
+  /** Drops the cached snapshot. */
+  protected abstract invalidate(): void;
+
+  /** Whether the store must keep the state of this key. */
+  uses({ keyspace, key }: KeyState): boolean {
+    return keyspace === this.selection.keyspace && selects(this.selection, key);
+  }
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    if (!this.#unregister) this.#start();
+    return () => {
+      this.#listeners.delete(listener);
+      // React unsubscribes and subscribes again within one commit.
+      queueMicrotask(() => {
+        if (this.#listeners.size === 0) this.stop();
+      });
+    };
+  };
+
+  /** Reads again now. A failure also becomes the `error` of the hooks, and is retried. */
+  async refetch(): Promise<void> {
+    this.#cancelRetry?.();
+    const read = ++this.#reads;
+    try {
+      await this.read();
+      if (read === this.#reads) this.#readSucceeded();
+    } catch (error) {
+      if (read === this.#reads) this.#readFailed(asError(error));
+      throw error;
+    }
+  }
+
+  /** As `refetch`, for callers that do not need the outcome. */
+  refresh(): void {
+    this.refetch().catch(() => undefined);
+  }
+
+  /** Retries what has failed without waiting for the backoff. */
+  retryNow(): void {
+    if (this.#readError) this.refresh();
+    if (this.#feedError) this.#follow();
+  }
+
+  /** Starts over with a new feed, after the application has cleared the cache. */
+  restart(): void {
+    this.#follow();
+    this.refresh();
+    this.notify();
+  }
+
+  notify(): void {
+    this.invalidate();
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  stop(): void {
+    this.#unregister?.();
+    this.#cancelRetry?.();
+    this.#stopFeed?.();
+    this.#unregister = this.#readError = this.#feedError = undefined;
+    this.#reads++;
+    this.#readFailures = this.#feedFailures = 0;
+    this.liveAt = Infinity;
+    this.isHidden = this.host.needsUserCheck;
+    this.invalidate();
+  }
+
+  #start(): void {
+    this.#unregister = this.host.register(this);
+    this.invalidate();
+    this.refresh();
+    this.#follow();
+    if (!this.isHidden) return;
+    void Promise.resolve(this.host.checkUser()).then(() => {
+      this.isHidden = !this.#unregister;
+      this.notify();
+    });
+  }
+
+  #readSucceeded(): void {
+    const hasRecovered = this.#readError !== undefined;
+    this.#readFailures = 0;
+    this.#readError = undefined;
+    if (hasRecovered && this.#feedError) this.#follow();
+    this.notify();
+  }
+
+  #readFailed(error: Error): void {
+    if (!this.#unregister) return;
+    if (hasCode(error, 'KEYSPACE_NOT_FOUND')) this.host.keys.dropKeyspace(this.selection.keyspace);
+    this.#readError = error;
+    const pauseMs = toldToWaitMs(error) + backoffMs(this.#readFailures++, maxReadPauseMs);
+    this.#cancelRetry = afterPause(pauseMs, () => this.refresh());
+    this.notify();
+  }
+
+  #follow(): void {
+    this.#stopFeed?.();
+    this.liveAt = Infinity;
+    let stop = (): void => undefined;
+    const feed = { isOver: false };
+    this.#stopFeed = () => {
+      feed.isOver = true;
+      stop();
+    };
+    const end = (error: Error | undefined): void => {
+      if (!feed.isOver) this.#feedEnded(error);
+    };
+    const subscription = this.host.transport.observe(feedSubscription, this.selection).subscribe({
+      next: (result) => {
+        const error = errorOf(result);
+        if (error) end(error);
+        else if (!feed.isOver)
+          this.#onEvent((result as { data: { changes: FeedEvent } }).data.changes);
+      },
+      error: (error: unknown) => end(asError(error)),
+      complete: () => end(undefined),
+    });
+    stop = () => subscription.unsubscribe();
+    if (feed.isOver) stop();
+  }
+
+  #feedEnded(error: Error | undefined): void {
+    this.#stopFeed?.();
+    if (!this.#unregister) return;
+    const { keyspace } = this.selection;
+    if (hasCode(error, 'KEYSPACE_NOT_FOUND') && this.liveAt < Infinity) {
+      this.host.onGap(keyspace);
+      this.host.keys.dropKeyspace(keyspace);
+    }
+    this.liveAt = Infinity;
+    this.#feedError = error;
+    const pauseMs = toldToWaitMs(error) + backoffMs(this.#feedFailures++, maxFeedPauseMs);
+    this.#stopFeed = afterPause(pauseMs, () => this.#follow());
+    this.notify();
+  }
+
+  #onEvent(event: FeedEvent): void {
+    const { keys } = this.host;
+    const { keyspace } = this.selection;
+    const isGap = event.__typename === 'FeedGap';
+    if (isGap) this.host.onGap(keyspace);
+    if (isGap || this.liveAt === Infinity) {
+      this.liveAt = keys.tick();
+      this.#feedFailures = 0;
+      this.#feedError = undefined;
+      this.refresh();
+      this.notify();
+    }
+    if (event.__typename === 'EntryChanged') keys.accept(keyspace, event.entry, keys.tick());
+    this.host.onGatewayReached();
+  }
+}
+
+function backoffMs(failures: number, maxMs: number): number {
+  return Math.min(maxMs, firstPauseMs * 2 ** failures) * (0.5 + Math.random() / 2);
+}

@@ -1,0 +1,147 @@
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { ConflictError, hasCode, isUnauthenticated, wroteNothing } from '../errors.ts';
+import { hasNetwork } from '../network.ts';
+import type { Outbox } from '../outbox.ts';
+import { sameJson } from './json.ts';
+import type { KeyState } from './key-state.ts';
+import type { KeyStore } from './key-store.ts';
+import type { KeyspaceRules } from './keyspace-rules.ts';
+import { mutations, type WriteRequest, type Written } from './mutations.ts';
+import type { PendingWrite } from './pending-write.ts';
+import { hasSeenAll, planWrite } from './plan-write.ts';
+import type { Transport } from './transport.ts';
+import type { WriteJournal } from './write-journal.ts';
+
+export interface SenderDeps {
+  readonly transport: Transport;
+  readonly keys: KeyStore;
+  readonly rules: KeyspaceRules;
+  readonly journal: WriteJournal;
+  readonly outbox: Outbox;
+}
+
+/** Gateways remember an idempotency key for ten minutes. */
+const safeRetryMs = 9 * 60_000;
+const maxRounds = 50;
+
+/**
+ * Makes one attempt to send the first pending write of a key, and plans it again whenever it loses a compare-and-set.
+ * Returns a function that applies the response, so that the caller can remove the write in the same step.
+ */
+export async function sendWrite(
+  deps: SenderDeps,
+  state: KeyState,
+  write: PendingWrite,
+): Promise<() => void> {
+  const { keys, rules } = deps;
+  for (let round = 1; round <= maxRounds; round++) {
+    const request = write.request ?? (await prepare(deps, state, write));
+    const startedAt = keys.tick();
+    const written = await attempt(deps, write, request).catch((error: unknown) => {
+      // The keyspace's settings may have changed. A write that may have been applied must not get a new request.
+      const isOutdated =
+        hasCode(error, 'CONFLICT') ||
+        (hasCode(error, 'LEVEL_NOT_ALLOWED') && write.uncertainSince === undefined);
+      if (!isOutdated || round > 1) throw hasCode(error, 'CONFLICT') ? conflictOf(write) : error;
+      rules.forget(write.keyspace);
+    });
+    const isTrusted = written && !keys.hasGapSince(write.keyspace, startedAt);
+    if (written && written.applied !== false) {
+      if (isTrusted) return () => keys.accept(write.keyspace, written.entry, startedAt);
+      await keys.readKey(write, Infinity);
+      return () => undefined;
+    }
+    write.request = write.uncertainSince = undefined;
+    if (isTrusted) keys.accept(write.keyspace, written.entry, startedAt);
+    if (round > 1) await new Promise((resolve) => setTimeout(resolve, Math.random() * 10 * round));
+    if (round > 1 || !isTrusted) await keys.readKey(write, Infinity);
+  }
+  throw conflictOf(write);
+}
+
+/**
+ * Whether a put that failed in an outage should give way to the next `set`. If another client wrote meanwhile, that `set`
+ * could not replace it without replacing the other version too, and the user would be in conflict with their own edit.
+ */
+export async function isObsolete(
+  { keys, rules }: SenderDeps,
+  state: KeyState,
+  [write, next]: readonly [PendingWrite, PendingWrite],
+): Promise<boolean> {
+  const { edit, request, seen } = write;
+  if (request?.mutation !== 'put' || edit.kind !== 'set' || next.edit.kind !== 'set') return false;
+  const replacesIt = sameJson(next.seen.value, edit.value) && sameJson(next.options, write.options);
+  if (!replacesIt || (await rules.of(write)).merges) return false;
+  await probe(keys, write);
+  const latest = state.confirmed?.current;
+  if (!latest || !state.pending.includes(next) || hasSeenAll(seen, latest)) return false;
+  return !latest.siblings.some(({ value }) => sameJson(value, edit.value));
+}
+
+/** Fixes the request of a write. Until then, later edits can be merged into it. */
+async function prepare(
+  deps: SenderDeps,
+  state: KeyState,
+  write: PendingWrite,
+): Promise<WriteRequest> {
+  const { keys, outbox } = deps;
+  // During an outage a read goes first: its failure leaves no doubt about the write.
+  const needsRead = outbox.state.isOffline || !hasNetwork() || needsValue(state, write);
+  const [rules] = await Promise.all([deps.rules.of(write), needsRead && probe(keys, write)]);
+  if (needsValue(state, write)) await keys.readKey(write, Infinity);
+  if (state.pending[0] !== write) throw new Error('The write was discarded.');
+  const latest = state.confirmed?.current;
+  write.request = planWrite(write, latest, rules);
+  state.frozen = { state: latest };
+  keys.changed(state);
+  return write.request;
+}
+
+function needsValue({ confirmed, confirmedAt }: KeyState, { edit }: PendingWrite): boolean {
+  if (edit.kind === 'updater') return confirmedAt === 0;
+  // Only a put of a whole value, or a change of parts, can be planned without knowing what is stored.
+  return edit.kind === 'set' && edit.value === undefined && !confirmed;
+}
+
+async function attempt(
+  { transport, journal }: SenderDeps,
+  write: PendingWrite,
+  { mutation, variables }: WriteRequest,
+): Promise<Written['written']> {
+  const wasUncertain = write.uncertainSince !== undefined;
+  write.uncertainSince ??= Date.now();
+  const isRepeatable = write.edit.kind === 'set' || mutation === 'put';
+  if (!isRepeatable && Date.now() - write.uncertainSince > safeRetryMs)
+    throw new Error(
+      'No gateway has confirmed this write for 9 minutes. It may have been applied, and is not sent again because it could count twice.',
+    );
+  if (!(await journal.save(write))) {
+    journal.release(write);
+    throw new Error('Another tab has taken over or discarded this write.');
+  }
+  const failures: unknown[] = [];
+  const context = { quorateOnRetry: (failure: unknown) => failures.push(failure) };
+  try {
+    return (await transport.request(mutations[mutation], variables, context)).written;
+  } catch (error) {
+    if (!wasUncertain && [...failures, error].every(wroteNothing)) {
+      write.uncertainSince = undefined;
+      await journal.save(write);
+    }
+    throw error;
+  }
+}
+
+/** Reads a key to learn whether a gateway responds. A write may be possible although the gateway refuses that read. */
+async function probe(keys: KeyStore, write: PendingWrite): Promise<void> {
+  try {
+    await keys.readKey(write, Infinity);
+  } catch (error) {
+    if (!CombinedGraphQLErrors.is(error) || isUnauthenticated(error)) throw error;
+  }
+}
+
+function conflictOf(write: PendingWrite): ConflictError {
+  const { edit, request } = write;
+  return new ConflictError(write, edit.kind === 'set' ? edit.value : request?.variables['value']);
+}

@@ -1,0 +1,96 @@
+import { assembleStore } from '../../src/assembly/store.ts';
+import { createEngine } from '../../src/graphql/engine.ts';
+import { wholeText } from '../../src/graphql/execution/json-source.ts';
+import { stringifyResult } from '../../src/graphql/execution/raw-json.ts';
+import { createRequestContext } from '../../src/graphql/request-context.ts';
+import { Admission } from '../../src/quotas/admission.ts';
+import { MemoryReplica } from '../../src/replica/memory/memory-replica.ts';
+import { silentLog } from '../../src/runtime/log.ts';
+import { createMetrics } from '../../src/runtime/metrics.ts';
+import { systemRandom } from '../../src/runtime/random.ts';
+import { noTracing } from '../../src/runtime/tracing.ts';
+import { defaultLimits } from '../support/edge.ts';
+import { memoryAudit, memoryTenants, memoryTopology } from '../support/memory-records.ts';
+
+/** Follows Jest's fake timers. Background loops never run, so a minute passes quickly. */
+const clock = {
+  nowMs: () => Date.now(),
+  monotonicMs: () => Date.now(),
+  after(delayMs, task) {
+    const timer = setTimeout(task, delayMs);
+    return () => clearTimeout(timer);
+  },
+  routine: () => () => undefined,
+  sleep: (delayMs) => new Promise<void>((resolve) => setTimeout(resolve, delayMs)),
+  endOfTurn: (task) => void Promise.resolve().then(task),
+};
+
+const entryFields = `__typename id key current { __typename revision exists value inConflict context updatedAt expiresAt
+  siblings { __typename value dot writtenAt } }`;
+
+/** The real schema and store over replicas in memory. Only the change feed is a stand-in: one log of states. */
+export function createFakeGateway() {
+  const shared = { clock, random: systemRandom, log: silentLog, metrics: createMetrics() };
+  const { store } = assembleStore({
+    ...shared,
+    replicas: ['r1', 'r2', 'r3'].map(
+      (id) => new MemoryReplica({ id, incarnation: `of-${id}`, clock }),
+    ),
+    partitions: 1,
+    signingKeys: ['a signing key for tests, long enough'],
+    timeouts: { requestMs: 2_000, mintMs: 500 },
+  });
+  const services = {
+    ...shared,
+    store,
+    tracing: noTracing,
+    tenants: memoryTenants(store, clock),
+    topology: memoryTopology,
+    audit: memoryAudit(),
+    admission: new Admission({ clock, quotaOf: () => ({}) }),
+  };
+  const engine = createEngine(services, defaultLimits, {
+    introspection: 'everything',
+    policy: { trusted: 'off' },
+    compiled: false,
+  });
+  const documents = new Map();
+  const log = [];
+  const followers = new Set<() => void>();
+
+  async function execute(tenant, { query, variables = {} }, level?) {
+    const context = createRequestContext(services, {
+      principal: { tenant, role: 'ADMIN' },
+      transport: 'http',
+      preferences: { read: level, write: level },
+      variablesSource: () => wholeText(JSON.stringify(variables)),
+    });
+    if (!documents.has(query))
+      documents.set(query, engine.parse(await engine.admit({ query }, context.principal)));
+    const result = await engine.execute({ document: documents.get(query), variables, context });
+    const plain = JSON.parse(stringifyResult(result));
+    const { keyspace, key } = variables;
+    if (query.startsWith('mutation') && key !== undefined && !plain.errors)
+      publish({ tenant, keyspace, entry: await entry(tenant, keyspace, key) });
+    return plain;
+  }
+
+  async function run(tenant, query, variables = {}) {
+    const { data, errors } = await execute(tenant, { query, variables });
+    if (errors) throw new Error(errors[0].message);
+    return data;
+  }
+
+  async function entry(tenant, keyspace, key) {
+    const query = `query ($keyspace: String!, $key: String!) { get(keyspace: $keyspace, key: $key) { entry { ${entryFields} } } }`;
+    return (await run(tenant, query, { keyspace, key })).get.entry;
+  }
+
+  /** Appends to the feed: `{ entry }` is a change, `{ isGap }` a gap, `{ isGone }` the end of the keyspace. */
+  function publish(event) {
+    log.push(event);
+    for (const follower of [...followers]) follower();
+  }
+
+  return { execute, run, entry, publish, log, followers };
+}
