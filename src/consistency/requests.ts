@@ -1,5 +1,7 @@
 import type { Deps } from '../coordinator/deps.ts';
 import type { Receipt } from '../coordinator/receipt.ts';
+import { inTime } from '../coordinator/where-it-lies.ts';
+import { StoreError } from '../errors.ts';
 import { checkWriteOptions } from './arguments.ts';
 import type { Directory } from './keyspaces/directory.ts';
 import type { Path } from './levels.ts';
@@ -38,7 +40,7 @@ export class Requests {
     const times = timesOf(asked, coordinator.clock, timeouts, written);
     // After a suspend or a clock step, the time is measured again before it is used.
     const resync = coordinator.clock.resync?.();
-    if (resync) await resync;
+    if (resync) await awaitClock(coordinator, resync, times.deadlineMs);
     const keyspace =
       directory.fresh(caller.tenant, name) ??
       (await directory.require(caller.tenant, name, times.deadlineMs));
@@ -91,4 +93,19 @@ export class Requests {
   ): T & { session: string } {
     return Object.assign(this.#keeper.leaving(caller.tenant, session), answer);
   }
+}
+
+async function awaitClock({ clock }: Deps, measured: Promise<void>, deadlineMs: number) {
+  if (
+    await inTime(
+      clock,
+      measured.then(() => true),
+      deadlineMs,
+    )
+  )
+    return;
+  throw new StoreError(
+    'QUORUM_UNAVAILABLE',
+    "The gateway's clock has jumped, and the replicas' clocks could not be read before the timeout. Try again.",
+  );
 }

@@ -49,8 +49,12 @@ export function untilCurrent<Where extends Placed<Where>, T>(
   });
 }
 
-/** Undefined where it takes longer: to look for a newer topology may, and goes on for those who ask next. */
-async function inTime<T>(clock: Clock, work: Promise<T>, untilMs: number): Promise<T | undefined> {
+/** The result of `work`, or undefined at `untilMs`. The work itself continues, for later callers. */
+export async function inTime<T>(
+  clock: Clock,
+  work: Promise<T>,
+  untilMs: number,
+): Promise<T | undefined> {
   let cancel: () => void = () => undefined;
   const late = new Promise<undefined>((resolve) => {
     cancel = clock.after(untilMs - clock.monotonicMs(), () => resolve(undefined));
