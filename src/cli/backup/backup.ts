@@ -14,8 +14,8 @@ import { databasesOf, openDatabases } from '../databases.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { counted, progressLine } from '../transfer/progress.ts';
 import { streamParts, writeParts } from './backup-file.ts';
-import { coverageOf, everyCell } from './every-cell.ts';
-import { headOf, partOfCell, type Coverage, type Part } from './parts.ts';
+import { coverageOf, everyCell, type Coverage } from './every-cell.ts';
+import { headOf, partOfCell, type Part } from './parts.ts';
 import { BackupSummary, isIncomplete, reportCoverage, verifyCommand } from './verify.ts';
 
 /** Where a backup is read from, or restored to. */

@@ -11,11 +11,19 @@ import {
   type Replica,
 } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { Coverage } from './parts.ts';
 
 export interface KeyedCell {
   readonly key: string;
   readonly cell: Cell;
+}
+
+/** How well the replicas that were read cover a keyspace. */
+export interface Coverage {
+  /** Replicas of the keyspace that could not be read. */
+  readonly unavailable: readonly string[];
+  readonly partitions: number;
+  /** Partitions that may lack writes which a majority had acknowledged. */
+  readonly incompletePartitions: number;
 }
 
 const callMs = 20_000;

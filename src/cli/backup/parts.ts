@@ -2,19 +2,10 @@ import { createHash, type Hash } from 'node:crypto';
 import { decodeCell, encodeCell, type CellText } from '../../causality/cell-codec.ts';
 import type { KeyspaceSettings } from '../../consistency/keyspaces/keyspace.ts';
 import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
-import type { KeyedCell } from './every-cell.ts';
+import type { Coverage, KeyedCell } from './every-cell.ts';
 
 /** The format that this version writes. It increases only with a change that earlier readers would misread. */
 export const format = 1;
-
-/** How well the replicas that were read cover a keyspace. */
-export interface Coverage {
-  /** Replicas of the keyspace that could not be read. */
-  readonly unavailable: readonly string[];
-  readonly partitions: number;
-  /** Partitions that may lack writes which a majority had acknowledged. */
-  readonly incompletePartitions: number;
-}
 
 /** One line of a backup, as JSON. The lines come in this order. */
 export type Part =

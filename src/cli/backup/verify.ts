@@ -6,7 +6,8 @@ import { table } from '../table.ts';
 import { counted } from '../transfer/progress.ts';
 import { readParts } from './backup-file.ts';
 import { inputName, inputOf } from './backup-source.ts';
-import type { Coverage, Part } from './parts.ts';
+import type { Coverage } from './every-cell.ts';
+import type { Part } from './parts.ts';
 
 /** One keyspace of a backup. Files of earlier versions have no `coverage` and no `sha256`. */
 export interface KeyspaceSummary {
