@@ -115,7 +115,7 @@ test.each([
     'in %s mode, migrate refuses and changes nothing',
     (mode) =>
       withPooler(mode, async (url) => {
-        await expect(migrateAt(url)).rejects.toThrow(/pool_mode = session/);
+        await expect(migrateAt(url)).rejects.toThrow(/^Cannot migrate .*pool_mode = session/);
         expect(await ask(url)).toMatch(/pool_mode = session/);
         const [state] = await queryOnce(
           url,

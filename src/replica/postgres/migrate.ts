@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import { systemClock } from '../../runtime/clock.ts';
 import type { Log } from '../../runtime/log.ts';
-import { faultOf } from './faults.ts';
+import { faultOf, needsSessions } from './faults.ts';
 import { openSession } from './session.ts';
 
 export interface MigrateOptions {
@@ -266,7 +266,7 @@ function explain(error: unknown, { replica }: MigrateOptions, wasConnected: bool
   const { code, message } = error as { code?: string; message: string };
   // An AggregateError (every address refused) has a code and no message.
   const reason = message === '' ? String(code) : message;
-  if (!wasConnected && faultOf(error).fault === 'DOWN')
+  if (!wasConnected && reason !== needsSessions && faultOf(error).fault === 'DOWN')
     return new UnreachableError(replica, reason);
   return new MigrationError(`Cannot migrate ${replica}: ${reason}.`);
 }
