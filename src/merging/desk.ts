@@ -29,7 +29,7 @@ export class Desk {
   readonly #parts = new Map<string, readonly Part[]>();
   readonly #below = new Map<string, Set<string>>();
   readonly #elements = new Map<Part, ReadonlyMap<string, readonly string[]>>();
-  readonly #equalityKeys = new Map<string, string>();
+  readonly #added = new Map<string, Map<string, readonly string[]>>();
   #pathChars = 0;
 
   constructor(parts: readonly Part[], by: EditBy) {
@@ -142,14 +142,24 @@ export class Desk {
     const index =
       this.#elements.get(list) ?? Map.groupBy(new Set(elementsOf(list.text)), equalityKey);
     this.#elements.set(list, index);
-    return index.get(this.equalityKey(value)) ?? [];
+    return index.get(equalityKey(value)) ?? [];
   }
 
-  /** Caches `equalityKey`, because one update can search the same list 500 times. */
-  equalityKey(text: string): string {
-    const key = this.#equalityKeys.get(text) ?? equalityKey(text);
-    this.#equalityKeys.set(text, key);
-    return key;
+  /**
+   * Returns the texts that an added element equal to `value` may have at a path, and remembers `value` as one of them.
+   * One update can search the same list 500 times, so the list is indexed once.
+   */
+  spellingsOf(at: string, value: string): readonly string[] {
+    let index = this.#added.get(at);
+    if (!index) {
+      const texts = this.at(at).flatMap((part) => (part.kind === 'element' ? [part.text] : []));
+      index = Map.groupBy(texts, equalityKey);
+      this.#added.set(at, index);
+    }
+    const key = equalityKey(value);
+    const spellings = [...new Set([...(index.get(key) ?? []), value])];
+    index.set(key, spellings);
+    return spellings;
   }
 
   /**

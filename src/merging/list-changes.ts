@@ -119,12 +119,12 @@ function inReadOrder(
 /** Returns the texts of the present elements that equal `text`. There can be several: `1` equals `1.0`. */
 function equalElements(desk: Desk, { at, base }: ListRef, text: string): ReadonlySet<string> {
   const parts = desk.at(at);
-  const key = desk.equalityKey(text);
+  const spellings = new Set(desk.spellingsOf(at, text));
   const inBase = base ? desk.elementsEqualTo(base, text) : [];
   const removed = inBase.length > 0 ? removedFromBase({ base, parts }) : undefined;
   const equal = new Set(inBase.filter((one) => !removed?.has(one)));
   for (const part of parts)
-    if (part.kind === 'element' && desk.equalityKey(part.text) === key) equal.add(part.text);
+    if (part.kind === 'element' && spellings.has(part.text)) equal.add(part.text);
   return equal;
 }
 
