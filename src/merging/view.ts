@@ -69,17 +69,24 @@ export function viewOf(parts: readonly Part[], preferred?: Dot): View {
     const base = leaves.find(({ dot }) => dot === last);
     const losers = leaves.filter(({ text }) => text !== base?.text).map(({ dot }) => dot);
     for (const [other, dot] of claims) if (other !== kind) losers.push(dot);
-    const orders = (kind === 'list' ? ordersOf({ base, parts: here }) : []).toSorted((a, b) =>
-      isLater(a.dot, b.dot) ? -1 : 1,
-    );
-    for (const { dot, text } of orders) if (text !== orders[0]?.text) losers.push(dot);
-    for (const dot of losers) lost.set(dotName(dot), dot);
     const common = { at, kind, latest, base, parts: here };
+    const orders = ordersAt(common, isLater);
+    losers.push(...orders.filter(({ text }) => text !== orders[0]?.text).map(({ dot }) => dot));
+    for (const dot of losers) lost.set(dotName(dot), dot);
     if (kind === 'object') return { ...common, text: '', members };
     return { ...common, text: textAt(common, orders), members: [] };
   };
   const root = look('');
   return { root, lost: [...lost.values()].sort((a, b) => compareDots(b, a)) };
+}
+
+/** Returns the orders of a list, the winning one first. */
+function ordersAt(
+  node: Pick<Node, 'kind' | 'base' | 'parts'>,
+  isLater: (a: Dot, b: Dot) => boolean,
+): readonly PartOf<'order'>[] {
+  if (node.kind !== 'list') return [];
+  return ordersOf(node).toSorted((a, b) => (isLater(a.dot, b.dot) ? -1 : 1));
 }
 
 /** Nearly everywhere there is one leaf, or an object, and nothing to choose from. */
