@@ -254,7 +254,7 @@ test('a removal finds what only another replica has, and a reader of it can put 
   expect((await get(one, { level: 'ALL' })).values).toEqual([{ tags: ['new'], size: 2 }]);
 });
 
-test('a change that was settled as never made is in no document, and what it had taken in stands', async () => {
+test('an uncertain change stays unresolved while its only holder is down, and is APPLIED once that is back', async () => {
   const { bench, one, put, update, get } = await world();
   const space = (await bench.run(one.store.keyspace(me, keyspace)))!;
   const [first] = bench.holders(space, key);
@@ -268,13 +268,14 @@ test('a change that was settled as never made is in no document, and what it had
   first.all('down');
   await bench.clock.advance(3_000);
   const { writeId } = failure.details as { writeId: string };
-  const settled = await bench.run(
-    one.store.resolveWrite(me, { keyspace, key, writeId }, { timeoutMs: 10_000 }),
-  );
-  expect(settled).toBe('NEVER');
+  const resolve = () =>
+    one.store.resolveWrite(me, { keyspace, key, writeId }, { timeoutMs: 10_000 });
+  const unresolved = await bench.run(refusal(resolve()));
+  expect([unresolved.code, unresolved.details['retryable']]).toEqual(['WRITE_UNCERTAIN', true]);
   first.all(undefined);
   await bench.clock.advance(3_000);
-  expect((await get(one, { level: 'ALL' })).values).toEqual([{ a: 1, likes: 1 }]);
+  expect(await bench.run(resolve())).toBe('APPLIED');
+  expect((await get(one, { level: 'ALL' })).values).toEqual([{ likes: 2 }]);
   await bench.run(update(one, [count]));
-  expect((await get(one, { level: 'ALL' })).values).toEqual([{ a: 1, likes: 2 }]);
+  expect((await get(one, { level: 'ALL' })).values).toEqual([{ likes: 3 }]);
 });
