@@ -12,7 +12,9 @@ interface Item {
 export function ShoppingList({ list }: { list: LiveEntry<Items> }) {
   const { value: items = {}, set, loading, error } = list;
   const ul = useRef<HTMLUListElement>(null);
-  const rows = Object.entries(items).map(([name, { isBought = false }]) => ({ name, isBought }));
+  const rows = Object.entries(items)
+    .map(([name, { isBought = false }]) => ({ name, isBought }))
+    .sort((one, other) => one.name.localeCompare(other.name));
   const open = rows.filter(({ isBought }) => !isBought);
   const sorted = [...open, ...rows.filter(({ isBought }) => isBought)];
   return (

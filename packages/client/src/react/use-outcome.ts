@@ -1,21 +1,32 @@
-import { useCallback, useState } from 'react';
+import { useCallback, useMemo, useSyncExternalStore } from 'react';
 import { asError } from '../errors.ts';
 
 /** Whether it was done. Why it was not is the `error` of the hook, so that a button's handler need not catch it. */
 export type Done = Promise<boolean>;
 
-/** Keeps state that belongs to a subject, such as one user's key. Another subject starts without it. */
+/**
+ * Keeps state that belongs to a subject, such as one user's key. Another subject starts without it. It renders with the
+ * same priority as the store, so that an error appears together with the value that it takes back.
+ */
 export function useStateOf<T>(subject: object): [T | undefined, (value: T | undefined) => void] {
-  const [last, setLast] = useState<{ subject: object; value?: T | undefined }>({ subject });
-  if (last.subject !== subject) setLast({ subject });
-  const set = useCallback(
-    (value: T | undefined) =>
-      setLast((known) =>
-        known.subject === subject && known.value !== value ? { subject, value } : known,
-      ),
-    [subject],
-  );
-  return [last.subject === subject ? last.value : undefined, set];
+  const { subscribe, get, set } = useMemo(() => createCell<T>(), [subject]);
+  return [useSyncExternalStore(subscribe, get, get), set];
+}
+
+function createCell<T>() {
+  const listeners = new Set<() => void>();
+  let current: T | undefined;
+  return {
+    subscribe: (listener: () => void) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+    get: () => current,
+    set: (value: T | undefined) => {
+      current = value;
+      for (const listener of listeners) listener();
+    },
+  };
 }
 
 /** Runs requests, and keeps the error of the last one that finished for this subject. */

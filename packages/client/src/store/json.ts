@@ -58,8 +58,8 @@ export function rebase(
   theirs: unknown,
   onClash?: (mine: unknown, theirs: unknown) => void,
 ): unknown {
-  if (sameJson(base, mine)) return theirs;
   if (sameJson(base, theirs)) return mine;
+  if (sameJson(base, mine)) return theirs;
   if (isObject(theirs) && isObject(mine ?? base) && mine !== null)
     return rebaseMembers([base, mine, theirs], onClash);
   if (Array.isArray(mine) && Array.isArray(theirs))
@@ -89,10 +89,20 @@ function rebaseMembers(
 }
 
 function rebaseElements(base: unknown[], mine: unknown[], theirs: unknown[]): unknown[] {
-  return [
-    ...mine.filter((item) => has(theirs, item) || !has(base, item)),
-    ...theirs.filter((item) => !has(base, item) && !has(mine, item)),
-  ];
+  const removedByMe = without(base, mine);
+  const removedByThem = without(without(base, theirs), removedByMe);
+  const addedByThem = without(without(theirs, base), without(mine, base));
+  return [...without(mine, removedByThem), ...addedByThem];
+}
+
+/** Removes one occurrence from `list` for each of `items`. */
+function without(list: readonly unknown[], items: readonly unknown[]): unknown[] {
+  const rest = [...list];
+  for (const item of items) {
+    const index = rest.findIndex((one) => sameJson(one, item));
+    if (index >= 0) rest.splice(index, 1);
+  }
+  return rest;
 }
 
 function has(list: readonly unknown[], item: unknown): boolean {
