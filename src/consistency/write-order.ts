@@ -87,10 +87,8 @@ export function writeOrder(
   const begunUs = coordinator.hybridClock.tick();
   const seen = openContext(sealer, { keyspace, key }, what.context);
   const merging = mergingOf(keyspace, { what, seen, edits });
-  const hasContext = what.context !== undefined;
-  const readsFirst = edits ? edits.some((edit) => needsCurrentValue(edit, what)) : value === null;
   const isDeletion = value === null && !edits;
-  const replacesCurrent = readsFirst ? !hasContext : what.overwrite === true;
+  const readsFirst = replacesCurrent({ what, value, edits });
   const change: Change = {
     writeId: retry ? writeIdOf(retry) : newWriteId(begunUs, coordinator.random.uuid()),
     value,
@@ -111,12 +109,18 @@ export function writeOrder(
     change,
     begunUs,
     retryable: retry,
-    hasContext,
-    isStrict: keyspace.strictContext && !replacesCurrent && what.overwrite !== true,
-    readReplaced: replacesCurrent
+    hasContext: what.context !== undefined,
+    isStrict: keyspace.strictContext && !readsFirst && what.overwrite !== true,
+    readReplaced: readsFirst
       ? async () => (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell
       : undefined,
   };
+}
+
+/** Whether the write replaces what the key holds now, rather than what a context has seen. */
+function replacesCurrent({ what, value, edits }: Omit<Said, 'says'>): boolean {
+  if (edits) return edits.some((edit) => needsCurrentValue(edit, what));
+  return value === null ? what.context === undefined : what.overwrite === true;
 }
 
 /**

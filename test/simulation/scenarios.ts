@@ -18,6 +18,7 @@ import {
   resolveLeader,
 } from './workloads/leader.ts';
 import { linearizable } from './workloads/linearizable.ts';
+import { loneWriter } from './workloads/lone-writer.ts';
 import { merging } from './workloads/merging.ts';
 import { mixed } from './workloads/mixed.ts';
 import { moving, singleMoving } from './workloads/moving.ts';
@@ -65,6 +66,7 @@ export const scenarios: readonly Scenario[] = [
   strictContext,
   mixed,
   merging,
+  loneWriter,
   resolve,
   resolveLinearizable,
   resolveLeader,

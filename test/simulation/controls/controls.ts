@@ -29,6 +29,7 @@ import {
 import { clockControls } from './clocks.ts';
 import { cuttingControls } from './cuts.ts';
 import { documentControls } from './documents.ts';
+import { loneWriterControls } from './lone-writer.ts';
 import { movingControls } from './moves.ts';
 import {
   AnyNameReplica,
@@ -505,6 +506,7 @@ export const controls: readonly Control[] = [
   ...replacedKeyspaceControls,
   ...clockControls,
   ...documentControls,
+  ...loneWriterControls,
   ...attemptControls,
   ...lossControls,
   ...cuttingControls,

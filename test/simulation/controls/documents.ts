@@ -9,7 +9,7 @@ import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 
 /** Stores documents without what they must remember of one kind. */
-class ForgettingParts extends PassingLink {
+export class ForgettingParts extends PassingLink {
   readonly #kind: string;
 
   constructor(inner: ConstructorParameters<typeof PassingLink>[0], kind: string) {

@@ -7,7 +7,7 @@ import { StoreError } from '../../../src/errors.ts';
 import type { World } from '../world/world.ts';
 
 /** The store with some of its methods replaced. */
-function altered(store: Store, methods: Partial<Store>): Store {
+export function altered(store: Store, methods: Partial<Store>): Store {
   return new Proxy(store, {
     get(target, name) {
       const own = methods[name as keyof Store];
