@@ -36,3 +36,17 @@ test.each(['LEADERLESS', 'LEADER'])(
     expect(revisions).toEqual(revisions.toSorted());
   },
 );
+
+test("a late retry shows the present holder's value, so its revision is not mistaken for the caller's", async () => {
+  const bench = new Bench();
+  await bench.keyspace('locks');
+  const acquire = (value, idempotencyKey) => {
+    const what = { ...lock, expect: { absent: true }, value, ttlSeconds: 1, idempotencyKey };
+    return bench.run(bench.store.compareAndSet(me, what, {}));
+  };
+  await acquire('1', 'first holder');
+  await bench.clock.advance(2_000);
+  await acquire('2', 'second holder');
+  const { applied, entry } = await acquire('1', 'first holder');
+  expect([applied, entry.live.map(({ value }) => value)]).toEqual([true, ['2']]);
+});
