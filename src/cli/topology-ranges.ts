@@ -1,6 +1,7 @@
 import type { Act } from './acts.ts';
 import { UsageError, textOf, type GivenOptions } from './command-line.ts';
 import { table } from './table.ts';
+import { confirmRanges } from './topology-confirmations.ts';
 import { count, size } from './topology-text.ts';
 
 /** One range, as the API tells it. */
@@ -39,7 +40,9 @@ export const rangeActs = {
     const query = `mutation ($keyspace: String!, $from: String!, $to: [ID!]!, $tenant: String) {
       ranges: moveRange(keyspace: $keyspace, from: $from, to: $to, tenant: $tenant) { ${rangeFields} } }`;
     const names = to.map((name) => name.trim());
-    return { query, variables: { ...variables, from, to: names }, tell: told('It lies there.') };
+    const confirm = confirmRanges('moveRange', { ...variables, at: from, to: names }, rangeFields);
+    const tell = told('It lies there.');
+    return { query, variables: { ...variables, from, to: names }, tell, confirm };
   },
 } as const;
 
@@ -61,10 +64,15 @@ function named(
   return { keyspace, at: key, tenant: textOf(given, 'tenant') };
 }
 
-function cutting(field: string, variables: Named, done: string): Act<{ ranges: Ranges }> {
+function cutting(
+  field: 'splitRange' | 'mergeRange',
+  variables: Named,
+  done: string,
+): Act<{ ranges: Ranges }> {
   const query = `mutation ($keyspace: String!, $at: String!, $tenant: String) {
     ranges: ${field}(keyspace: $keyspace, at: $at, tenant: $tenant) { ${rangeFields} } }`;
-  return { query, variables: { ...variables }, tell: told(done) };
+  const confirm = confirmRanges(field, variables, rangeFields);
+  return { query, variables: { ...variables }, tell: told(done), confirm };
 }
 
 /** What stands then, and whether data moves for it. */
