@@ -32,6 +32,7 @@ interface SiblingHeader {
   readonly at: string;
   readonly atUs: number;
   readonly expiresAtMs?: number;
+  readonly expirySetAtUs?: number;
   readonly after?: readonly StoredDependency[];
   readonly afterQuorum?: true;
   readonly lineage?: readonly number[];
@@ -126,6 +127,7 @@ function encodeSibling(sibling: Sibling): string {
     `"dot":[${JSON.stringify(dot.actor)},${dot.counter}],"writeId":${JSON.stringify(writeId)}` +
     `,"at":"${timeText(writtenAtUs)}","atUs":${writtenAtUs}` +
     member('expiresAtMs', sibling.expiresAtMs) +
+    member('expirySetAtUs', sibling.expirySetAtUs) +
     (dependencies?.length ? member('after', dependencies.map(storedDependency)) : '') +
     member('afterQuorum', sibling.dependsOnQuorum) +
     member('lineage', sibling.lineage) +
@@ -225,6 +227,7 @@ function siblingOf(header: SiblingHeader, value: string | null): Sibling {
     writtenAtUs: header.atUs,
     value,
     ...(header.expiresAtMs === undefined ? {} : { expiresAtMs: header.expiresAtMs }),
+    ...(header.expirySetAtUs === undefined ? {} : { expirySetAtUs: header.expirySetAtUs }),
     ...(header.after === undefined ? {} : { dependencies: header.after.map(dependencyOf) }),
     ...(header.afterQuorum ? { dependsOnQuorum: true as const } : {}),
     ...(header.lineage ? { lineage: header.lineage } : {}),

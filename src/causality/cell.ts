@@ -49,6 +49,8 @@ export interface Sibling {
   readonly writtenAtUs: number;
   /** ms since 1970; from then on this version is a tombstone for everyone alike. */
   readonly expiresAtMs?: number;
+  /** Set if a change of a document inherited its expiry: when that was set, in µs since 1970, or 0 if never. */
+  readonly expirySetAtUs?: number;
   /** The exact JSON text that was sent, or null for a tombstone. */
   readonly value: string | null;
   readonly parts?: StoredParts;

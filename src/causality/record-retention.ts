@@ -22,11 +22,11 @@ export const youngUs = 30 * 1_000_000;
 const confirmAfter = 100;
 
 /**
- * The number of unconfirmed records that are kept, oldest first. A retry follows its first attempt within
- * `outcomesMax` writes, and confirmations stop when the replica with that attempt is cut off. So the retry's record
- * is among these, however long the outage lasts.
+ * The number of unconfirmed records that are kept, oldest first. Confirmations stop when the replica with a first
+ * attempt is cut off. A burst of `outcomesMax` writes may be unconfirmed by then, and the retry follows within as many
+ * again. So the retry's record is among these, however long the outage lasts.
  */
-export const unconfirmedMax = outcomesMax + 2 * confirmAfter;
+export const unconfirmedMax = 2 * (outcomesMax + confirmAfter);
 
 /** The number of records with several attempts that are kept, newest first. They hide the surplus attempts. */
 const duplicatesMax = 100;

@@ -4,8 +4,8 @@
  *
  * - An ordinary write: a UUID of version 7, with the microseconds in the 12 bits behind the version.
  *   Source: RFC 9562, section 5.7 and method 3 of section 6.2.
- * - A write with an idempotency key is named by that key, at whatever time it is tried. Where its
- *   outcome is unknown, the failure names it `retryable-…~time`.
+ * - A write with an idempotency key is named by that key, at whatever time it is tried.
+ * - A failure with an unknown outcome adds the time of the attempt: `id~time`.
  * - Where the last write wins, the failure adds the stamp: `id~time.gateway`; no other part could say
  *   above which stamp the write would be fenced.
  * - Where documents merge, the failure adds the deadline of the write: `id~time`.
@@ -58,8 +58,6 @@ export function uncertainName(
   writeId: string,
   at: { readonly atUs: number; readonly gateway?: string },
 ): string {
-  const isTimed = timed.test(writeId) && at.gateway === undefined;
-  if (isTimed) return writeId;
   return `${writeId}~${at.atUs}${at.gateway === undefined ? '' : `.${at.gateway}`}`;
 }
 
@@ -71,6 +69,11 @@ export function uncertainDocumentName(writeId: string, untilUs: number): string 
 /** The name of a write in a successful response. */
 export function acknowledgedName(writeId: string): string {
   return `${writeId}~0`;
+}
+
+/** Whether a name says if its write succeeded. Earlier releases gave out plain ids in both cases. */
+export function statesOutcome(name: string): boolean {
+  return name.includes('~');
 }
 
 /** Reads a name as a client gave it. Anything else that it wrote is a write id without a time. */

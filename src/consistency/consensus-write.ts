@@ -60,7 +60,13 @@ export async function writeByConsensus(
   const remember = retryable && outcomeOf;
   const operation = { decide, expects: mustBeCurrent ? isCurrent : matches, remember };
   const request = { plan, operation, writeId: change.writeId };
-  const { cell, receipt, answer } = await deps.consensus.run(key, request);
+  const { cell, receipt, answer } = await deps.consensus
+    .run(key, request)
+    .catch((error: unknown) => {
+      if (!retryable || !(error instanceof StoreError) || error.code !== 'CONFLICT') throw error;
+      // An earlier attempt may be half accepted. Only a round that a majority accepts keeps it out.
+      return deps.consensus.run(key, { ...request, alwaysAccepts: true });
+    });
   if (isDisputed(cell, change)) throw otherArguments('UNKNOWN');
   return { cell, receipt, applied: answer.applied, overwritten: answer.overwritten };
 }

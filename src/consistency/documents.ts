@@ -40,17 +40,16 @@ export async function writeDocument(
     readonly change: Change;
     /** For `overwrite` and removals without a context: the state that they replace. */
     readonly replaced: Cell | undefined;
-    /** For `keepExpiry`: the state whose expiry is kept, which the minting replica may lack. */
+    /** The state that was read before the write, if any; the minting replica may lack it. */
     readonly current: Cell | undefined;
   },
 ): Promise<WriteResult> {
   const { key, plan, replaced, current } = order;
   let change = replaced ? asFound(order.change, replaced) : order.change;
-  if (current) {
-    // Only a majority read shows that a consensus version was chosen.
-    const isChosen = plan.need >= majority(key.replicationFactor);
-    change = withFound(change, isChosen ? current : ordinaryPart(current));
-  }
+  const isOnQuorum = plan.need >= majority(key.replicationFactor) && !plan.sloppy;
+  // Only a majority read shows that a consensus version was chosen.
+  if (current) change = withFound(change, isOnQuorum ? current : ordinaryPart(current));
+  else if (isOnQuorum) change = { ...change, ...mergingWith(change, { verifiesExpiry: true }) };
   for (let next = change; ;) {
     try {
       return await write(deps, key, { plan, change: next });

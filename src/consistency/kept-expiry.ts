@@ -1,6 +1,6 @@
 import type { Cell } from '../causality/cell.ts';
 import type { Change } from '../coordinator/write/change.ts';
-import { lastingUntil } from '../merging/merged-cell.ts';
+import { latestExpiry } from '../merging/lifetime.ts';
 import { entryOf } from './entry.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 
@@ -14,5 +14,5 @@ export function withKeptExpiry(
 ): Change {
   if (!change.keepExpiry) return change;
   const { live } = entryOf(keyspace, '', { cell, nowMs });
-  return live.length === 0 ? change : { ...change, expiresAtMs: lastingUntil(live).expiresAtMs };
+  return live.length === 0 ? change : { ...change, expiresAtMs: latestExpiry(live) };
 }

@@ -1,4 +1,4 @@
-import { acknowledgedName } from '../causality/write-id.ts';
+import { acknowledgedName, statesOutcome } from '../causality/write-id.ts';
 import { StoreError } from '../errors.ts';
 import { extendStore } from './extend-store.ts';
 import { openWriteId, sealWriteId } from './opaque.ts';
@@ -154,7 +154,12 @@ function createRules(store: Store, sealer: Sealer) {
       if (!keyspace) return work(what);
       const writeId = openWriteId(sealer, { keyspace, key }, what.writeId);
       try {
-        return await work({ keyspace: name, key, writeId });
+        return await work({
+          keyspace: name,
+          key,
+          writeId,
+          mayBeAcknowledged: !statesOutcome(writeId),
+        });
       } catch (error) {
         throw await sealedFailure(caller, what, error);
       }

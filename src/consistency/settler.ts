@@ -2,7 +2,10 @@ import { hash } from 'node:crypto';
 import { readWriteName, type WriteName } from '../causality/write-id.ts';
 import { awaitVersion } from '../coordinator/in-doubt/await-version.ts';
 import type { Deps } from '../coordinator/deps.ts';
-import { resolveAcknowledged, resolveDocumentWrite } from '../coordinator/in-doubt/locate-write.ts';
+import {
+  resolveAcknowledged,
+  resolveWithAllReplicas,
+} from '../coordinator/in-doubt/locate-write.ts';
 import { settle, type Doubt, type Resolution } from '../coordinator/in-doubt/resolve.ts';
 import { settleNewest, type Verdict } from '../coordinator/in-doubt/settle-newest.ts';
 import { badInput, failures, StoreError } from '../errors.ts';
@@ -70,8 +73,10 @@ export class Settler {
     const { name } = what;
     const { merges, mintsDots } = policies[keyspace.conflicts];
     if (name.isAcknowledged) return resolveAcknowledged(coordinator, key, { plan, name });
-    // Without ordinary writes, nothing absorbs a change before consensus has chosen it.
-    if (merges && !key.isAgreedOnly) return resolveDocumentWrite(coordinator, key, { plan, name });
+    // Without ordinary writes, every write that counts is on a majority.
+    const needsAll =
+      !key.isAgreedOnly && (merges || (mintsDots && what.mayBeAcknowledged === true));
+    if (needsAll) return resolveWithAllReplicas(coordinator, key, { plan, name });
     if (mintsDots) return settle(coordinator, key, { plan, doubt: name });
     const write = hash('sha256', `${refName(key.ref)}/${name.writeId}`);
     const agree = (verdict: Verdict) =>

@@ -104,6 +104,8 @@ export interface KeyRef {
 /** A past write: its id, as an answer or a failure named it, and the key that it wrote to. */
 export interface WriteRef extends KeyRef {
   readonly writeId: string;
+  /** The id is from an earlier release, and does not say whether the write succeeded. */
+  readonly mayBeAcknowledged?: boolean;
 }
 export interface RangeArguments {
   readonly keyspace: string;

@@ -37,8 +37,10 @@ export interface WriteOrder {
   readonly hasContext: boolean;
   /** Whether a LINEARIZABLE write must leave alone what its context has not seen (`strictContext`). */
   readonly isStrict: boolean;
-  /** Set for `overwrite`, a delete without a context and most updates: reads what they replace, as the session sees it. */
-  readonly readReplaced: (() => Promise<Cell>) | undefined;
+  /** Whether it replaces what the key holds now: `overwrite`, a delete without a context, and most updates. */
+  readonly replacesCurrent: boolean;
+  /** Reads the key at the write's level, as its session must see it. */
+  readonly readCurrent: () => Promise<Cell>;
 }
 
 export interface Written {
@@ -111,9 +113,9 @@ export function writeOrder(
     retryable: retry,
     hasContext: what.context !== undefined,
     isStrict: keyspace.strictContext && !readsFirst && what.overwrite !== true,
-    readReplaced: readsFirst
-      ? async () => (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell
-      : undefined,
+    replacesCurrent: readsFirst,
+    readCurrent: async () =>
+      (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell,
   };
 }
 

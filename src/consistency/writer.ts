@@ -2,7 +2,7 @@ import { seenOf, type Cell } from '../causality/cell.ts';
 import { merge } from '../causality/version-vector.ts';
 import { uncertainDocumentName, uncertainName } from '../causality/write-id.ts';
 import type { Deps } from '../coordinator/deps.ts';
-import { joinedOn, type Plan } from '../coordinator/plan.ts';
+import { joinedOn } from '../coordinator/plan.ts';
 import { read } from '../coordinator/read/read.ts';
 import type { Change } from '../coordinator/write/change.ts';
 import { write, writeNewest } from '../coordinator/write/write.ts';
@@ -41,10 +41,8 @@ async function writeOrdinary(deps: Deps, order: WriteOrder): Promise<Written> {
   // The write-back brings a first attempt to a quorum, so that a retry is as durable as its level promises.
   const before = retryable && (await read(deps, key, quorumPlan));
   if (before && firstOutcome(before.cell, retryable, deps.clock.nowMs())) return before;
-  const current = order.change.keepExpiry && (before?.cell ?? (await readExpiry(deps, order)));
-  // At a session level, only the session's own read is certain to cover its token.
-  const reusable = order.level.floor === 'none' ? (current ?? before?.cell) : undefined;
-  const replaced = order.readReplaced && (reusable ?? (await order.readReplaced()));
+  const current = await readIfNeeded(deps, order, before?.cell);
+  const replaced = order.replacesCurrent ? current : undefined;
   const { merges, mintsDots } = policies[keyspace.conflicts];
   if (merges) return writeDocument(deps, { key, plan, change: order.change, current, replaced });
   let change = replaced ? replacing(order.change, replaced) : order.change;
@@ -68,18 +66,21 @@ function replacing(change: Change, cell: Cell): Change {
   return { ...change, seen };
 }
 
-/**
- * Reads the state whose expiry a write keeps, from as many replicas as the write waits for. If those
- * lack what the writer has seen, it reads a majority.
- */
-async function readExpiry(deps: Deps, { key, plan, change }: WriteOrder): Promise<Cell> {
+/** The current state of the key, if the write depends on it. `known` is the result of an earlier majority read. */
+async function readIfNeeded(
+  deps: Deps,
+  { key, plan, change, level, replacesCurrent, readCurrent }: WriteOrder,
+  known: Cell | undefined,
+): Promise<Cell | undefined> {
+  if (!replacesCurrent && !change.keepExpiry) return known;
+  // At a session level, only the session's own read is certain to cover its token.
+  if (known && level.floor === 'none') return known;
+  const cell = await readCurrent();
   const quorum = majority(key.replicationFactor);
-  const readFrom = async (from: Plan) => (await read(deps, key, from)).cell;
-  if (plan.need < quorum) {
-    const cell = await readFrom({ ...plan, writeBack: false });
-    if (key.convergence.reflects(cell, change.seen.context)) return cell;
-  }
-  return readFrom(joinedOn(plan, quorum));
+  const mayLackExpiry =
+    change.keepExpiry && plan.need < quorum && !key.convergence.reflects(cell, change.seen.context);
+  if (!mayLackExpiry) return cell;
+  return key.convergence.join(cell, (await read(deps, key, joinedOn(plan, quorum))).cell);
 }
 
 /** The state at one replica; undefined if none responds. */

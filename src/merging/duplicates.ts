@@ -1,6 +1,8 @@
+import type { Sibling } from '../causality/cell.ts';
 import { compareDots, dotName, type Dot } from '../causality/dot.ts';
-import type { Outcomes } from '../causality/outcomes.ts';
+import type { OutcomeRecord, Outcomes } from '../causality/outcomes.ts';
 import { covers } from '../causality/version-vector.ts';
+import { partsOfRetryable } from '../causality/write-id.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { elementsOf } from './json-tree.ts';
 import { nodesOf, viewOf, type Node } from './view.ts';
@@ -31,13 +33,40 @@ export function withoutUndoneAttempts(
   }));
 }
 
+/** Whether the write of this version has another attempt. */
+export function isDuplicate(version: Sibling, outcomes: Outcomes | undefined): boolean {
+  return attemptsOfVersion(version, outcomes).length > 1;
+}
+
+/** Whether one of the other versions follows an attempt of this version's write. */
+export function isFollowed(
+  version: Sibling,
+  versions: readonly Sibling[],
+  outcomes: Outcomes | undefined,
+): boolean {
+  const attempts = attemptsOfVersion(version, outcomes);
+  return versions.some(
+    ({ writeId, past }) =>
+      writeId !== version.writeId && past && attempts.some((dot) => covers(past, dot)),
+  );
+}
+
+function attemptsOfVersion({ writeId }: Sibling, outcomes: Outcomes | undefined): readonly Dot[] {
+  return editsOf(outcomes?.get(partsOfRetryable(writeId).id));
+}
+
+/** The attempts of a change; none if its idempotency key was also used for another one. */
+function editsOf(record: OutcomeRecord | undefined): readonly Dot[] {
+  if (!record?.edited || record.disputed) return [];
+  return record.edited.map(([actor, counter]) => ({ actor, counter }));
+}
+
 /** All attempts of each write that has several, by the name of each attempt's dot. */
 function duplicateAttempts(outcomes: Outcomes): ReadonlyMap<string, readonly Dot[]> {
   const attempts = new Map<string, readonly Dot[]>();
-  for (const { edited = [], disputed } of outcomes.values()) {
-    if (edited.length < 2 || disputed) continue;
-    const dots = edited.map(([actor, counter]) => ({ actor, counter }));
-    for (const dot of dots) attempts.set(dotName(dot), dots);
+  for (const record of outcomes.values()) {
+    const dots = editsOf(record);
+    if (dots.length > 1) for (const dot of dots) attempts.set(dotName(dot), dots);
   }
   return attempts;
 }
@@ -53,7 +82,7 @@ function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
     case 'element':
       return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
     case 'leaf':
-      return !node || (node.base !== undefined && compareDots(node.base.dot, attempt) > 0);
+      return !node || startedAfter(node, attempt);
     case 'order':
       return (
         node?.kind !== 'list' ||
@@ -64,4 +93,11 @@ function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
     case 'gone':
       return false;
   }
+}
+
+/** Whether the value at a path was set after `attempt`, or is a counter that started from nothing after it. */
+function startedAfter({ base, kind, parts }: Node, attempt: Dot): boolean {
+  if (base) return compareDots(base.dot, attempt) > 0;
+  const startOf = (part: Part): number => (part.kind === 'total' ? part.from : part.dot.counter);
+  return kind === 'number' && parts.every((part) => startOf(part) > attempt.counter);
 }

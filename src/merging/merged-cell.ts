@@ -1,7 +1,8 @@
-import { isTombstone, shown, type Cell, type Sibling } from '../causality/cell.ts';
+import { shown, type Cell, type Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
 import { emptyDocument, joinDocuments, type MergingDocument } from './document.ts';
 import { withoutUndoneAttempts } from './duplicates.ts';
+import { hasEnded, lifetimeOf } from './lifetime.ts';
 import { inOrderOf } from './member-order.ts';
 import { documentIn, hasInexactLists } from './stored-document.ts';
 import { textOf, viewOf, type Node } from './view.ts';
@@ -23,7 +24,14 @@ export function documentOf(
   { outcomes }: Pick<Cell, 'outcomes'> = {},
 ): MergingDocument {
   const documents = withoutUndoneAttempts(versions.map(documentIn), outcomes);
-  return documents.reduce(joinDocuments, emptyDocument);
+  const joined = documents.reduce(joinDocuments, emptyDocument);
+  const { restartedAtUs } = lifetimeOf(versions, outcomes);
+  if (restartedAtUs === 0) return joined;
+  // A reset stays: the totals that it took off may still arrive.
+  const parts = joined.parts.filter(
+    ({ kind, dot }) => kind === 'taken' || dot.counter >= restartedAtUs,
+  );
+  return { ...joined, parts };
 }
 
 /**
@@ -33,14 +41,16 @@ export function documentOf(
 export function mergedVersions(cell: Cell, nowMs: number): readonly Sibling[] {
   const versions = versionsOf(cell);
   const [newest, another] = versions;
-  if (!newest || versions.every((version) => isTombstone(version, nowMs))) return [];
+  const lifetime = lifetimeOf(versions, cell.outcomes);
+  if (!newest || hasEnded(versions, lifetime, nowMs)) return [];
   if (!another && !newest.parts?.hasLost && !hasInexactLists(newest)) return versions;
   const { parts } = documentOf(versions, cell);
   const { root, lost } = viewOf(parts);
   if (!root) return [];
   const value = orderedText(root, versions);
   const { dot, writeId, writtenAtUs } = newest;
-  const merged: Sibling = { dot, writeId, writtenAtUs, value, ...lastingUntil(versions) };
+  const { expiresAtMs } = lifetime;
+  const merged: Sibling = { dot, writeId, writtenAtUs, value, ...(expiresAtMs && { expiresAtMs }) };
   const others = lost
     .slice(0, othersMax)
     .map((dot) => versionWith(merged, dot, { parts, versions }));
@@ -87,11 +97,4 @@ function orderedText(root: Node, versions: readonly Sibling[]): string {
     textOf(root),
     versions.map(({ value }) => value),
   );
-}
-
-/** A document lives as long as the longest-lived of its concurrent versions. */
-export function lastingUntil(versions: readonly Sibling[]): { readonly expiresAtMs?: number } {
-  const live = versions.filter(({ value }) => value !== null);
-  const ends = live.flatMap(({ expiresAtMs }) => expiresAtMs ?? []);
-  return live.length > 0 && ends.length === live.length ? { expiresAtMs: Math.max(...ends) } : {};
 }

@@ -109,6 +109,23 @@ describe('a change of a document whose first attempt is on a replica that was cu
     expect((await key.get('ALL')).values).toEqual([{ ...expected, n: 4 }]);
   });
 
+  test('a removed number does not return under a new counter', async () => {
+    const key = await open('MERGE');
+    await key.strandAndRetry(() => key.put({ n: 500 }, once));
+    await key.bench.run(key.remove());
+    await key.bench.run(key.edit('increment', '/n', 1));
+    await key.reconnect();
+    expect((await key.get('ALL')).values).toEqual([{ n: 1 }]);
+  });
+
+  test('an expired document stays expired', async () => {
+    const key = await open('MERGE');
+    await key.strandAndRetry(() => key.put({ a: 1 }, once));
+    await key.bench.run(key.put({ b: 2 }, { overwrite: true, ttlSeconds: 2 }));
+    await key.reconnect();
+    expect((await key.get('ALL')).values).toEqual([]);
+  });
+
   test('a deleted document stays deleted', async () => {
     const key = await open('MERGE');
     await key.strandAndRetry(() => key.put({ card: 'old' }, once));

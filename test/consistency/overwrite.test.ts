@@ -12,11 +12,26 @@ async function open(settings) {
     const { live } = result.entry;
     const values = live.map(({ value }) => JSON.parse(value));
     const context = store.contextOf(result.entry);
-    return { ...result, values, context, expiresAtMs: live[0]?.expiresAtMs };
+    return {
+      ...result,
+      session: result.session,
+      values,
+      context,
+      expiresAtMs: live[0]?.expiresAtMs,
+    };
   };
+  const holders = bench.holders(keyspace, at.key);
   return {
     bench,
-    holders: bench.holders(keyspace, at.key),
+    holders,
+    /** Runs a write while the first replica is down, and waits 5 seconds for the replica to be used again. */
+    async missedByFirst(write) {
+      holders[0].all('down');
+      const result = await write();
+      holders[0].all(undefined);
+      await bench.clock.advance(5_000);
+      return result;
+    },
     get: (level) => run(store.get(me, at, { level })),
     put: (value, options, level) =>
       run(store.put(me, { ...at, value: JSON.stringify(value), ...options }, { level })),
@@ -78,11 +93,8 @@ test('a second plain put still leaves a conflict, and overwrite resolves it', as
 test.each(['SIBLINGS', 'MERGE'])(
   '%s: overwrite and keepExpiry see a version that the first replica missed',
   async (conflicts) => {
-    const { bench, holders, put, get } = await open({ conflicts });
-    holders[0].all('down');
-    const { expiresAtMs } = await put({ old: 1 }, { ttlSeconds: 100 });
-    holders[0].all(undefined);
-    await bench.clock.advance(5_000);
+    const { missedByFirst, put, get } = await open({ conflicts });
+    const { expiresAtMs } = await missedByFirst(() => put({ old: 1 }, { ttlSeconds: 100 }));
     await put({ new: 1 }, { overwrite: true, keepExpiry: true });
     expect(await get('ALL')).toMatchObject({ values: [{ new: 1 }], expiresAtMs });
   },
@@ -100,6 +112,43 @@ test.each(['QUORUM', 'LINEARIZABLE'])(
     expect(counts).toEqual([1, 2, 3, 1, 2]);
   },
 );
+
+test.each(['READ_YOUR_WRITES', 'SESSION', 'CAUSAL'])(
+  'keepExpiry at %s sees what the session wrote',
+  async (level) => {
+    const { bench, missedByFirst, put, get } = await open({});
+    const { session, expiresAtMs } = await missedByFirst(() => put(1, { ttlSeconds: 100 }, level));
+    const second = { ...at, value: '2', overwrite: true, keepExpiry: true };
+    await bench.run(bench.store.put(me, second, { level, session }));
+    expect(await get('ALL')).toMatchObject({ values: [2], expiresAtMs });
+  },
+);
+
+describe('an increment on a replica that missed a write of the expiry', () => {
+  test('keeps that expiry', async () => {
+    const { missedByFirst, put, increment, get } = await open({ conflicts: 'MERGE' });
+    const { expiresAtMs } = await missedByFirst(() => put({ a: 1 }, { ttlSeconds: 100 }));
+    await increment('/n');
+    expect(await get('ALL')).toMatchObject({ values: [{ a: 1, n: 1 }], expiresAtMs });
+  });
+
+  test('starts a new document if that expiry has passed', async () => {
+    const { missedByFirst, put, increment, get } = await open({ conflicts: 'MERGE' });
+    await put({ a: 1 });
+    await missedByFirst(() => put({ b: 1 }, { ttlSeconds: 2 }));
+    await increment('/n');
+    expect((await get('ALL')).values).toEqual([{ n: 1 }]);
+    expect((await increment('/n')).values).toEqual([{ n: 2 }]);
+  });
+
+  test('does not empty a document whose expiry was extended', async () => {
+    const { missedByFirst, put, increment, get } = await open({ conflicts: 'MERGE' });
+    await put({ a: 1 }, { ttlSeconds: 2 });
+    await missedByFirst(() => put({ b: 1 }, { ttlSeconds: 100 }));
+    await increment('/n');
+    expect((await get('ALL')).values).toEqual([{ a: 1, b: 1, n: 1 }]);
+  });
+});
 
 test('compareAndSet takes keepExpiry', async () => {
   const { put, cas } = await open({});
@@ -158,6 +207,24 @@ describe('with strictContext', () => {
     const options = { context: (await put(1)).context, idempotencyKey: 'once' };
     await put(2, options);
     expect((await put(2, options)).values).toEqual([2]);
+  });
+
+  test('a first attempt does not appear after its retry has failed with CONFLICT', async () => {
+    const { bench, holders, put, get } = await open({ strictContext: true });
+    const { context } = await put('first', {}, 'LINEARIZABLE');
+    const attempt = () => refusal(put('mine', { context, idempotencyKey: 'once' }, 'LINEARIZABLE'));
+    const setFates = async (...fates) => {
+      holders.forEach((replica, n) => replica.all(fates[n]));
+      await bench.clock.advance(5_000);
+    };
+    await setFates();
+    for (const replica of holders.slice(1)) replica.only('swap', 'refuse');
+    expect((await attempt()).code).toBe('WRITE_UNCERTAIN');
+    await setFates('down');
+    await put('other');
+    expect(await attempt()).toMatchObject(conflict);
+    await setFates(undefined, undefined, 'down');
+    expect((await get('LINEARIZABLE')).values).not.toContain('mine');
   });
 
   test('deleteMany deletes a key that changes while it runs', async () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { sealWriteId } from '../../src/consistency/opaque.ts';
 import { sealWriteIds } from '../../src/consistency/sealed-write-ids.ts';
 import { Bench, me, refusal } from '../support/bench.ts';
 
@@ -61,6 +62,49 @@ describe.each(['SIBLINGS', 'MERGE', 'LAST_WRITE_WINS'])(
       await key.reach(1, 2);
       expect(await key.resolve(writeId)).toBe('SUPERSEDED');
     });
+  },
+);
+
+test('the id of an earlier release, which may be that of a success, is not fenced while a replica is down', async () => {
+  const key = await open({});
+  await key.reach(0);
+  const written = await key.bench.run(
+    key.bench.store.put(me, { ...at, value: '1' }, { level: 'ONE' }),
+  );
+  const writeId = sealWriteId(key.bench.gateway.sealer, written.entry, written.writeId);
+  await key.reach(1, 2);
+  expect(await refusal(key.resolve(writeId))).toMatchObject(unknown);
+  await key.reach(0, 1, 2);
+  expect(await key.resolve(writeId)).toBe('APPLIED');
+});
+
+test.each(['SIBLINGS', 'MERGE', 'LAST_WRITE_WINS'])(
+  'an expired write is SUPERSEDED, %s',
+  async (conflicts) => {
+    const { bench, store, resolve } = await open({ conflicts });
+    const put = { ...at, value: '1', ttlSeconds: 2 };
+    const { writeId } = await bench.run(store.put(me, put, {}));
+    await bench.clock.advance(3_000);
+    expect(await resolve(writeId)).toBe('SUPERSEDED');
+  },
+);
+
+test.each(['SIBLINGS', 'MERGE'])(
+  'both ids of a retried write stay SUPERSEDED and usable, %s',
+  async (conflicts) => {
+    const key = await open({ conflicts });
+    const attempt = () =>
+      key.bench.run(key.store.put(me, { ...at, value: '1', idempotencyKey: 'once' }, {}));
+    for (const replica of key.holders.slice(1)) replica.only('swap', 'refuse');
+    const first = (await refusal(attempt())).details.writeId;
+    await key.reach(1, 2);
+    const { writeId } = await attempt();
+    await key.put('2');
+    expect(await key.resolve(first)).toBe('SUPERSEDED');
+    await key.reach(0, 1, 2);
+    expect(await key.resolve(writeId)).toBe('SUPERSEDED');
+    const awaited = key.store.awaitReplication(me, { ...at, writeId, level: 'ALL' }, {});
+    expect((await key.bench.run(awaited)).answered).toBe(3);
   },
 );
 

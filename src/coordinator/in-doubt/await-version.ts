@@ -1,7 +1,7 @@
 import { emptyCell, latestUs, visible, type Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import { PI } from '../../causality/dot.ts';
-import { isFenced } from '../../causality/outcomes.ts';
+import { wasNever } from '../../causality/outcomes.ts';
 import { badInput, type StoreError } from '../../errors.ts';
 import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
 import type { StoredCell } from '../../replica/replica.ts';
@@ -66,7 +66,7 @@ async function actorsOf(
 ): Promise<readonly string[]> {
   const { plan, doubt, found, cell } = what;
   const { writeId } = doubt;
-  if (isFenced(cell, writeId)) throw unknownWrite(writeId, 'it was settled as one that never was');
+  if (wasNever(cell, writeId)) throw unknownWrite(writeId, 'it was settled as one that never was');
   const live = visible(cell).filter(
     (one) => one.writeId === writeId || one.overtook?.includes(writeId),
   );

@@ -2,6 +2,7 @@ import { emptyCell, latestUs, visible, type Cell, type Sibling } from '../../cau
 import { PI, type Dot } from '../../causality/dot.ts';
 import { settlementOf } from '../../causality/outcomes.ts';
 import type { WriteName } from '../../causality/write-id.ts';
+import { isFollowed } from '../../merging/duplicates.ts';
 import type { LoggedWrites } from '../../replica/write-history.ts';
 import type { Deps } from '../deps.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
@@ -13,6 +14,7 @@ import {
   everyLog,
   settle,
   uncertain,
+  unlessExpired,
   type Doubt,
   type Resolution,
 } from './resolve.ts';
@@ -65,12 +67,12 @@ export function resolveAcknowledged(
 }
 
 /**
- * Resolves an uncertain change of a document that merges. The next write on its replica absorbs the change, and a
- * fence cannot take it out again. So it is fenced only when no replica has it and none can still take it.
+ * Resolves a write that is fenced only when no replica has it and none can still take it: a change of a document,
+ * which the next write on its replica absorbs beyond the reach of a fence, or a write that may have been acknowledged.
  *
  * Errors: those of `settle`; WRITE_UNCERTAIN while a replica that may have the write is unreachable.
  */
-export function resolveDocumentWrite(
+export function resolveWithAllReplicas(
   deps: Deps,
   key: PlacedKey,
   { plan, name }: Request,
@@ -91,7 +93,7 @@ export function resolveDocumentWrite(
   });
 }
 
-/** Why a document may contain a write that no majority shows; undefined if it cannot. */
+/** Why a replica may hold a write that no majority shows; undefined if it cannot. */
 function reasonToDoubt(key: PlacedKey, { dots, logs, unreachable }: Located): string | undefined {
   const unread = [...key.targets, ...key.fallbacks].filter(
     ({ replica }) =>
@@ -102,7 +104,7 @@ function reasonToDoubt(key: PlacedKey, { dots, logs, unreachable }: Located): st
     return 'a replica has taken it, but a majority does not hold it yet. Do not repeat it; ask again';
   if (unread.length === 0) return undefined;
   const names = unread.map(({ replica }) => replica.id).join(', ');
-  return `it may be merged into the document on ${names}, whose change log cannot be read that far back. Ask again when all replicas are reachable, or retry the write if it has an idempotencyKey`;
+  return `it may be on ${names}, whose change log cannot be read. Ask again when all replicas are reachable, or retry the write if it has an idempotencyKey`;
 }
 
 /** Brings what the reachable primaries hold to a majority, and looks for the write there and in the logs. */
@@ -121,8 +123,12 @@ async function locate(deps: Deps, key: PlacedKey, { plan, name }: Request): Prom
   const found = { cell, unreachable, dots: [], logs: [] };
   const { settlement } = settlementOf(cell, writeId) ?? {};
   if (settlement?.verdict) return { ...found, resolution: settlement.verdict };
-  if (visible(cell).some((one) => one.writeId === writeId))
-    return { ...found, resolution: 'APPLIED' };
+  const versions = visible(cell);
+  const version = versions.find((one) => one.writeId === writeId);
+  if (version) {
+    const isReplaced = isFollowed(version, versions, cell.outcomes);
+    return { ...found, resolution: isReplaced ? 'SUPERSEDED' : unlessExpired(deps, cell, writeId) };
+  }
   const dotsIn = (logs: readonly LoggedWrites[]): readonly Dot[] =>
     logs.flatMap(({ versions }) => versions.filter(isOfWrite).map(({ dot }) => dot));
   const isCovered = (logs: readonly LoggedWrites[]): boolean =>

@@ -53,7 +53,7 @@ async function settleOnce(
   for (;;) {
     const round = await run(deps, key, { plan, operation: judge(writeId) });
     const judgement = round.answer;
-    if (judgement.kind === 'applied') return 'APPLIED';
+    if (judgement.kind === 'applied') return unlessExpired(deps, round.cell, writeId);
     if (judgement.kind === 'superseded') return 'SUPERSEDED';
     if (judgement.kind === 'unsure' || judgement.kind === 'full')
       throw notSettled(key, doubt, judgement);
@@ -61,6 +61,12 @@ async function settleOnce(
     if (trace === 'again') continue;
     return conclude(deps, key, { plan, doubt, trace });
   }
+}
+
+/** The resolution of a write whose version a majority holds. */
+export function unlessExpired({ clock }: Deps, { siblings }: Cell, writeId: string): Resolution {
+  const { expiresAtMs = Infinity } = siblings.findLast((one) => one.writeId === writeId) ?? {};
+  return expiresAtMs <= clock.nowMs() ? 'SUPERSEDED' : 'APPLIED';
 }
 
 /** All primaries that can be reached, each behind whatever is just committing there. */

@@ -17,7 +17,14 @@ import type { Deps } from '../deps.ts';
 import { readFailure } from '../faults.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
 import { bringTo } from '../read/read-covering.ts';
-import { askAll, behindLocks, uncertain, type Doubt, type Resolution } from './resolve.ts';
+import {
+  askAll,
+  behindLocks,
+  uncertain,
+  unlessExpired,
+  type Doubt,
+  type Resolution,
+} from './resolve.ts';
 import { scatter } from '../scatter.ts';
 import { whereItLies } from '../where-it-lies.ts';
 
@@ -76,7 +83,9 @@ async function lookAndSettle(
   if (settlement?.verdict) return settlement.verdict;
   const [standing] = cell.siblings;
   if (standing?.writeId === writeId)
-    return (await holdsAfterwards(deps, key, { plan, cell, writeId })) ? 'APPLIED' : undefined;
+    return (await holdsAfterwards(deps, key, { plan, cell, writeId }))
+      ? unlessExpired(deps, cell, writeId)
+      : undefined;
   const closing = settlement ? cell : closed(cell, writeId, checkStamp(deps, name));
   const verdict = await agree(await verdictOf(deps, key, { plan, name, closing }));
   await bringTo(deps, key, { plan, cell: withVerdict(closing, writeId, verdict) });

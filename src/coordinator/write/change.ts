@@ -17,6 +17,8 @@ export interface MergingChange {
   readonly basis: Basis | undefined;
   /** A put replaces the whole document, including parts that its writer has not seen. */
   readonly isWhole?: boolean;
+  /** An expired document is emptied only after a majority has been read. */
+  readonly verifiesExpiry?: boolean;
   /** What a majority holds, where the replica that mints may not know enough. */
   readonly found?: Cell;
   readonly valueBytesMax: number;

@@ -1,5 +1,4 @@
 import {
-  isTombstone,
   join,
   ordinaryPart,
   pastOf,
@@ -17,8 +16,9 @@ import { badInput, StoreError } from '../../errors.ts';
 import type { EditBy } from '../../merging/desk.ts';
 import type { MergingDocument } from '../../merging/document.ts';
 import { edited, type Edit } from '../../merging/edit.ts';
+import { hasEnded, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
-import { documentOf, lastingUntil, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
+import { documentOf, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
 import { checkPathChars } from '../../merging/pointer.ts';
 import { withPut } from '../../merging/put.ts';
 import { versionOfDocument } from '../../merging/stored-document.ts';
@@ -51,7 +51,8 @@ export function documentOrError(
 ): Cell | Error {
   const { found } = change.merging;
   const all = found ? join(held, found) : held;
-  if (!knowsEnough(all, change)) return new KnowsTooLittle();
+  if (!knowsEnough(all, change) || mustVerifyExpiry(all, change, at.nowMs))
+    return new KnowsTooLittle();
   const seen = seenOf(all);
   const dot = { actor: at.actor, counter: nextCounter(all, seen, at) };
   const version = versionOrError(all, change, { dot, ...at });
@@ -83,6 +84,13 @@ function knowsEnough(all: Cell, { seen, merging }: DocumentChange): boolean {
   return (!isShown || isCertain === true) && includes(pastOf(all), seen.context);
 }
 
+/** A change empties a document that has expired. Another replica may know that its expiry was extended. */
+function mustVerifyExpiry(cell: Cell, { merging }: DocumentChange, nowMs: number): boolean {
+  if (!merging.verifiesExpiry || merging.found) return false;
+  const { expiresAtMs = Infinity } = lifetimeOf(versionsOf(cell), cell.outcomes);
+  return expiresAtMs <= nowMs;
+}
+
 /** The next version of a document, whichever way it gets written. Errors: BAD_USER_INPUT. */
 export function documentVersion(
   cell: Cell,
@@ -96,7 +104,8 @@ export function documentVersion(
     remembers: (id) => cell.outcomes?.has(id) === true,
   };
   const versions = versionsOf(cell);
-  const isOver = versions.every((version) => isTombstone(version, at.nowMs));
+  const lifetime = lifetimeOf(versions, cell.outcomes);
+  const isOver = hasEnded(versions, lifetime, at.nowMs);
   const document = documentOf(versions, cell);
   const before = isOver ? emptied(document, by) : document;
   // What has expired was removed by no writer: a whole value that comes back then is written whole.
@@ -110,18 +119,27 @@ export function documentVersion(
   if (next.value !== null) checkPathChars(after.parts.reduce((sum, { at }) => sum + at.length, 0));
   const previous = isOver ? null : memberOrderOf(versions, before);
   const text = next.value && inWrittenOrder(next.value, { previous, edits, value });
-  const { expiresAtMs } = !isOver && keepsExpiry(change) ? lastingUntil(versions) : change;
   const version = { ...versionOf({ ...change, expiresAtMs: undefined }, at), ...next, value: text };
-  return next.value === null || expiresAtMs === undefined ? version : { ...version, expiresAtMs };
+  return text === null
+    ? version
+    : { ...version, ...expiryAfter(change, isOver ? undefined : lifetime) };
 }
 
 function setAll(value: string): readonly Edit[] {
   return [{ kind: 'set', path: '', value }];
 }
 
-/** A partial update keeps the document's expiry unless it sets a new one. */
-function keepsExpiry({ keepExpiry, expiresAtMs, merging }: DocumentChange): boolean {
-  return keepExpiry ?? (merging.edits !== 'PUT' && expiresAtMs === undefined);
+/** The expiry of the next version. A partial update keeps the current one unless it sets another. */
+function expiryAfter(
+  { keepExpiry, expiresAtMs, merging }: DocumentChange,
+  current: Lifetime | undefined,
+): Pick<Sibling, 'expiresAtMs' | 'expirySetAtUs'> {
+  const isSilent = expiresAtMs === undefined && (keepExpiry ?? merging.edits !== 'PUT');
+  if (!isSilent && !(current && keepExpiry))
+    return expiresAtMs === undefined ? {} : { expiresAtMs };
+  const inherited = { expirySetAtUs: current?.setAtUs ?? 0 };
+  const end = current?.expiresAtMs;
+  return end === undefined ? inherited : { ...inherited, expiresAtMs: end };
 }
 
 /** One that has expired is gone, and what was counted in it, too. */

@@ -1,20 +1,15 @@
 import type { AssembledStore } from '../../../src/assembly/store.ts';
-import { emptyCell } from '../../../src/causality/cell.ts';
 import type { Store } from '../../../src/consistency/store.ts';
-import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import { ForgettingParts } from './documents.ts';
 import { altered } from './stores.ts';
 
-/** Gives `set` and `add` an empty context, which skips the read before them. */
-function withBlindUpdates({ store }: AssembledStore, world: World): Store {
+/** Makes `set` and `add` sloppy. With three replicas, that only skips the read before them. */
+function withBlindUpdates({ store }: AssembledStore): Store {
   return altered(store, {
     update(caller, request, options) {
-      const keyspace = world.keyspaces.find(({ name }) => name === request.keyspace)!;
-      const context = store.contextOf({ keyspace, key: request.key, cell: emptyCell, live: [] });
-      const isBlind = request.changes.every(({ kind }) => kind === 'set' || kind === 'add');
-      const changed = isBlind ? { ...request, context } : request;
-      return store.update(caller, changed, options);
+      const sloppy = request.changes.every(({ kind }) => kind === 'set' || kind === 'add');
+      return store.update(caller, { ...request, sloppy }, options);
     },
   });
 }
