@@ -68,12 +68,12 @@ export function usePresence<Who = unknown>(
       leave();
     };
   }, [writer]);
-  const { present, error, refetch } = useMembers<Who>(keyspace, prefix, own);
-  return { present, error: failure ?? error, refetch };
+  const { present, error, refetch } = useMembers(keyspace, prefix, own);
+  return { present: present as Present<Who>[], error: failure ?? error, refetch };
 }
 
-function useMembers<Who>(keyspace: string, prefix: string, own: string) {
-  const { entries, hasMore, loadMore, error, refetch } = useRange<Who>(keyspace, {
+function useMembers(keyspace: string, prefix: string, own: string) {
+  const { entries, hasMore, loadMore, error, refetch } = useRange(keyspace, {
     prefix,
     first: presentMost,
   });
@@ -82,7 +82,7 @@ function useMembers<Who>(keyspace: string, prefix: string, own: string) {
       entries
         .map(({ key, siblings }) => ({
           id: key.slice(prefix.length),
-          who: siblings[0]?.value as Who,
+          who: siblings[0]?.value,
           isMe: key === own,
         }))
         // The range also holds the members of rooms such as `room/sub`.
