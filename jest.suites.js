@@ -13,6 +13,8 @@ export const slowFiles = [
   'integration/soak-short',
   // Upgrades and browsers.
   'integration/upgrade',
+  'integration/databases-of-6282a67',
+  'integration/migrate',
   'integration/shop',
   'integration/apollo-session-browser',
   'integration/explorers',
@@ -31,6 +33,8 @@ export const slowFiles = [
   'integration/apollo-session-example',
   'docs/data-tools',
   'local-cluster/embedded',
+  'local-cluster/providers',
+  'runtime/heap',
   // Real servers that restart, lag or wait for real timeouts, leases and expiry.
   'integration/incarnations',
   'integration/topology',
@@ -48,7 +52,26 @@ export const slowFiles = [
   'integration/apollo-session',
   'integration/apollo-resume',
   'integration/session-bulk',
+  'integration/changes',
+  'integration/changes-faults',
+  'integration/two-gateways',
+  'integration/reaper',
+  'integration/bulk',
+  'integration/standby',
+  'integration/clocks',
+  'integration/tracing',
+  'integration/readmission',
+  'integration/held-locks',
+  'integration/read-only',
+  'integration/connection-parameters',
+  // Exhaustive sweeps and long runs under virtual time.
+  'gateway/unusual-arguments',
+  'client/model',
+  'laws/placement',
+  'topology/automatic-ranges',
+  'coordinator/turns',
+  'bench-imports',
 ];
 
 /** The longest files of `npm test`. They start first, in this order. */
-export const longFiles = ['simulation/simulation', 'gateway/unusual-arguments'];
+export const longFiles = ['simulation/simulation'];

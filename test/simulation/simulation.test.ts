@@ -13,9 +13,15 @@ import { shrink } from './shrink.ts';
 // More seeds: npm run simulate -- --all --runs 2000, and npm run simulate -- --controls
 const seeds = [runSeed, runSeed + 1];
 
-describe.each(scenarios.map(({ name, promise }) => ({ name, promise })))('$promise', ({ name }) => {
-  test(`holds in ${name}`, () => expectNoViolation(name, runSeed));
-});
+// The scenarios that move data are in long-runs.slow.test.ts.
+const withoutMoves = scenarios.filter(({ setting }) => setting?.founders === undefined);
+
+describe.each(withoutMoves.map(({ name, promise }) => ({ name, promise })))(
+  '$promise',
+  ({ name }) => {
+    test(`holds in ${name}`, () => expectNoViolation(name, runSeed));
+  },
+);
 
 // These cover consensus, leaders, hints, the change feed, lost disks and data moves.
 test.each(['leader', 'sloppy', 'changes', 'quorum-disks', 'linearizable-moving'])(

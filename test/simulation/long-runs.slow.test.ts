@@ -4,7 +4,10 @@ import { expectNoViolation } from './expect-no-violation.ts';
 import { scenarios } from './scenarios.ts';
 
 // Scenarios that move data take longer, so they run on one seed only.
+const withMoves = scenarios.filter(({ setting }) => setting?.founders !== undefined);
 const withoutMoves = scenarios.filter(({ setting }) => setting?.founders === undefined);
+
+test.each(withMoves)('$name holds', ({ name }) => expectNoViolation(name, runSeed));
 
 test.each(withoutMoves)('$name holds on a second seed', ({ name }) =>
   expectNoViolation(name, runSeed + 1),
