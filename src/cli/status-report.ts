@@ -6,7 +6,8 @@ import type { Clock } from '../runtime/clock.ts';
 import { topologyOf, type TopologyRecord } from '../topology/record.ts';
 import { parseRecord } from '../topology/record-codec.ts';
 import { askGateway, type GatewayAddress } from './graphql-client.ts';
-import { rangeFields, type RangeAnswer } from './topology-ranges.ts';
+import { rangeFields } from './topology-ranges.ts';
+import type { RangeAnswer } from './topology-text.ts';
 
 /** One line of `quorate status`; names are those of the API. Null: not known. */
 export interface StatusLine {
@@ -145,11 +146,9 @@ export async function reportOfReplicas(
       incarnation: isTold ? report.incarnation : '',
       ownedPartitions: owned.get(id) ?? 0,
       ...hintsFor(id, reports),
-      readLatencyP50Ms: isTold ? report.p50Ms : null,
-      readLatencyP99Ms: isTold ? report.p99Ms : null,
+      ...measurementsOf(report, isMember(id)),
       reason: hasLost ? 'it is empty, and its cluster is not' : (report?.reason ?? null),
       clockSkewMs: skews[index] ?? null,
-      holdsStrayKeys: isTold && !isMember(id) ? report.holdsKeys : null,
     };
   });
   const change = record?.change
@@ -163,6 +162,18 @@ export async function reportOfReplicas(
     clockSkewMs: null,
     ranges: [],
     change,
+  };
+}
+
+function measurementsOf(
+  report: ReplicaReport | undefined,
+  isMember: boolean,
+): Pick<StatusLine, 'readLatencyP50Ms' | 'readLatencyP99Ms' | 'holdsStrayKeys'> {
+  const reached = report?.state === 'DOWN' ? undefined : report;
+  return {
+    readLatencyP50Ms: reached?.p50Ms ?? null,
+    readLatencyP99Ms: reached?.p99Ms ?? null,
+    holdsStrayKeys: isMember ? null : (reached?.holdsKeys ?? null),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Ask } from './acts.ts';
-import type { RangeAnswer } from './topology-ranges.ts';
+import type { RangeAnswer } from './topology-text.ts';
 
 type Ranges = readonly RangeAnswer[];
 

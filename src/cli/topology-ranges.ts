@@ -2,18 +2,7 @@ import type { Act } from './acts.ts';
 import { UsageError, textOf, type GivenOptions } from './command-line.ts';
 import { table } from './table.ts';
 import { confirmRanges } from './topology-confirmations.ts';
-import { count, size } from './topology-text.ts';
-
-/** One range, as the API tells it. */
-export interface RangeAnswer {
-  readonly tenant: string;
-  readonly keyspace: string;
-  readonly from: string;
-  readonly replicas: readonly string[];
-  readonly movingTo: readonly string[];
-  readonly bytes: number | null;
-  readonly requestsPerSecond: number | null;
-}
+import { count, size, type RangeAnswer } from './topology-text.ts';
 
 export const rangeFields = 'tenant keyspace from replicas movingTo bytes requestsPerSecond';
 

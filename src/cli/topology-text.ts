@@ -43,6 +43,17 @@ export const planFields = `id epoch expiresAt keys keysMoving keysMovingIdeal by
 export const changeFields =
   'plan epoch stage paused cancelled members joining leaving lost partitionsMoving done minutesLeft keysCopied waitsFor gateway toldAt notes';
 
+/** One range, as the API tells it. */
+export interface RangeAnswer {
+  readonly tenant: string;
+  readonly keyspace: string;
+  readonly from: string;
+  readonly replicas: readonly string[];
+  readonly movingTo: readonly string[];
+  readonly bytes: number | null;
+  readonly requestsPerSecond: number | null;
+}
+
 /** What a plan would do, and how it is begun. */
 export function planText(plan: PlanAnswer): string {
   const right = (title: string) => ({ title, align: 'right' as const });
