@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { serverAudits } from 'graphql-http';
 import { send, type Edge, type Reply } from '../support/edge.ts';
@@ -84,7 +85,8 @@ test('a feed of documents that merge tells them merged, without a conflict, and 
     socket.send({ id: '1', type: 'subscribe', payload: { query, variables: { after } } });
     const told: Event[] = [];
     let isWritten = false;
-    while (JSON.stringify(told.at(-1)?.entry?.current.value) !== JSON.stringify(last)) {
+    // Members keep the order in which they were written, and concurrent writes may arrive in either.
+    while (!isDeepStrictEqual(told.at(-1)?.entry?.current.value, last)) {
       const { text } = await socket.next();
       told.push(
         (JSON.parse(text) as { payload: { data: { changes: Event } } }).payload.data.changes,
