@@ -154,12 +154,7 @@ function createRules(store: Store, sealer: Sealer) {
       if (!keyspace) return work(what);
       const writeId = openWriteId(sealer, { keyspace, key }, what.writeId);
       try {
-        return await work({
-          keyspace: name,
-          key,
-          writeId,
-          mayBeAcknowledged: !statesOutcome(writeId),
-        });
+        return await work({ ...what, writeId, mayBeAcknowledged: !statesOutcome(writeId) });
       } catch (error) {
         throw await sealedFailure(caller, what, error);
       }

@@ -100,7 +100,8 @@ describe('a change of a document whose first attempt is on a replica that was cu
     if (later) await key.bench.run(key.edit(...later));
     const write = async () => {
       key.skip(600 * minute);
-      for (const _ of [1, 2]) await key.bench.run(key.edit('increment', '/n', 1));
+      await key.bench.run(key.edit('increment', '/n', 1));
+      await key.bench.run(key.edit('increment', '/n', 1));
     };
     await write();
     await key.reconnect();
