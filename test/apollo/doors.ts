@@ -2,11 +2,11 @@ import { createServer as createHttpServer, request as httpRequest } from 'node:h
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
-/** The way from one gateway to one database; while it is held, nothing gets through it. */
+/** The way from one gateway to one database; while it is held, connections are refused. */
 export interface HeldDoor {
   readonly port: number;
   hold(): void;
-  /** Lets new connections through again; those that were held are cut. */
+  /** Lets new connections through again. */
   release(): void;
   close(): Promise<void>;
 }
@@ -16,14 +16,12 @@ export async function startDoor(to: { host: string; port: number }): Promise<Hel
   const pairs = new Set<readonly [Socket, Socket]>();
   let isHeld = false;
   const server = createServer((from) => {
+    if (isHeld) return void from.destroy();
     const onward = connect(to.port, to.host);
     const pair = [from, onward] as const;
     pairs.add(pair);
     for (const [one, other] of [pair, [onward, from] as const]) {
-      one.on('data', (chunk) => {
-        // Dropped and not kept: what would arrive late is not the lag that is meant here.
-        if (!isHeld) other.write(chunk);
-      });
+      one.on('data', (chunk) => other.write(chunk));
       one.on('error', () => undefined);
       one.on('close', () => {
         pairs.delete(pair);
@@ -39,11 +37,11 @@ export async function startDoor(to: { host: string; port: number }): Promise<Hel
   };
   return {
     port: await listening(server),
-    hold: () => void (isHeld = true),
-    release() {
-      isHeld = false;
+    hold() {
+      isHeld = true;
       cut();
     },
+    release: () => void (isHeld = false),
     async close() {
       cut();
       await new Promise((closed) => server.close(closed));

@@ -7,7 +7,7 @@ import { silentLog } from '../../src/runtime/log.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { addresses, send, type Edge } from '../support/edge.ts';
 import { eventually } from '../support/store.ts';
-import { startDoor, startRoundRobin, type HeldDoor, type RoundRobin } from './doors.ts';
+import { startDoor, startRoundRobin, type RoundRobin } from './doors.ts';
 
 /** A key that has been written everywhere, and what its next writer must pass to replace that. */
 export interface OldKey {
@@ -26,7 +26,8 @@ export interface LaggingReplica {
   /** It sees all three. */
   readonly reader: Edge;
   readonly balancer: RoundRobin;
-  readonly lag: Pick<HeldDoor, 'hold' | 'release'>;
+  /** `hold` resolves once the writer knows that the replica is down, so that no write is sent there and left uncertain. */
+  readonly lag: { hold(): Promise<void>; release(): void };
   /** Keys that a read at ONE asks the lagging replica for, with the value "old" on all replicas. */
   oldKeys(count: number): Promise<readonly OldKey[]>;
   close(): Promise<void>;
@@ -87,7 +88,13 @@ export async function startLaggingReplica(): Promise<LaggingReplica> {
     writer,
     reader,
     balancer,
-    lag: door,
+    lag: {
+      async hold() {
+        door.hold();
+        await eventually(() => seeDown(writer, lagging!.id));
+      },
+      release: () => door.release(),
+    },
     async oldKeys(count) {
       const old = await Promise.all(
         Array.from({ length: count }, () => writeOld(reader, keys.next().value)),
@@ -134,6 +141,12 @@ async function seeAskedFirst(
   const asked = get.receipt.replicas.filter(({ status }) => status !== 'NOT_ASKED');
   if (asked.length === 1 && asked[0]?.replica === replica) return;
   throw new Error(`the lagging replica is not asked first: ${text}`);
+}
+
+async function seeDown(gateway: Edge, id: string): Promise<void> {
+  const { data, text } = await send(gateway, '{ cluster { replicas { id state } } }');
+  const { state } = data.cluster.replicas.find((replica) => replica.id === id);
+  if (state !== 'DOWN') throw new Error(`the lagging replica is not down yet: ${text}`);
 }
 
 interface Outcome {

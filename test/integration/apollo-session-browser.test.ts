@@ -24,7 +24,7 @@ async function load(page: Page): Promise<void> {
 /** What a page that writes and reads back key after key finds at this level. */
 async function findings(level: string, options = '{}'): Promise<readonly unknown[]> {
   const keys = await world.oldKeys(rounds);
-  world.lag.hold();
+  await world.lag.hold();
   const edge = { ...world.writer, ...world.balancer };
   const { page, blocked, problems } = await openPage(browser, edge, { ownScripts: true });
   await load(page);
@@ -98,7 +98,7 @@ async function findings(level: string, options = '{}'): Promise<readonly unknown
     const stored = "program.openPage('/graphql', { storage: sessionStorage })";
     await seesLag(async () => {
       const [kept, lost] = await world.oldKeys(2);
-      world.lag.hold();
+      await world.lag.hold();
       expect(await writeAndReload(stored, kept)).toBe('new');
       const found = await writeAndReload("program.openPage('/graphql')", lost);
       expect(world.balancer.served.splice(0)).toEqual([0, 1, 0, 1]);

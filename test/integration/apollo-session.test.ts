@@ -21,7 +21,7 @@ describe('each request to the next gateway, and a replica that lags', () => {
 
   test('at SESSION, what was written is read back through the other gateway', async () => {
     const keys = await world.oldKeys(10);
-    world.lag.hold();
+    await world.lag.hold();
     const page = openPage(world.balancer.url);
     expect(await writeAndReadBack(page, keys, 'SESSION')).toEqual(all(10, 'new'));
     expect(world.balancer.served).toEqual(keys.flatMap(() => [0, 1]));
@@ -30,7 +30,7 @@ describe('each request to the next gateway, and a replica that lags', () => {
   test('at ONE it is the old value: the replica does lag', async () => {
     await seesLag(async () => {
       const keys = await world.oldKeys(10);
-      world.lag.hold();
+      await world.lag.hold();
       const found = await writeAndReadBack(openPage(world.balancer.url), keys, 'ONE');
       expect(world.balancer.served.splice(0)).toEqual(keys.flatMap(() => [0, 1]));
       return found;
@@ -40,14 +40,14 @@ describe('each request to the next gateway, and a replica that lags', () => {
   test('at SESSION without the link it is the old value: the link carries the session', async () => {
     await seesLag(async () => {
       const keys = await world.oldKeys(10);
-      world.lag.hold();
+      await world.lag.hold();
       return writeAndReadBack(openPage(world.balancer.url, 'bare'), keys, 'SESSION');
     });
   });
 
   test('with the session in the body it is the new one', async () => {
     const keys = await world.oldKeys(5);
-    world.lag.hold();
+    await world.lag.hold();
     const page = openPage(world.balancer.url, { carry: 'body' });
     expect(await writeAndReadBack(page, keys, 'SESSION')).toEqual(all(5, 'new'));
   });
@@ -57,13 +57,13 @@ describe('each request to the next gateway, and a replica that lags', () => {
     const page = openPage(world.balancer.url);
     for (const { key } of others) await page.read(key, 'SESSION');
     expect(page.session?.token.length).toBeGreaterThan(4_000);
-    world.lag.hold();
+    await world.lag.hold();
     expect(await writeAndReadBack(page, keys, 'SESSION')).toEqual(all(5, 'new'));
   });
 
   test('a page that was loaded again goes on with its session', async () => {
     const [old] = await world.oldKeys(1);
-    world.lag.hold();
+    await world.lag.hold();
     const items = new Map<string, string>();
     const storage = {
       getItem: (key: string) => items.get(key) ?? null,
@@ -87,7 +87,7 @@ describe('operations side by side', () => {
   /** Eight writes at once, then a read of each, one after the other. */
   async function writeAtOnce(page: Page): Promise<unknown[]> {
     const keys = await world.oldKeys(8);
-    world.lag.hold();
+    await world.lag.hold();
     await Promise.all(keys.map((old) => page.write(old)));
     const found: unknown[] = [];
     for (const { key } of keys) found.push(await page.read(key, 'SESSION'));
@@ -104,7 +104,7 @@ describe('operations side by side', () => {
 
   test('fields of one query leave one token that says what each of them saw', async () => {
     const keys = await world.oldKeys(3);
-    world.lag.hold();
+    await world.lag.hold();
     const page = openPage(apart());
     await Promise.all(keys.map((old) => page.write(old)));
     const fields = keys.map(
@@ -126,7 +126,7 @@ describe('over WebSocket', () => {
   /** Writes and reads back six keys, on another socket each time; half of the reads are at ONE. */
   async function findOnMovingSockets() {
     const keys = await world.oldKeys(6);
-    world.lag.hold();
+    await world.lag.hold();
     world.balancer.sockets.length = 0;
     const sockets = createClient({
       url: world.balancer.socketUrl,
@@ -169,7 +169,7 @@ describe('an event of a subscription', () => {
   /** Reads a key at SESSION, through the gateway that asks the lagging replica first, once its event was told. */
   async function readAfterEvent(selection: string): Promise<unknown> {
     const [old] = await world.oldKeys(1);
-    world.lag.hold();
+    await world.lag.hold();
     const sockets = createClient({ url: world.reader.socketUrl, webSocketImpl: WebSocket });
     const page = openPage(
       ApolloLink.split(
@@ -222,7 +222,7 @@ describe('the cache', () => {
     // Without the policy the stale read wins.
     await seesLag(async () => {
       const [kept, lost] = await world.oldKeys(2);
-      world.lag.hold();
+      await world.lag.hold();
       const page = openPage(byLevel());
       const bare = openPage(byLevel(), 'bare');
       for (const old of [kept!, lost!]) await page.write(old);
