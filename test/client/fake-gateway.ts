@@ -62,7 +62,7 @@ export function createFakeGateway() {
     const context = createRequestContext(services, {
       principal: { tenant, role: 'ADMIN' },
       transport: 'http',
-      preferences: { read: level, write: level },
+      preferences: typeof level === 'object' ? level : { read: level, write: level },
       variablesSource: () => wholeText(JSON.stringify(variables)),
     });
     if (!documents.has(query))

@@ -30,7 +30,7 @@ export function createFakeNetwork(gateway) {
   const sockets = new Set();
   const network = {
     isDown: false,
-    /** The `quorate-consistency` header that a proxy adds. */
+    /** The `quorate-consistency` header that a proxy adds: a level, or `{ read, write }`. */
     level: undefined,
     socketDelayMs: 5,
     /** Decides the fate of a request: `status`, `requestMs`, `responseMs`, `isLost`. */

@@ -87,8 +87,8 @@ export const entriesQuery: TypedDocumentNode<
 
 export interface KeyspaceSettings {
   readonly conflicts: 'SIBLINGS' | 'LAST_WRITE_WINS' | 'MERGE';
-  readonly strictContext: boolean;
-  readonly defaultReadLevel: Level;
+  /** Missing from a gateway of the previous release. */
+  readonly strictContext?: boolean;
   readonly defaultWriteLevel: Level;
 }
 
@@ -100,7 +100,6 @@ export const keyspaceQuery: TypedDocumentNode<
     keyspace(name: $keyspace) {
       conflicts
       strictContext
-      defaultReadLevel
       defaultWriteLevel
     }
   }

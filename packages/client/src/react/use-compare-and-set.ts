@@ -1,8 +1,7 @@
 import type { ErrorLike } from '@apollo/client';
 import { useMemo } from 'react';
-import { randomId } from '../random-id.ts';
+import { writeDirectly } from '../store/direct-write.ts';
 import { sameJson } from '../store/json.ts';
-import { mutations } from '../store/mutations.ts';
 import type { WriteOptions } from '../store/pending-write.ts';
 import { expiryOf } from '../store/plan-write.ts';
 import { useStateOf, type Done } from './use-outcome.ts';
@@ -45,23 +44,11 @@ export function useCompareAndSet<Value = unknown>(keyspace: string, key: string)
       const seen =
         written && latest && sameJson(latest.value, written.value) ? latest : rendered.view.basis;
       const expect = seen?.exists ? { context: seen.context } : { absent: true };
-      const variables = {
-        keyspace,
-        key,
-        expect,
-        value,
-        ...expiryOf(options),
-        idempotencyKey: randomId(),
-      };
+      const variables = { expect, value, ...expiryOf(options) };
       const outcome = { applied: false };
       const isDone = await settle(async () => {
-        const startedAt = store.keys.tick();
-        const { written: response } = await store.transport.request(
-          mutations.compareAndSet,
-          variables,
-        );
-        if (!store.keys.hasGapSince(keyspace, startedAt))
-          store.keys.accept(keyspace, response.entry, startedAt);
+        const request = { mutation: 'compareAndSet', variables } as const;
+        const response = await writeDirectly(store, { keyspace, key }, request);
         outcome.applied = response.applied === true;
         written = outcome.applied ? { value } : undefined;
       });

@@ -1,7 +1,8 @@
 import type { ErrorLike } from '@apollo/client';
-import { useEffect, useMemo } from 'react';
+import { useEffect, useMemo, useState } from 'react';
+import { afterPause } from '../network.ts';
 import { randomId } from '../random-id.ts';
-import { mutations } from '../store/mutations.ts';
+import { writeDirectly } from '../store/direct-write.ts';
 import type { UserStore } from '../store/user-store.ts';
 import { lineOf } from '../store/write-queue.ts';
 import type { Place } from './documents.ts';
@@ -23,6 +24,8 @@ export interface Present<Who> {
 }
 
 const presentMost = 500;
+const firstRetryMs = 1_000;
+const maxRetryMs = 15_000;
 
 /**
  * Who is in a room at present, this page included. Each page has a key of its own, `room/…`, which expires
@@ -39,7 +42,8 @@ export function usePresence<Who = unknown>(
   readonly refetch: () => Done;
 } {
   const store = useStore();
-  const id = useMemo(randomId, [store]);
+  // A user who has left can no longer delete the key. The page keeps its id, so that the next user replaces it.
+  const [id] = useState(randomId);
   const prefix = `${room}/`;
   const own = prefix + id;
   const writer = useMemo(
@@ -48,17 +52,14 @@ export function usePresence<Who = unknown>(
   );
   const [failure, settle] = useOutcome(writer);
   const text = JSON.stringify(me);
-  useEffect(() => {
-    const announce = (): void =>
-      void settle(() => writer.announce(JSON.parse(text), holdingSeconds(ttlSeconds)));
-    announce();
-    const timer = setInterval(announce, (ttlSeconds * 1000) / 3);
-    const ignore = onTurned(announce);
-    return () => {
-      clearInterval(timer);
-      ignore();
-    };
-  }, [writer, text, ttlSeconds, settle]);
+  useEffect(
+    () =>
+      heartbeat(
+        () => settle(() => writer.announce(JSON.parse(text), holdingSeconds(ttlSeconds))),
+        (ttlSeconds * 1000) / 3,
+      ),
+    [writer, text, ttlSeconds, settle],
+  );
   useEffect(() => {
     // Where it fails, the key expires.
     const leave = (): void => void writer.leave().catch(() => undefined);
@@ -70,6 +71,29 @@ export function usePresence<Who = unknown>(
   }, [writer]);
   const { present, error, refetch } = useMembers(keyspace, prefix, own);
   return { present: present as Present<Who>[], error: failure ?? error, refetch };
+}
+
+/** Announces now, at every interval, and with backoff after a failure. Returns a function that stops it. */
+function heartbeat(announce: () => Done, intervalMs: number): () => void {
+  let cancelRetry = (): void => undefined;
+  let beats = 0;
+  const beat = (pauseMs = firstRetryMs): void => {
+    cancelRetry();
+    const current = ++beats;
+    void announce().then((isDone) => {
+      if (isDone || current !== beats) return;
+      cancelRetry = afterPause(pauseMs, () => beat(Math.min(maxRetryMs, pauseMs * 2)));
+    });
+  };
+  beat();
+  const timer = setInterval(() => beat(), intervalMs);
+  const ignore = onTurned(() => beat());
+  return () => {
+    beats++;
+    cancelRetry();
+    clearInterval(timer);
+    ignore();
+  };
 }
 
 function useMembers(keyspace: string, prefix: string, own: string) {
@@ -97,16 +121,12 @@ function useMembers(keyspace: string, prefix: string, own: string) {
   return { present, error, refetch };
 }
 
-/** Writes the key of this page, which nobody else writes. A failed write is not queued: the next heartbeat follows. */
-function presenceWriter({ outbox, transport, keys }: UserStore, place: Place) {
-  const send = (mutation: 'put' | 'delete', args: object, context?: object): Promise<void> =>
-    outbox.inTurn(lineOf(place), async () => {
-      const variables = { ...place, ...args, idempotencyKey: randomId() };
-      const startedAt = keys.tick();
-      const { written } = await transport.request(mutations[mutation], variables, context);
-      if (!keys.hasGapSince(place.keyspace, startedAt))
-        keys.accept(place.keyspace, written.entry, startedAt);
-    });
+/** Writes the key of this page, which nobody else writes. A failed write is not queued: `heartbeat` sends a new one. */
+function presenceWriter(store: UserStore, place: Place) {
+  const send = (mutation: 'put' | 'delete', variables: Record<string, unknown>, context?: object) =>
+    store.outbox.inTurn(lineOf(place), () =>
+      writeDirectly(store, place, { mutation, variables }, context),
+    );
   return {
     announce: (value: unknown, ttlSeconds: number) =>
       send('put', { value, ttlSeconds, overwrite: true }),

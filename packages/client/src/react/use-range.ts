@@ -39,9 +39,10 @@ export function useRange<Value = unknown>(
 ): LiveRange<Value> {
   const args = JSON.stringify({
     keyspace,
-    prefix,
-    from,
-    to,
+    // JavaScript callers also pass null for a missing bound.
+    prefix: prefix ?? undefined,
+    from: from ?? undefined,
+    to: to ?? undefined,
     reverse,
     pageSize: first,
     consistency,

@@ -1,16 +1,16 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { keyspaceQuery, levelQuery, type Level, type Place } from '../react/documents.ts';
+import { isFromOlderGateway, olderDocument } from './older-gateway.ts';
 import type { Transport } from './transport.ts';
 
 /** The settings of a keyspace that decide how a hook writes to it. */
 export interface WriteRules {
   readonly merges: boolean;
   readonly isStrict: boolean;
-  /** The keyspace's default for writes. */
-  readonly defaultLevel: Level | undefined;
   /**
-   * The level of a write that names none, if it is certain. Writes name it, so that a keyspace that has changed to LEADER
-   * refuses them instead of raising their level and overwriting unseen versions.
+   * The level of a write that names none. Only a write's receipt reveals it, because a header can set it apart from the
+   * level of reads. Later writes name it, so that a keyspace that has changed to LEADER refuses them instead of raising
+   * their level and overwriting unseen versions.
    */
   readonly level: Level | undefined;
 }
@@ -21,27 +21,43 @@ const maxAgeMs = 60_000;
 export class KeyspaceRules {
   readonly #transport: Transport;
   readonly #known = new Map<string, { rules: Promise<WriteRules>; readAt: number }>();
+  readonly #writeLevels = new Map<string, Level>();
 
   constructor(transport: Transport) {
     this.#transport = transport;
   }
 
-  of({ keyspace, key }: Place): Promise<WriteRules> {
-    const known = this.#known.get(keyspace);
-    if (known && Date.now() - known.readAt < maxAgeMs) return known.rules;
-    const rules = this.#read({ keyspace, key });
-    this.#known.set(keyspace, { rules, readAt: Date.now() });
-    rules.catch(() => this.forget(keyspace));
-    return rules;
+  async of(place: Place): Promise<WriteRules> {
+    const rules = await this.#cached(place);
+    return { ...rules, level: rules.level ?? this.#writeLevels.get(place.keyspace) };
+  }
+
+  /** Records the level at which the gateway served a write that named none. */
+  noteWriteLevel(keyspace: string, level: Level): void {
+    this.#writeLevels.set(keyspace, level);
   }
 
   forget(keyspace: string): void {
     this.#known.delete(keyspace);
+    this.#writeLevels.delete(keyspace);
+  }
+
+  #cached({ keyspace, key }: Place): Promise<WriteRules> {
+    const known = this.#known.get(keyspace);
+    if (known && Date.now() - known.readAt < maxAgeMs) return known.rules;
+    const rules = this.#read({ keyspace, key });
+    this.#known.set(keyspace, { rules, readAt: Date.now() });
+    rules.catch(() => this.#known.delete(keyspace));
+    return rules;
   }
 
   async #read(place: Place): Promise<WriteRules> {
+    const variables = { keyspace: place.keyspace };
     const [{ keyspace: settings }, served] = await Promise.all([
-      this.#transport.request(keyspaceQuery, { keyspace: place.keyspace }),
+      this.#transport.request(keyspaceQuery, variables).catch((error: unknown) => {
+        if (!isFromOlderGateway(error)) throw error;
+        return this.#transport.request(olderDocument(keyspaceQuery), variables);
+      }),
       this.#transport.request(levelQuery, place).then(
         ({ get }) => get.receipt.level ?? undefined,
         (error: unknown) => {
@@ -57,15 +73,17 @@ export class KeyspaceRules {
         errors: [{ message, extensions: { code: 'KEYSPACE_NOT_FOUND' } }],
       });
     }
-    const { conflicts, strictContext, defaultReadLevel, defaultWriteLevel } = settings;
-    // A read at the default level does not show whether a header asked for that level.
-    const isCertain =
-      served !== defaultReadLevel || served === defaultWriteLevel || served === 'LINEARIZABLE';
+    const { conflicts, strictContext = false, defaultWriteLevel } = settings;
+    const mayBeLinearizable = [
+      served,
+      defaultWriteLevel,
+      this.#writeLevels.get(place.keyspace),
+    ].includes('LINEARIZABLE');
+    if (!mayBeLinearizable) this.#writeLevels.delete(place.keyspace);
     return {
       merges: conflicts === 'MERGE',
       isStrict: strictContext,
-      defaultLevel: defaultWriteLevel,
-      level: isCertain ? served : undefined,
+      level: mayBeLinearizable ? 'LINEARIZABLE' : undefined,
     };
   }
 }

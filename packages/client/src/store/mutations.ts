@@ -1,11 +1,16 @@
 import { gql, type TypedDocumentNode } from '@apollo/client';
-import { entryFields, type EntryNode } from '../react/documents.ts';
+import { entryFields, type EntryNode, type Level } from '../react/documents.ts';
+import { olderDocument, usesNewArguments } from './older-gateway.ts';
 
 export type MutationName = 'put' | 'delete' | 'update' | 'increment' | 'compareAndSet';
 
-/** The response to any write. Only `compareAndSet` has `applied`. */
+/** The response to any write. Only `compareAndSet` has `applied`; only `put` and `delete` have `receipt`. */
 export interface Written {
-  readonly written: { readonly entry: EntryNode; readonly applied?: boolean };
+  readonly written: {
+    readonly entry: EntryNode;
+    readonly applied?: boolean;
+    readonly receipt?: { readonly level: Level | null };
+  };
 }
 
 /** A mutation with all its arguments. Every retry sends exactly this. */
@@ -45,6 +50,9 @@ export const mutations: Record<
         entry {
           ...QuorateEntry
         }
+        receipt {
+          level
+        }
       }
     }
     ${entryFields}
@@ -66,6 +74,9 @@ export const mutations: Record<
       ) {
         entry {
           ...QuorateEntry
+        }
+        receipt {
+          level
         }
       }
     }
@@ -153,3 +164,11 @@ export const mutations: Record<
     ${entryFields}
   `,
 };
+
+/** Returns the document of a request. One that needs no new argument is also valid at a gateway of the previous release. */
+export function documentOf({
+  mutation,
+  variables,
+}: WriteRequest): (typeof mutations)[MutationName] {
+  return usesNewArguments(variables) ? mutations[mutation] : olderDocument(mutations[mutation]);
+}

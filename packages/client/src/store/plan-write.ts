@@ -62,7 +62,7 @@ export function planWrite(
 }
 
 function levelIsLinearizable({ options }: PendingWrite, rules: WriteRules): boolean {
-  return (options.consistency ?? rules.level ?? rules.defaultLevel) === 'LINEARIZABLE';
+  return (options.consistency ?? rules.level) === 'LINEARIZABLE';
 }
 
 /** A LINEARIZABLE put may replace everything. Only a strict MERGE keyspace does better than compare-and-set. */

@@ -1,3 +1,4 @@
+import { hasCode } from '../errors.ts';
 import {
   rangeQuery,
   type Level,
@@ -58,7 +59,8 @@ export class RangeWatcher extends Watcher {
     if (this.#snapshot) return this.#snapshot;
     const entries = this.isHidden ? [] : this.#shown().map((state) => this.#entryOf(state));
     const isLoaded = this.#edge !== undefined && !this.isHidden;
-    const hasMore = isLoaded && this.#edge?.cursor !== undefined;
+    const isDropped = hasCode(this.error, 'KEYSPACE_NOT_FOUND');
+    const hasMore = isLoaded && !isDropped && this.#edge?.cursor !== undefined;
     return (this.#snapshot = { entries, hasMore, isLoaded, error: this.error });
   };
 

@@ -6,6 +6,7 @@ import {
   type TypedDocumentNode,
 } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { isMutationOperation } from '@apollo/client/utilities';
 import { asError } from '../errors.ts';
 import type { User } from '../identity.ts';
 
@@ -47,10 +48,17 @@ export class Transport {
     context: object = {},
   ): Observable<ApolloLink.Result> {
     const client = this.#client;
+    const { mutate, watchQuery } = client.defaultOptions;
+    const defaults = isMutationOperation(document) ? mutate : watchQuery;
     const request = {
       query: client.documentTransform.transformDocument(document),
       variables: variables as OperationVariables,
-      context: { ...client.defaultContext, ...context, quorateUser: this.#user },
+      context: {
+        ...client.defaultContext,
+        ...defaults?.context,
+        ...context,
+        quorateUser: this.#user,
+      },
     };
     return ApolloLink.execute(client.link, request, { client });
   }

@@ -36,6 +36,8 @@ export class UserStore implements WatcherHost {
   readonly #rules: KeyspaceRules;
   readonly #watchers = new Map<string, Watcher>();
   readonly #running = new Set<Watcher>();
+  /** The watchers that were running when the user left. */
+  readonly #suspended = new Set<Watcher>();
   #refetchSignal: { unsubscribe(): void } | undefined;
   #sweepAtSize = maxUnused;
   #isSweepPlanned = false;
@@ -110,12 +112,17 @@ export class UserStore implements WatcherHost {
     this.writes.restore();
     this.writes.resume();
     for (const watcher of [...this.#running]) watcher.retryNow();
+    for (const watcher of this.#suspended) watcher.revive();
+    this.#suspended.clear();
   }
 
   /** Drops all data after the user has left, except for pending writes. */
   suspend(): void {
     this.keys.hideOptimistic();
-    for (const watcher of [...this.#running]) watcher.stop();
+    for (const watcher of [...this.#running]) {
+      this.#suspended.add(watcher);
+      watcher.stop();
+    }
     this.#watchers.clear();
     this.keys.evict(() => true);
   }

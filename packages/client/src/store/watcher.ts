@@ -100,6 +100,13 @@ export abstract class Watcher {
     if (this.#feedError) this.#follow();
   }
 
+  /** Runs again after `stop` if hooks still subscribe: a user can leave and return before React renders. */
+  revive(): void {
+    if (this.#unregister || this.#listeners.size === 0) return;
+    this.#start();
+    this.notify();
+  }
+
   /** Starts over with a new feed, after the application has cleared the cache. */
   restart(): void {
     this.#follow();

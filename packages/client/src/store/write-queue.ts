@@ -6,6 +6,7 @@ import type { Place } from '../react/documents.ts';
 import { passes } from '../retry-policy.ts';
 import { rebase, sameJson } from './json.ts';
 import type { KeyState, Snapshot } from './key-state.ts';
+import { isFromOlderGateway } from './older-gateway.ts';
 import {
   withValue,
   withWrite,
@@ -198,6 +199,7 @@ export class WriteQueue {
 
   #isTemporary(failure: unknown): boolean {
     if (isUnauthenticated(failure)) return this.#identity.canRenew;
+    if (isFromOlderGateway(failure)) return true;
     // The session link has dropped a token that the gateway refused.
     const isSessionRefused =
       CombinedGraphQLErrors.is(failure) && failure.errors[0]?.extensions?.['field'] === 'session';

@@ -6,7 +6,8 @@ import { sameJson } from './json.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyStore } from './key-store.ts';
 import type { KeyspaceRules } from './keyspace-rules.ts';
-import { mutations, type WriteRequest, type Written } from './mutations.ts';
+import { documentOf, type WriteRequest, type Written } from './mutations.ts';
+import { isFromOlderGateway, olderVariables } from './older-gateway.ts';
 import type { PendingWrite } from './pending-write.ts';
 import { hasSeenAll, planWrite } from './plan-write.ts';
 import type { Transport } from './transport.ts';
@@ -37,7 +38,8 @@ export async function sendWrite(
   for (let round = 1; round <= maxRounds; round++) {
     const request = write.request ?? (await prepare(deps, state, write));
     const startedAt = keys.tick();
-    const written = await attempt(deps, write, request).catch((error: unknown) => {
+    const written = await attemptCompatibly(deps, write, request).catch((error: unknown) => {
+      if (isContextRefused(error)) throw conflictOf(write);
       // The keyspace's settings may have changed. A write that may have been applied must not get a new request.
       const isOutdated =
         hasCode(error, 'CONFLICT') ||
@@ -45,6 +47,9 @@ export async function sendWrite(
       if (!isOutdated || round > 1) throw hasCode(error, 'CONFLICT') ? conflictOf(write) : error;
       rules.forget(write.keyspace);
     });
+    const served = written?.receipt?.level;
+    if (served && !('consistency' in request.variables))
+      rules.noteWriteLevel(write.keyspace, served);
     const isTrusted = written && !keys.hasGapSince(write.keyspace, startedAt);
     if (written && written.applied !== false) {
       if (isTrusted) return () => keys.accept(write.keyspace, written.entry, startedAt);
@@ -103,6 +108,24 @@ function needsValue({ confirmed, confirmedAt }: KeyState, { edit }: PendingWrite
   return edit.kind === 'set' && edit.value === undefined && !confirmed;
 }
 
+/** During an upgrade, repeats a write in the form that an older gateway accepts. Later retries keep that form. */
+async function attemptCompatibly(
+  deps: SenderDeps,
+  write: PendingWrite,
+  request: WriteRequest,
+): Promise<Written['written']> {
+  try {
+    return await attempt(deps, write, request);
+  } catch (error) {
+    // A write that may have been applied must keep its arguments, so it waits for a newer gateway.
+    if (!isFromOlderGateway(error) || write.uncertainSince !== undefined) throw error;
+    await deps.keys.readKey(write, Infinity);
+    const variables = olderVariables(request.variables, deps.keys.get(write).confirmed?.current);
+    write.request = { ...request, variables };
+    return attempt(deps, write, write.request);
+  }
+}
+
 async function attempt(
   { transport, journal }: SenderDeps,
   write: PendingWrite,
@@ -122,9 +145,13 @@ async function attempt(
   const failures: unknown[] = [];
   const context = { quorateOnRetry: (failure: unknown) => failures.push(failure) };
   try {
-    return (await transport.request(mutations[mutation], variables, context)).written;
+    return (await transport.request(documentOf({ mutation, variables }), variables, context))
+      .written;
   } catch (error) {
-    if (!wasUncertain && [...failures, error].every(wroteNothing)) {
+    if (
+      !wasUncertain &&
+      [...failures, error].every((one) => wroteNothing(one) || isFromOlderGateway(one))
+    ) {
       write.uncertainSince = undefined;
       await journal.save(write);
     }
@@ -139,6 +166,12 @@ async function probe(keys: KeyStore, write: PendingWrite): Promise<void> {
   } catch (error) {
     if (!CombinedGraphQLErrors.is(error) || isUnauthenticated(error)) throw error;
   }
+}
+
+/** A gateway refuses the contexts of a keyspace that has been restored or created again since. */
+function isContextRefused(error: unknown): boolean {
+  const field: unknown = CombinedGraphQLErrors.is(error) && error.errors[0]?.extensions?.['field'];
+  return hasCode(error, 'BAD_USER_INPUT') && (field === 'context' || field === 'expect.context');
 }
 
 function conflictOf(write: PendingWrite): ConflictError {

@@ -1,0 +1,26 @@
+import { randomId } from '../random-id.ts';
+import type { Place } from '../react/documents.ts';
+import type { KeyStore } from './key-store.ts';
+import { documentOf, type WriteRequest, type Written } from './mutations.ts';
+import { isFromOlderGateway, olderVariables } from './older-gateway.ts';
+import type { Transport } from './transport.ts';
+
+/** Sends a write that does not wait in the outbox, and shows its result. */
+export async function writeDirectly(
+  { transport, keys }: { readonly transport: Transport; readonly keys: KeyStore },
+  place: Place,
+  { mutation, variables: args }: WriteRequest,
+  context?: object,
+): Promise<Written['written']> {
+  const send = (variables: WriteRequest['variables']) =>
+    transport.request(documentOf({ mutation, variables }), variables, context);
+  const variables = { ...place, ...args, idempotencyKey: randomId() };
+  const startedAt = keys.tick();
+  const { written } = await send(variables).catch((error: unknown) => {
+    if (!isFromOlderGateway(error)) throw error;
+    return send(olderVariables(variables, keys.get(place).confirmed?.current));
+  });
+  if (!keys.hasGapSince(place.keyspace, startedAt))
+    keys.accept(place.keyspace, written.entry, startedAt);
+  return written;
+}
