@@ -25,7 +25,7 @@ export const transferCommands = {
       help,
     },
     notes: [
-      'FILE appears when it is whole; until then it is FILE.part. Without FILE, it is standard output.',
+      'FILE appears when it is whole; until then it is FILE.part. Without FILE or with "-", it is standard output.',
       'A FILE that ends with .gz is compressed with gzip.',
       'Exit code 4: csv, and some keys had several versions, of which it has the newest.',
     ],

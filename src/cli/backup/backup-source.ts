@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { UsageError } from '../command-line.ts';
+import { checkInputFile } from '../file-paths.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { readParts } from './backup-file.ts';
 import { InvalidBackup } from './part-checker.ts';
@@ -27,9 +28,7 @@ export function inputName(file: string): string {
 /** The bytes of a backup, for one pass. */
 export function inputOf(file: string, { streams }: Surroundings): Readable {
   if (file !== '-') {
-    const stats = statSync(file, { throwIfNoEntry: false });
-    if (!stats) throw new Error(`Cannot read the backup ${file}: the file does not exist.`);
-    if (stats.isDirectory()) throw new Error(`Cannot read the backup ${file}: it is a directory.`);
+    checkInputFile(file, `the backup ${file}`);
     return createReadStream(file);
   }
   if (!streams || streams.isTyped)

@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import type { AssembledStore } from '../../assembly/store.ts';
 import type { Records } from '../../consistency/keyspaces/system-records.ts';
 import type { Keyspace, KeyspaceSettings } from '../../consistency/keyspaces/keyspace.ts';
@@ -11,6 +11,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import { rangesIn } from '../../topology/cutting.ts';
 import { UsageError, numberOf, textOf, type GivenOptions } from '../command-line.ts';
 import { databasesOf, openDatabases } from '../databases.ts';
+import { checkOutputFile } from '../file-paths.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { counted, progressLine } from '../transfer/progress.ts';
 import { streamParts, writeParts } from './backup-file.ts';
@@ -65,9 +66,7 @@ function checkTarget(file: string, { streams }: Surroundings): void {
     throw new UsageError(
       '"-" writes the backup to standard output; redirect it to a file or a pipe.',
     );
-  // The finished backup is renamed to FILE, which would replace a device or a named pipe.
-  if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFile() === false)
-    throw new UsageError(`${file} is not a regular file. Use "-" to write to standard output.`);
+  if (file !== '-') checkOutputFile(file);
 }
 
 /** Writes the backup to a file, or to standard output for `-`, and reports what it contains. Returns the exit code. */

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { RawJson } from '../../graphql/execution/raw-json.ts';
 import { UsageError, textOf, type GivenOptions } from '../command-line.ts';
+import { checkInputFile } from '../file-paths.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { shortened } from './printable.ts';
 
@@ -16,7 +17,10 @@ export async function givenValue(
     throw new UsageError('A value is given and --file, too: which one is it?');
   const isText = given['text'] === true;
   if (word !== undefined) return valueOf(word, isText, 'The value');
-  if (file !== undefined && file !== '-') return valueOf(decoded(readFileSync(file)), isText, file);
+  if (file !== undefined && file !== '-') {
+    checkInputFile(file);
+    return valueOf(decoded(readFileSync(file)), isText, file);
+  }
   if (!streams || (streams.isTyped && file === undefined))
     throw new UsageError('There is no value: give one, or --file FILE, or send it by a pipe.');
   return valueOf(decoded(await buffer(streams.input)), isText, 'Standard input');

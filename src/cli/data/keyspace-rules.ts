@@ -3,19 +3,21 @@ import { newField } from '../graphql-client.ts';
 import type { DataGateway } from './data-gateway.ts';
 
 const query = `query ($name: String!) {
-  keyspace(name: $name) { defaultTtlSeconds conflicts defaultWriteLevel }
+  keyspace(name: $name) { defaultTtlSeconds conflicts defaultWriteLevel maxValueBytes }
 }`;
 
 interface KeyspaceAnswer {
   readonly defaultTtlSeconds: number | null;
   readonly conflicts: string;
   readonly defaultWriteLevel: string;
+  readonly maxValueBytes: number;
 }
 
 /** What a keyspace does with the writes of this command. */
 export interface KeyspaceRules {
   readonly hasExpiry: boolean;
   readonly merges: boolean;
+  readonly maxValueBytes: number;
   /** Whether the last write wins. */
   readonly keepsNewest: boolean;
   /** The level of the writes: that of `--level`, or the keyspace's default. */
@@ -30,7 +32,7 @@ export async function keyspaceRules(gateway: DataGateway, name: string): Promise
     throw new Error(
       `There is no keyspace "${name}": "quorate keyspace create ${name}" makes it (KEYSPACE_NOT_FOUND)`,
     );
-  const { defaultTtlSeconds, conflicts, defaultWriteLevel } = keyspace;
+  const { defaultTtlSeconds, conflicts, defaultWriteLevel, maxValueBytes } = keyspace;
   const level = (gateway.asked()['consistency'] ?? defaultWriteLevel) as LevelName;
   const reasons = [
     conflicts === 'LAST_WRITE_WINS' && `keyspace ${name} keeps only the last write`,
@@ -41,6 +43,7 @@ export async function keyspaceRules(gateway: DataGateway, name: string): Promise
     merges: conflicts === 'MERGE',
     keepsNewest: conflicts === 'LAST_WRITE_WINS',
     level,
+    maxValueBytes,
     whyOneVersion: reasons.find((reason) => reason !== false),
   };
 }

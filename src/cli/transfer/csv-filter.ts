@@ -15,6 +15,8 @@ export interface FilterOptions {
 
 const totalLabel =
   /^(?:(?:grand |sub[- ]?)?totals?|sum|summe|gesamt|gesamtergebnis|totale|totaal):?$/i;
+/** `Total EUR` or `North Total`. Data has such labels too, so the row is skipped only on request. */
+const qualifiedLabel = /^(?:grand |sub[- ]?)?totals?[ (:]|. (?:sub)?total:?$/i;
 /** The row count that psql prints, or the end of a Markdown code block. */
 const footer = /^(?:\(\d+ rows?\)|```)$/;
 
@@ -47,8 +49,11 @@ export class RowFilter {
     const label = cells[first]?.trim() ?? '';
     if (this.#isHeader(cells)) return 'a repeated header';
     if (cells.length === 1 && footer.test(label)) return `the footer ${excerpt(label)}`;
-    if (totals === 'keep' || !totalLabel.test(label)) return undefined;
-    if (totals === 'skip' || this.#isTotal(cells, first)) {
+    if (totals === 'keep') return undefined;
+    const isPlain = totalLabel.test(label);
+    if (!isPlain && !(qualifiedLabel.test(label) && this.#evidence(cells, first) === 'sum'))
+      return undefined;
+    if (totals === 'skip' || (isPlain && this.#evidence(cells, first) !== undefined)) {
       this.#subtotals = [];
       return `the totals row ${excerpt(label)}. Pass --totals keep if it is data`;
     }
@@ -65,25 +70,28 @@ export class RowFilter {
   }
 
   /** A totals row has only numbers beside its label. One of them is a column's sum, or a required cell is empty. */
-  #isTotal(cells: readonly string[], labelIndex: number): boolean {
+  #evidence(cells: readonly string[], labelIndex: number): 'sum' | 'empty cell' | undefined {
     const { names, numberIn } = this.#options;
     const columns = names.map((_, index) => index).filter((index) => index !== labelIndex);
     const filled = columns.filter((index) => (cells[index] ?? '').trim() !== '');
     const numbers = filled.map((index) => ({ index, number: numberIn(cells[index] ?? '') ?? NaN }));
     if (this.#rows < 2 || filled.length === 0 || numbers.some(({ number }) => Number.isNaN(number)))
-      return false;
+      return undefined;
     const isSum = numbers.some(({ index, number }) =>
       [this.#sums[index], this.#subtotals[index]].some(
         (sum) => sum !== undefined && sum !== 0 && Math.abs(sum - number) <= Math.abs(sum) * 1e-9,
       ),
     );
     const isEmpty = (index: number): boolean => (cells[index] ?? '').trim() === '';
-    return isSum || columns.some((index) => isEmpty(index) && !this.#optional.has(index));
+    if (isSum) return 'sum';
+    return columns.some((index) => isEmpty(index) && !this.#optional.has(index))
+      ? 'empty cell'
+      : undefined;
   }
 
   #add(cells: readonly string[]): void {
     const { names, totals, numberIn } = this.#options;
-    if (totals !== undefined) return;
+    if (totals === 'keep') return;
     this.#rows += 1;
     for (const index of names.keys()) {
       const cell = cells[index] ?? '';

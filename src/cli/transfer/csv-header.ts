@@ -75,12 +75,14 @@ function checkAbove(header: CsvRecord, above: readonly CsvRecord[], options: Hea
   const rows = above.filter(({ cells }) => !cells[0]?.startsWith('#'));
   const hasNumber = header.cells.some((cell) => /^\s*[+-]?\d[\d.,]*\s*$/.test(cell));
   const isAsWide = (row: CsvRecord): boolean => width(row) >= width(header);
-  const tableRows = rows.filter((row) => isAsWide(row) || (hasNumber && width(row) > 1));
+  const isSeparate = !above.some(({ line }) => line === header.line - 1);
+  const tableRows = rows.filter(
+    (row) => isAsWide(row) || (hasNumber && !isSeparate && width(row) > 1),
+  );
   const [first, last] = [tableRows[0], tableRows.at(-1)];
   if (!first || !last) return;
   // One wide row can be a title with a comma in it, if an empty line or the standard column names follow.
   const isStandard = hasColumn(header, 'key') && hasColumn(header, 'value');
-  const isSeparate = !above.some(({ line }) => line === header.line - 1);
   if (!hasNumber && tableRows.length === 1 && (isStandard || isSeparate)) return;
   throw new FileFault(
     first.line,

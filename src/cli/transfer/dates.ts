@@ -26,12 +26,26 @@ const startsWithShortYear = /^\d{2}\D\d+\D\d(?!\d)/;
 /** Converts a date such as `31.12.2026` to ISO 8601. Returns undefined for other text. Throws `Ambiguous`. */
 export function isoDateOf(text: string, { dates, firstYear }: DateOptions): string | undefined {
   const match = date.exec(text);
-  if (!match || isoDate.test(text) || dates === 'text') return undefined;
+  if (!match || dates === 'text') return undefined;
+  if (isoDate.test(text)) {
+    // An ISO date stays as it is written. In a column that is declared to hold dates, it must be valid.
+    if (dates === 'ymd') converted(match, { dates, firstYear });
+    return undefined;
+  }
   if (!hasYear.test(text) && !(dates === 'ymd' && startsWithShortYear.test(text))) return undefined;
   if (dates === undefined)
     throw new Ambiguous(
       `"${text}" may be a date. Pass --dates COLUMN=dmy, mdy or ymd to store it in ISO 8601, or --dates text to keep it`,
     );
+  return converted(match, { dates, firstYear });
+}
+
+/** Returns a matched date in ISO 8601. Throws `Ambiguous` if its day or time does not exist. */
+function converted(
+  match: RegExpExecArray,
+  { dates, firstYear }: DateOptions & { readonly dates: keyof typeof orders },
+): string {
+  const [text] = match;
   const parts = [match[1], match[3], match[4]];
   const [year = '', month = '', day = ''] = orders[dates].map((index) => parts[index]);
   // 2000 is a leap year, so the day is checked here only as far as the century does not matter.
@@ -43,7 +57,8 @@ export function isoDateOf(text: string, { dates, firstYear }: DateOptions): stri
     throw new Ambiguous(
       `"${text}" is no date in the order of --dates ${dates}. Correct it, or pass --text COLUMN to keep it`,
     );
-  return `${fullYear}-${twoDigits(month)}-${twoDigits(day)}${timeOf(match.slice(5), text)}`;
+  const time = timeOf(match.slice(5), text);
+  return `${fullYear}-${twoDigits(month)}-${twoDigits(day)}${time}`;
 }
 
 /** Whether the day exists. `Date` alone would turn 31 February into a day in March. */

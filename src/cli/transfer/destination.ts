@@ -19,6 +19,7 @@ export interface Destination extends ReadTarget {
   readonly merges: boolean;
   /** Whether the keyspace has a default TTL. */
   readonly hasExpiry: boolean;
+  readonly maxValueBytes: number;
   /** Why a key cannot be given several versions; undefined if it can. */
   readonly whyOneVersion: string | undefined;
   /** Whether the write level is satisfied without a majority. */
@@ -28,7 +29,7 @@ export interface Destination extends ReadTarget {
 /** Reads the keyspace's settings and chooses how to write to it. */
 export async function destinationOf(gateway: DataGateway, keyspace: string): Promise<Destination> {
   const rules = await keyspaceRules(gateway, keyspace);
-  const { merges, hasExpiry, whyOneVersion, level } = rules;
+  const { merges, hasExpiry, whyOneVersion, level, maxValueBytes } = rules;
   const isLinearizable = level === 'LINEARIZABLE';
   const isStrict = isLinearizable && (await hasStrictContext(gateway, keyspace));
   return {
@@ -37,6 +38,7 @@ export async function destinationOf(gateway: DataGateway, keyspace: string): Pro
     mode: modeOf(rules, isStrict),
     merges,
     hasExpiry,
+    maxValueBytes,
     whyOneVersion,
     // A stale read would make a conditional write fail although no other client is writing.
     readLevel: isLinearizable ? level : undefined,

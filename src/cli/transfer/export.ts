@@ -15,6 +15,7 @@ import { boundsOf } from '../data/bounds.ts';
 import { dataGatewayOf, type DataGateway } from '../data/data-gateway.ts';
 import { exitCodes } from '../data/exit-codes.ts';
 import { pagesOf } from '../data/range.ts';
+import { checkOutputFile } from '../file-paths.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { exportFormatOf } from './export-format.ts';
 import { patiently } from './patience.ts';
@@ -24,8 +25,10 @@ import { counted, progressLine } from './progress.ts';
 export async function exportCommand(
   given: GivenOptions,
   around: Surroundings,
-  [keyspace = '', file]: readonly string[],
+  [keyspace = '', path]: readonly string[],
 ): Promise<number> {
+  const file = path === '-' ? undefined : path;
+  if (file !== undefined) checkOutputFile(file);
   const { name, format, isGzip } = exportFormatOf(given, file);
   // Each page is a complete gzip member (RFC 1952, 2.2), so --resume can append after any page.
   const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));

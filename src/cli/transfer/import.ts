@@ -1,8 +1,9 @@
-import { createReadStream, statSync, type ReadStream } from 'node:fs';
+import { createReadStream, type ReadStream } from 'node:fs';
 import { UsageError, numberOf, type GivenOptions } from '../command-line.ts';
 import { dataGatewayOf } from '../data/data-gateway.ts';
 import { isForPerson } from '../data/entry-text.ts';
 import { exitCodes } from '../data/exit-codes.ts';
+import { checkInputFile } from '../file-paths.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { destinationOf } from './destination.ts';
 import { Notices } from './notices.ts';
@@ -116,7 +117,7 @@ function sourceOf(file: string, { streams }: Surroundings): Source {
       done: () => undefined,
     };
   }
-  const stats = statSync(file);
+  const stats = checkInputFile(file);
   let stream: ReadStream | undefined;
   return {
     // On macOS, opening /dev/stdin again continues at the same position, even if it is a file.

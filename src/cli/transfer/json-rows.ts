@@ -99,6 +99,8 @@ function keyOf(
 }
 
 function keyAdvice(text: string, wrapping: Wrapping | undefined): string {
+  if (text.startsWith('{"backup":{"format":'))
+    return 'This file is a backup: use "quorate restore"';
   if (!wrapping && /"\$oid"\s*:/.test(text))
     return "For a MongoDB export, pass --unwrap mongodb --key _id, or --key '/_id/$oid' to keep the type wrappers";
   if (!wrapping && /\{\s*"[SN]"\s*:\s*"/.test(text))

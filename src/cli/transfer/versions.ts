@@ -1,3 +1,4 @@
+import { checkWriteOptions } from '../../consistency/arguments.ts';
 import { canonicalText, textOfTree, treeOf, type JsonTree } from '../../merging/json-tree.ts';
 import { FileFault } from './decode.ts';
 import type { Destination } from './destination.ts';
@@ -16,7 +17,7 @@ const expiryToleranceMs = 2_000;
 
 const conflictAdvice = 'resolve the conflict and export again, or give the line one "value"';
 
-/** Returns the versions of a row that have not expired. Rejects siblings that the keyspace cannot all keep. */
+/** Returns the versions of a row that have not expired. Rejects a row that the keyspace cannot store. */
 export function liveVersions(
   row: Row,
   destination: Destination,
@@ -25,6 +26,16 @@ export function liveVersions(
   const { line, versions, expiresAt, siblingExpiries } = row;
   const all = versions.map((json, index) => versionOf(json, siblingExpiries?.[index] ?? expiresAt));
   const live = distinct(all.filter(({ expiresAtMs }) => expiresAtMs > nowMs));
+  // The gateway checks these limits too, but only after the rows above have been written.
+  for (const { json, expiresAtMs } of live) {
+    const bytes = Buffer.byteLength(json);
+    if (bytes > destination.maxValueBytes)
+      throw new FileFault(
+        line,
+        `the value must be at most ${destination.maxValueBytes} bytes, the keyspace's maxValueBytes; got ${bytes}`,
+      );
+    if (expiresAtMs !== Infinity) checkExpiry(expiresAtMs, nowMs, line);
+  }
   if (live.length < 2) return live;
   const refuse = (reason: string): never => {
     throw new FileFault(
@@ -70,6 +81,17 @@ export function isStored(
       return Math.abs(storedMs - expiresAtMs) <= expiryToleranceMs;
     })
   );
+}
+
+function checkExpiry(expiresAtMs: number, nowMs: number, line: number): void {
+  try {
+    checkWriteOptions({ ttlSeconds: Math.ceil((expiresAtMs - nowMs) / 1_000) });
+  } catch {
+    throw new FileFault(
+      line,
+      `the expiry must be at most 10 years from now; got ${new Date(expiresAtMs).toISOString()}. For a key that never expires, write null`,
+    );
+  }
 }
 
 function versionOf(json: string, expiresAt: string | null | undefined): Version {

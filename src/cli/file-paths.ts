@@ -1,0 +1,25 @@
+import { existsSync, statSync, type Stats } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { UsageError } from './command-line.ts';
+
+/** Links to an open file descriptor. They look like regular files when the shell has redirected them to one. */
+const descriptorLink = /^\/(?:dev\/(?:std(?:in|out|err)$|fd\/)|proc\/[^/]+\/fd\/)/;
+
+/** Rejects a path that cannot be read as a file. `label` names the file in the message. */
+export function checkInputFile(file: string, label = file): Stats {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (!stats) throw new Error(`Cannot read ${label}: the file does not exist.`);
+  if (stats.isDirectory()) throw new Error(`Cannot read ${label}: it is a directory.`);
+  return stats;
+}
+
+/** Rejects a path that a finished file cannot be renamed to. A rename would replace a device or a named pipe. */
+export function checkOutputFile(file: string): void {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats?.isFile() === false || descriptorLink.test(resolve(file)))
+    throw new UsageError(`${file} is not a regular file. Use "-" to write to standard output.`);
+  if (!existsSync(dirname(file)))
+    throw new Error(
+      `Cannot write ${file}: the directory ${dirname(file)} does not exist (ENOENT).`,
+    );
+}
