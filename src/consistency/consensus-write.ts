@@ -88,7 +88,7 @@ function checkContext(order: WriteOrder, state: Cell, nowMs: number): void {
   const cause = order.hasContext
     ? 'the key has changed since its context was read. Read it again and write with the new context'
     : 'the key exists and the write has no context. Read it and pass its context, or set overwrite: true';
-  const message = `Cannot write to keyspace "${keyspace}", which has strictContext: ${cause}.`;
+  const message = `Cannot write to keyspace "${keyspace}" with strictContext: ${cause}.`;
   throw new StoreError('CONFLICT', message, { keyspace, key, unseen: length });
 }
 

@@ -129,6 +129,8 @@ export interface WriteOptions {
   readonly context?: string | undefined;
   /** Also replaces what a read at the write's level finds. A deletion without a context always does. */
   readonly overwrite?: boolean | undefined;
+  /** Applies `strictContext` to this write, even if its keyspace does not have the setting. */
+  readonly strictContext?: boolean | undefined;
   readonly ttlSeconds?: number | undefined;
   /** An existing key keeps its expiry; `ttlSeconds` then applies only to a new one. */
   readonly keepExpiry?: boolean | undefined;

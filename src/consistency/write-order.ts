@@ -112,11 +112,15 @@ export function writeOrder(
     begunUs,
     retryable: retry,
     hasContext: what.context !== undefined,
-    isStrict: keyspace.strictContext && !readsFirst && what.overwrite !== true,
+    isStrict: !readsFirst && isStrict(keyspace, what),
     replacesCurrent: readsFirst,
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell,
   };
+}
+
+function isStrict({ strictContext }: Keyspace, what: WriteOptions): boolean {
+  return (strictContext || what.strictContext === true) && what.overwrite !== true;
 }
 
 /** Whether the write replaces what the key holds now, rather than what a context has seen. */

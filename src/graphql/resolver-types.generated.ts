@@ -671,6 +671,7 @@ export type MutationDeleteArgs = {
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   sloppy?: InputMaybe<Scalars['Boolean']['input']>;
+  strictContext?: InputMaybe<Scalars['Boolean']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
 };
 
@@ -778,6 +779,7 @@ export type MutationPutArgs = {
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   sloppy?: InputMaybe<Scalars['Boolean']['input']>;
+  strictContext?: InputMaybe<Scalars['Boolean']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
   ttlSeconds?: InputMaybe<Scalars['Int']['input']>;
   value: Scalars['JSON']['input'];

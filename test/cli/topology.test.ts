@@ -184,7 +184,13 @@ test('ranges are shown, split, merged and moved', async () => {
   expect((await run('split log m'))[1]).toContain('Cut. No key moves.');
   expect((await run('merge log --key=-1 --tenant demo'))[1]).toContain('Merged.');
   expect((await run('move log m --to a,b'))[1]).toContain('quorate topology watch');
-  expect(asked).toEqual([undefined, [log, 'm'], [log, '-1'], [log, 'm', ['a', 'b']]]);
+  // Each change reads the ranges first, to recognize its effect if the response is lost.
+  const mutations = [
+    [log, 'm'],
+    [log, '-1'],
+    [log, 'm', ['a', 'b']],
+  ];
+  expect(asked).toEqual([undefined, ...mutations.flatMap((args) => [log, args])]);
 });
 
 test('what is not under way is neither paused nor cancelled', async () => {

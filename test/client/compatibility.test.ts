@@ -114,6 +114,15 @@ test('after a receipt has shown write=LINEARIZABLE, a stale save is refused', as
   expect(await world.versions('siblings', 'k')).toEqual(['theirs']);
 });
 
+test('with write=LINEARIZABLE in the header, even the first stale save is refused', async () => {
+  const page = await start('siblings', () => useEntry('siblings', 'k'));
+  world.network.level = { write: 'LINEARIZABLE' };
+  world.gateway.followers.clear();
+  await world.put('siblings', 'k', 'theirs');
+  expect(await finish(page.now.set('mine'))).toBe(false);
+  expect(await world.versions('siblings', 'k')).toEqual(['theirs']);
+});
+
 test('useRange takes null for a missing prefix or bound', async () => {
   const page = await start('siblings', () =>
     useRange('siblings', { prefix: null, from: null, to: null }),

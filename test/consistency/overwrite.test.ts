@@ -171,6 +171,14 @@ describe('without strictContext', () => {
     expect((await remove({ context }, 'LINEARIZABLE')).overwritten).toBe(1);
   });
 
+  test('one write can ask for the check', async () => {
+    const { put, remove } = await open({ replication: 'LEADER' });
+    const options = { context: (await put(1)).context, strictContext: true };
+    await put(2, options);
+    expect((await refusal(put(3, options))).code).toBe('CONFLICT');
+    expect((await refusal(remove(options))).code).toBe('CONFLICT');
+  });
+
   test('a LINEARIZABLE put replaces a whole document, and an increment replaces nothing', async () => {
     const { put, increment } = await open({ conflicts: 'MERGE', replication: 'LEADER' });
     const { context } = await put({ title: 'a' });

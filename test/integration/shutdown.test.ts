@@ -189,7 +189,7 @@ describe('SIGTERM', () => {
     const status = quorate.run(['status', '--config', `${quorate.directory}/quorate.yaml`]);
     expect(await status.ended).toBe(1);
     expect(status.output()).toMatch(/replica-1 .* 0 +0 s .*\n/);
-    expect(status.output()).toMatch(/replica-2 .* DOWN .* 64 +1 +\d+ m?s +- +-\n/);
+    expect(status.output()).toMatch(/replica-2 .* DOWN .* 64 +1 +\d+ m?s +- +- +-\n/);
   });
 
   test('is not held up by a connection that is kept alive, nor by a client that never reads on', async () => {

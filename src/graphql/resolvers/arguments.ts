@@ -28,6 +28,7 @@ export function writeOptions(
   return {
     context: given(args.context),
     overwrite: given(args.overwrite),
+    strictContext: given(args.strictContext),
     ttlSeconds: given(args.ttlSeconds),
     keepExpiry: given(args.keepExpiry),
     sloppy: given(args.sloppy),

@@ -31,6 +31,7 @@ export const mutations: Record<
       $value: JSON!
       $context: CausalContext
       $overwrite: Boolean
+      $strictContext: Boolean
       $ttlSeconds: Int
       $keepExpiry: Boolean
       $consistency: ConsistencyLevel
@@ -42,6 +43,7 @@ export const mutations: Record<
         value: $value
         context: $context
         overwrite: $overwrite
+        strictContext: $strictContext
         ttlSeconds: $ttlSeconds
         keepExpiry: $keepExpiry
         consistency: $consistency
@@ -62,6 +64,7 @@ export const mutations: Record<
       $keyspace: String!
       $key: String!
       $context: CausalContext
+      $strictContext: Boolean
       $consistency: ConsistencyLevel
       $idempotencyKey: String!
     ) {
@@ -69,6 +72,7 @@ export const mutations: Record<
         keyspace: $keyspace
         key: $key
         context: $context
+        strictContext: $strictContext
         consistency: $consistency
         idempotencyKey: $idempotencyKey
       ) {

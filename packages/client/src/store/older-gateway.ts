@@ -43,7 +43,7 @@ export function usesNewArguments(variables: Variables): boolean {
 
 /** Expresses a write in the arguments of the previous release. Throws if that would change an expiry that must stay. */
 export function olderVariables(
-  { keepExpiry, overwrite, ...variables }: Variables,
+  { keepExpiry, overwrite, strictContext: _strictContext, ...variables }: Variables,
   latest: Shown | undefined,
 ): Variables {
   if (keepExpiry && latest?.exists && latest.expiresAt !== null)

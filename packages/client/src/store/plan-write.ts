@@ -55,7 +55,8 @@ export function planWrite(
   const variables = {
     ...common,
     ...content,
-    ...levelOf(consistency),
+    // A header that the client cannot see may make the write LINEARIZABLE.
+    ...(consistency ? { consistency } : { strictContext: true }),
     ...(over && { context: over.context }),
   };
   return { mutation: value === undefined ? 'delete' : 'put', variables };

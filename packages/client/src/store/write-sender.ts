@@ -46,6 +46,7 @@ export async function sendWrite(
         (hasCode(error, 'LEVEL_NOT_ALLOWED') && write.uncertainSince === undefined);
       if (!isOutdated || round > 1) throw hasCode(error, 'CONFLICT') ? conflictOf(write) : error;
       rules.forget(write.keyspace);
+      if (hasCode(error, 'CONFLICT')) rules.noteWriteLevel(write.keyspace, 'LINEARIZABLE');
     });
     const served = written?.receipt?.level;
     if (served && !('consistency' in request.variables))
