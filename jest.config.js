@@ -27,6 +27,8 @@ export default {
   // What a worker leaves open shows within this time as well; after half a second, the usual, a busy machine alone
   // is taken for it: a process of half a gigabyte is not torn down sooner.
   workerGracefulExitTimeout: 10_000,
+  // The shared Postgres servers take a few seconds to stop after the last test.
+  openHandlesTimeout: 10_000,
   testSequencer: '<rootDir>/jest.sequencer.js',
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/.quorate/'],
 };
