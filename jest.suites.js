@@ -8,7 +8,10 @@ export const slowFiles = [
   'integration/dev-command',
   'integration/shutdown',
   'integration/console',
+  'integration/console-writes.slow',
   'simulation/controls',
+  'simulation/long-runs.slow',
+  'client/browser.slow',
   'integration/serve-follows',
   'integration/soak-short',
   // Upgrades and browsers.

@@ -344,12 +344,15 @@ const controls = {
   'a LEADER keyspace gets plain puts': {
     steps: 'refreshToken+300 slowFeed remoteAppend append',
     failure: /"lost"/,
-    apply: () =>
+    apply() {
       sabotage(KeyspaceRules, 'of', async (of, place) => ({
         ...(await of(place)),
         level: undefined,
-        defaultLevel: 'QUORUM',
-      })),
+      }));
+      sabotage(Transport, 'request', (request, query, variables, context) =>
+        request(query, { ...variables, strictContext: undefined }, context),
+      );
+    },
   },
   'a write has no idempotency key of its own': {
     steps: 'increment+300 increment+300',
