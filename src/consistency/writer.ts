@@ -1,4 +1,4 @@
-import { seenOf, type Cell } from '../causality/cell.ts';
+import { join, ordinaryPart, seenOf, type Cell } from '../causality/cell.ts';
 import { merge } from '../causality/version-vector.ts';
 import { uncertainDocumentName, uncertainName } from '../causality/write-id.ts';
 import type { Deps } from '../coordinator/deps.ts';
@@ -44,7 +44,10 @@ async function writeOrdinary(deps: Deps, order: WriteOrder): Promise<Written> {
   const current = await readIfNeeded(deps, order, before?.cell);
   const replaced = order.replacesCurrent ? current : undefined;
   const { merges, mintsDots } = policies[keyspace.conflicts];
-  if (merges) return writeDocument(deps, { key, plan, change: order.change, current, replaced });
+  if (merges) {
+    const found = withoutUnchosen(current, before?.cell);
+    return writeDocument(deps, { key, plan, change: order.change, current: found, replaced });
+  }
   let change = replaced ? replacing(order.change, replaced) : order.change;
   if (current)
     change = withKeptExpiry(change, { keyspace, cell: current, nowMs: deps.clock.nowMs() });
@@ -54,6 +57,12 @@ async function writeOrdinary(deps: Deps, order: WriteOrder): Promise<Written> {
   // A version with a greater stamp won: the response shows that one.
   const winner = result.superseded === true ? await readOne(deps, order) : result.superseded;
   return { ...result, cell: winner ? key.convergence.join(result.cell, winner) : result.cell };
+}
+
+/** A session's read may come from one replica, and show a consensus version that was never chosen. */
+function withoutUnchosen(cell: Cell | undefined, onMajority: Cell | undefined): Cell | undefined {
+  if (!cell || !onMajority || cell === onMajority) return cell;
+  return join(onMajority, ordinaryPart(cell));
 }
 
 /** The change, extended to replace everything in `cell` as well. */
