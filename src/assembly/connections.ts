@@ -47,7 +47,7 @@ export class Connections {
   }
 
   /** Opens the clients of a database and returns its data path. */
-  open({ id, zone, url }: ReplicaConfig): Replica {
+  open({ id, region, zone, url }: ReplicaConfig): Replica {
     const { config, clock, log, metrics, weights } = this.#options;
     const { connectMs, requestMs } = config.timeouts;
     this.#clients.set(id, {
@@ -56,7 +56,7 @@ export class Connections {
     });
     this.#sortGossipTables();
     return new PostgresReplica({
-      ...{ id, zone, url, clock, log, metrics, connectMs },
+      ...{ id, region, zone, url, clock, log, metrics, connectMs },
       ...config.pool,
       weightOf: (tenant) => weights.of(tenant),
       migrate: async () => {

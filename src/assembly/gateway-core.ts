@@ -187,6 +187,7 @@ function openStore(deps: {
     tracing,
     replicas: config.replicas.map((replica) => connections.open(replica)),
     partitions: config.partitions,
+    region: config.region,
     zone: config.zone,
     signingKeys: config.signingKeys,
     replicationFactor: config.replicationFactor,

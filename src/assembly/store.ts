@@ -57,6 +57,7 @@ export interface StoreOptions {
   readonly tracing?: Tracing;
   readonly replicas: readonly Replica[];
   readonly partitions: number;
+  readonly region?: string | undefined;
   readonly zone?: string | undefined;
   readonly signingKeys: readonly string[];
   /** The default for keyspaces. If omitted, 3 or the number of replicas, whichever is smaller. */
@@ -194,6 +195,7 @@ function openCluster(
   return new Cluster(initialTopology(options), options.replicas.map(createGuard(options)), {
     hintsFor: (replica, atMs) => stats.backlogFor(replica, atMs),
     clockSkews: time.skews,
+    region: options.region,
     zone: options.zone,
   });
 }
@@ -228,8 +230,8 @@ function membershipMethods(
 /** Returns the topology implied by the configuration, which applies until a stored one is read. */
 function initialTopology({ topology, replicas, partitions }: StoreOptions): Topology {
   const initialMembers = topology?.initialMembers ?? replicas.map(({ id }) => id);
-  const members = replicas.flatMap(({ id, zone }) =>
-    initialMembers.includes(id) ? [{ id, zone }] : [],
+  const members = replicas.flatMap(({ id, region, zone }) =>
+    initialMembers.includes(id) ? [{ id, zone, ...(region && { region }) }] : [],
   );
   return createTopology({ epoch: topology ? 0 : 1, members, partitions });
 }

@@ -26,6 +26,9 @@ const replicaSchema = z
         if (message !== undefined) context.addIssue({ code: 'custom', message });
       })
       .describe('The `postgres://` connection URL.'),
+    region: nameSchema
+      .optional()
+      .describe('The region. A keyspace says how many copies each region holds.'),
     zone: nameSchema
       .optional()
       .describe('The failure domain. Copies of a key go to different zones where possible.'),
@@ -47,6 +50,9 @@ export const configSchema = z
     partitions: count(65_536)
       .default(256)
       .describe('Number of hash partitions. It cannot change once the cluster has data.'),
+    region: nameSchema
+      .optional()
+      .describe('The region of this gateway. LOCAL_QUORUM waits only for replicas in it.'),
     zone: nameSchema
       .optional()
       .describe('The zone of this gateway. Follower reads prefer replicas in it.'),

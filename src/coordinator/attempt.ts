@@ -69,6 +69,7 @@ export function outcomeOf(
     role: role === 'primary' ? 'PRIMARY' : 'FALLBACK',
     status,
   };
+  if (replica.region !== undefined) outcome.region = replica.region;
   if (replica.zone !== undefined) outcome.zone = replica.zone;
   if (attempt.elapsedMs !== undefined) outcome.elapsedMs = roundedMs(attempt.elapsedMs);
   if (reason !== undefined) outcome.reason = reason;

@@ -3,10 +3,18 @@ import type { GuardedReplica } from '../replica/guard/guarded-replica.ts';
 import type { Convergence } from '../causality/convergence.ts';
 import { extraResponses } from '../placement/joint-placement.ts';
 import { majority } from '../placement/quorum.ts';
+import {
+  groupsFor,
+  type GroupQuorum,
+  type RegionQuorums,
+  type RegionScope,
+} from './region-quorum.ts';
 
 export interface Target {
   readonly replica: GuardedReplica;
   readonly role: 'primary' | 'fallback';
+  /** Set if the replica is in another region than this gateway. */
+  readonly isRemote?: true | undefined;
 }
 
 /** This gateway's view of a partition's leader. */
@@ -30,6 +38,8 @@ export interface PlacedKey {
   readonly replicationFactor: number;
   /** The other replicas in preference order. They can store hints. */
   readonly fallbacks: readonly Target[];
+  /** Undefined if the keyspace has no regions. */
+  readonly regions?: RegionQuorums | undefined;
   readonly convergence: Convergence;
   readonly epoch: number;
   /** True if the keyspace accepts no ordinary writes, as far as this gateway knows. */
@@ -62,6 +72,15 @@ export interface Plan {
   readonly deadlineMs: number;
   /** The part of `need` that was added because the key is moving. See `planForKey`. */
   readonly extra?: number | undefined;
+  /** Requires regional majorities in addition to `need`. */
+  readonly scope?: RegionScope | undefined;
+  /**
+   * Set if the request waits only for the gateway's region. Its `need` replicas are then not known to be a majority of
+   * the key's replicas, whatever their number; see `reachesMajority`.
+   */
+  readonly staysLocal?: true | undefined;
+  /** The conditions that `scope` puts on one key. Set by `planForKey`, and only if the key has regions. */
+  readonly groups?: readonly GroupQuorum[] | undefined;
 }
 
 /**
@@ -69,10 +88,21 @@ export interface Plan {
  * the new replicas (`extraResponses`). `need` is capped at the number of targets, which may have shrunk since the plan
  * was made. Idempotent.
  */
-export function planForKey(
-  { targets, replicationFactor }: Pick<PlacedKey, 'targets' | 'replicationFactor'>,
-  plan: Plan,
-): Plan {
+export function planForKey(key: QuorumSource, plan: Plan): Plan {
+  if (!plan.scope) return withExtraResponses(key, plan);
+  if (!key.regions) {
+    // Without regions, the key's replicas form one group.
+    const adjusted = withExtraResponses(key, plan);
+    return { ...adjusted, need: Math.max(adjusted.need, majorityOf(key)), groups: undefined };
+  }
+  const groups = groupsFor(key.keyspace, key.regions, plan.scope);
+  if (!plan.staysLocal) return { ...withExtraResponses(key, plan), groups };
+  return { ...plan, need: Math.max(...groups.map(({ need }) => need)), extra: 0, groups };
+}
+
+type QuorumSource = Pick<PlacedKey, 'targets' | 'replicationFactor' | 'keyspace' | 'regions'>;
+
+function withExtraResponses({ targets, replicationFactor }: QuorumSource, plan: Plan): Plan {
   const extra = extraResponses(targets.length, replicationFactor);
   const previousExtra = plan.extra ?? 0;
   if (extra === previousExtra && plan.need <= targets.length) return plan;
@@ -92,10 +122,21 @@ export function majorityOf({
  * a record stored on all members needs more responses once a member joins.
  */
 export function majorityPlan(key: PlacedKey, plan: Plan): Plan {
-  const adjusted = planForKey(key, plan);
+  const adjusted = planForKey(key, acrossRegions(plan));
   return adjusted.need >= majorityOf(key) ? adjusted : { ...adjusted, need: majorityOf(key) };
 }
 
+/** Returns the plan with `need` raised to at least this many of all the key's replicas, in any region. */
 export function writeBackPlan(plan: Plan, need: number): Plan {
-  return { ...plan, need: Math.max(plan.need, need), writeBack: true };
+  return { ...acrossRegions(plan), need: Math.max(plan.need, need), writeBack: true };
+}
+
+/** Lets the plan wait for other regions. Its regional conditions still apply. */
+function acrossRegions(plan: Plan): Plan {
+  return plan.staysLocal ? { ...plan, staysLocal: undefined } : plan;
+}
+
+/** Reports whether the plan waits for a majority of all the key's replicas. */
+export function reachesMajority(plan: Plan, replicationFactor: number): boolean {
+  return !plan.staysLocal && plan.need >= majority(replicationFactor);
 }

@@ -4,6 +4,7 @@ export type ReplicaStatus =
 
 export interface ReplicaOutcome {
   readonly replica: string;
+  readonly region?: string;
   readonly zone?: string;
   readonly role: 'PRIMARY' | 'FALLBACK';
   readonly status: ReplicaStatus;
@@ -29,6 +30,8 @@ export interface Receipt {
   readonly replicas: readonly ReplicaOutcome[];
   /** The epoch of the topology that selected the replicas. */
   readonly epoch: number;
+  /** The region of the gateway that served the request. */
+  readonly region?: string | undefined;
   readonly leader?: string | undefined;
   readonly term?: number | undefined;
   /**

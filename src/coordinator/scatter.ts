@@ -3,6 +3,7 @@ import { ReplicaError } from '../replica/replica.ts';
 import { createAttempt, recordError, recordReply, type Attempt } from './attempt.ts';
 import { hedgeLimits, type Hedge } from './hedging.ts';
 import type { Plan, Target } from './plan.ts';
+import { satisfiesGroups } from './region-quorum.ts';
 import { verdict, type Verdict } from '../placement/quorum.ts';
 
 /** The state of a scatter call at the time its verdict was reached. */
@@ -17,7 +18,7 @@ export interface Round<T> {
 
 export interface ScatterOptions<T> {
   readonly clock: Clock;
-  readonly plan: Pick<Plan, 'need' | 'deadlineMs'>;
+  readonly plan: Pick<Plan, 'need' | 'deadlineMs' | 'groups'>;
   readonly call: (target: Target) => Promise<T>;
   /** The number of targets to call immediately. The rest are called one at a time, after a failure or to hedge. */
   readonly initialCalls: number;
@@ -200,7 +201,29 @@ class Scatter<T> {
     // Callers that pass `enough` make `need` unreachable on purpose, so wait for all calls.
     if (enough && this.#inFlight > 0) return;
     const result = verdict({ sent: this.#attempts.length, need: plan.need, acks, faults });
-    if (result !== 'pending') this.#finish(result);
+    const final = plan.groups && result !== 'unreachable' ? this.#groupVerdict(result) : result;
+    if (final !== 'pending') this.#finish(final);
+  }
+
+  /** Applies the regional conditions to the verdict of the plain count. */
+  #groupVerdict(counted: Verdict): Verdict {
+    const acknowledged = new Set<string>();
+    const possible = new Set<string>();
+    for (const attempt of this.#attempts) {
+      const substitute = this.#substitutes?.get(attempt);
+      const { id } = attempt.target.replica;
+      if (isAck(attempt) || substitute === 'counts') acknowledged.add(id);
+      if (!isFailed(attempt) || substitute) possible.add(id);
+    }
+    const { groups } = this.#options.plan;
+    if (satisfiesGroups(groups, (id) => acknowledged.has(id))) return counted;
+    if (!satisfiesGroups(groups, (id) => possible.has(id))) return 'unreachable';
+    // The responses came from the wrong regions, so no failure or hedge would start the next call.
+    if (this.#inFlight === 0 && this.#next < this.#attempts.length) {
+      this.#callNext(this.#options.clock.monotonicMs());
+      return this.#groupVerdict(counted);
+    }
+    return 'pending';
   }
 
   #finish(result: Round<T>['verdict']): void {

@@ -166,7 +166,9 @@ export type ConflictPolicy =
 export type ConsistencyLevel =
   | 'ALL'
   | 'CAUSAL'
+  | 'EACH_QUORUM'
   | 'LINEARIZABLE'
+  | 'LOCAL_QUORUM'
   | 'ONE'
   | 'QUORUM'
   | 'READ_YOUR_WRITES'
@@ -389,6 +391,7 @@ export type KeyCopy = {
   readonly elapsedMs?: Maybe<Scalars['Float']['output']>;
   readonly incarnation: Scalars['String']['output'];
   readonly reason?: Maybe<Scalars['String']['output']>;
+  readonly region?: Maybe<Scalars['String']['output']>;
   readonly replica: Scalars['String']['output'];
   readonly seen?: Maybe<ReadonlyArray<SeenEvents>>;
   readonly status: ReplicaStatus;
@@ -1088,6 +1091,7 @@ export type Receipt = {
   readonly leader?: Maybe<Scalars['ID']['output']>;
   readonly level?: Maybe<ConsistencyLevel>;
   readonly overlapping: Scalars['Boolean']['output'];
+  readonly region?: Maybe<Scalars['String']['output']>;
   readonly repaired: Scalars['Int']['output'];
   readonly replicas: ReadonlyArray<ReplicaOutcome>;
   readonly replicationFactor: Scalars['Int']['output'];
@@ -1117,6 +1121,7 @@ export type ReplicaInfo = {
   readonly readLatencyP50Ms?: Maybe<Scalars['Float']['output']>;
   readonly readLatencyP99Ms?: Maybe<Scalars['Float']['output']>;
   readonly reason?: Maybe<Scalars['String']['output']>;
+  readonly region?: Maybe<Scalars['String']['output']>;
   readonly slow: Scalars['Boolean']['output'];
   readonly state: ReplicaState;
   readonly strayKeys?: Maybe<Scalars['Float']['output']>;
@@ -1127,6 +1132,7 @@ export type ReplicaOutcome = {
   readonly __typename?: 'ReplicaOutcome';
   readonly elapsedMs?: Maybe<Scalars['Float']['output']>;
   readonly reason?: Maybe<Scalars['String']['output']>;
+  readonly region?: Maybe<Scalars['String']['output']>;
   readonly replica: Scalars['String']['output'];
   readonly role: ReplicaRole;
   readonly status: ReplicaStatus;
@@ -1142,6 +1148,7 @@ export type ReplicaPlan = {
   readonly keysBefore: Scalars['Float']['output'];
   readonly partitionsAfter: Scalars['Int']['output'];
   readonly partitionsBefore: Scalars['Int']['output'];
+  readonly region?: Maybe<Scalars['String']['output']>;
   readonly zone?: Maybe<Scalars['String']['output']>;
 };
 
@@ -2014,6 +2021,7 @@ export type KeyCopyResolvers<ContextType = RequestContext, ParentType extends Re
   elapsedMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   incarnation?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   reason?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  region?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   replica?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   seen?: Resolver<Maybe<ReadonlyArray<ResolversTypes['SeenEvents']>>, ParentType, ContextType>;
   status?: Resolver<ResolversTypes['ReplicaStatus'], ParentType, ContextType>;
@@ -2218,6 +2226,7 @@ export type ReceiptResolvers<ContextType = RequestContext, ParentType extends Re
   leader?: Resolver<Maybe<ResolversTypes['ID']>, ParentType, ContextType>;
   level?: Resolver<Maybe<ResolversTypes['ConsistencyLevel']>, ParentType, ContextType>;
   overlapping?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  region?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   repaired?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ReplicaOutcome']>, ParentType, ContextType>;
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -2241,6 +2250,7 @@ export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extend
   readLatencyP50Ms?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   readLatencyP99Ms?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   reason?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  region?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   slow?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   state?: Resolver<ResolversTypes['ReplicaState'], ParentType, ContextType>;
   strayKeys?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
@@ -2250,6 +2260,7 @@ export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extend
 export type ReplicaOutcomeResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ReplicaOutcome'] = ResolversParentTypes['ReplicaOutcome']> = {
   elapsedMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   reason?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  region?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   replica?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   role?: Resolver<ResolversTypes['ReplicaRole'], ParentType, ContextType>;
   status?: Resolver<ResolversTypes['ReplicaStatus'], ParentType, ContextType>;
@@ -2264,6 +2275,7 @@ export type ReplicaPlanResolvers<ContextType = RequestContext, ParentType extend
   keysBefore?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
   partitionsAfter?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   partitionsBefore?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  region?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   zone?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
 };
 

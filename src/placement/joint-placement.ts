@@ -1,6 +1,7 @@
 import { compareKeys } from './key-order.ts';
 import { partitionByKeys } from './key-range.ts';
 import type { Placement, PreferenceEntry } from './placement.ts';
+import type { RegionLayout } from './regions.ts';
 import { tokenOf } from './token.ts';
 
 /**
@@ -16,12 +17,23 @@ export function jointPlacement(old: Placement, next: Placement): Placement {
     const [before, after] = grid.sourcePartitions(partition);
     return jointList(old.preferenceList(before), next.preferenceList(after));
   });
+  const regionLayouts = (partition: number): readonly RegionLayout[] => {
+    const [before, after] = grid.sourcePartitions(partition);
+    return [...layoutsOf(old, before), ...layoutsOf(next, after)];
+  };
   return {
     ...grid,
+    regionLayouts: (old.regionLayouts ?? next.regionLayouts) && regionLayouts,
     epoch: old.epoch,
     replicationFactor: Math.min(old.replicationFactor, next.replicationFactor),
     preferenceList: (partition) => lists[partition] ?? old.preferenceList(partition),
   };
+}
+
+function layoutsOf(placement: Placement, partition: number): readonly RegionLayout[] {
+  if (placement.regionLayouts) return placement.regionLayouts(partition);
+  const primaries = placement.preferenceList(partition).filter(({ role }) => role === 'primary');
+  return [[{ region: undefined, replicas: primaries.map(({ replica }) => replica) }]];
 }
 
 /** A partitioning so fine that each partition lies within one old and one new partition. */

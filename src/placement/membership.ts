@@ -1,8 +1,11 @@
 import { compareKeys } from './key-order.ts';
 import type { KeyRange } from './key-range.ts';
+import type { CopyCounts } from './regions.ts';
 
 export interface Member {
   readonly id: string;
+  /** Affects only the placement of keyspaces that have regions. */
+  readonly region?: string | undefined;
   /** The failure domain, such as a rack or availability zone. A member without one counts as its own zone. */
   readonly zone?: string | undefined;
   /**
@@ -22,8 +25,8 @@ export interface Member {
 export const moveStages = ['FILL', 'JOINT', 'NEW'] as const;
 export type MoveStage = (typeof moveStages)[number];
 
-/** Replication factors that have changed since their keyspace was created, by `tenant/storageName`. */
-export type Copies = Readonly<Record<string, number>>;
+/** Copy counts that have changed since their keyspace was created, by `tenant/storageName`. */
+export type Copies = Readonly<Record<string, CopyCounts>>;
 
 /** Ranges that have changed since their RANGE keyspace was created, in key order. Keyed like `Copies`. */
 export type Ranges = Readonly<Record<string, readonly KeyRange[]>>;

@@ -1,3 +1,5 @@
+import type { RegionLayout } from './regions.ts';
+
 export interface PreferenceEntry {
   readonly replica: string;
   readonly zone: string | undefined;
@@ -20,6 +22,8 @@ export interface Placement {
   partitionOf(key: string): number;
   /** Returns all members, primaries first. The lists are precomputed. */
   preferenceList(partition: number): readonly PreferenceEntry[];
+  /** Returns a partition's primaries by region. Absent unless the keyspace has regions, before or after a move. */
+  readonly regionLayouts?: ((partition: number) => readonly RegionLayout[]) | undefined;
   /** RANGE only: the first key of every partition except the first. */
   readonly splitKeys?: readonly string[] | undefined;
   /** Returns the partitions that may hold keys in `[from, to)`, ascending; all of them if keys are hashed. */

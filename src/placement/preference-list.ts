@@ -3,6 +3,7 @@ import { rangesOfSplitKeys } from './key-range.ts';
 import type { Copies, Member, Topology } from './membership.ts';
 import { partitioners, type PartitionerName } from './partitioner.ts';
 import type { Placement, PreferenceEntry } from './placement.ts';
+import { totalCopies, type CopyCounts, type RegionCopies, type RegionLayout } from './regions.ts';
 
 export type { Placement, PreferenceEntry };
 
@@ -12,6 +13,8 @@ export interface PlacementRules {
   /** The keyspace's key in `Topology.copies` and `Topology.ranges`. If absent, no override applies. */
   readonly id?: string | undefined;
   readonly replicationFactor: number;
+  /** If set, it determines the primaries instead of `replicationFactor`. */
+  readonly regions?: readonly RegionCopies[] | undefined;
   /** Caps the replication factor at the number of members instead of throwing. */
   readonly allowsFewerReplicas?: true | undefined;
   /** RANGE only: the initial split keys, in any order. */
@@ -38,10 +41,10 @@ export function createPlacement(topology: Topology, rules: PlacementRules): Plac
   const cache = hashedPlacements.get(topology) ?? new Map<string, Placement>();
   hashedPlacements.set(topology, cache);
   const { copies, move } = topology;
-  const numbers = [copies, ...(move ? [move.copies] : [])].map((overrides) =>
-    replicationFactorIn(overrides, rules),
+  const counts = [copies, ...(move ? [move.copies] : [])].map((overrides) =>
+    copyCountsIn(overrides, rules),
   );
-  const name = `${rules.partitioner}/${numbers.join('/')}/${rules.allowsFewerReplicas}`;
+  const name = `${rules.partitioner}/${JSON.stringify(counts)}/${rules.allowsFewerReplicas}`;
   const placement = cache.get(name) ?? computePlacement(topology, rules);
   cache.set(name, placement);
   return placement;
@@ -56,16 +59,17 @@ function computePlacement(topology: Topology, rules: PlacementRules): Placement 
 }
 
 /** Prefers the topology's value, because the keyspace's own record may be from an older or newer epoch. */
-function replicationFactorIn(
+function copyCountsIn(
   copies: Copies | undefined,
-  { id = '', replicationFactor }: PlacementRules,
-): number {
-  return copies?.[id] ?? replicationFactor;
+  { id = '', replicationFactor, regions }: PlacementRules,
+): CopyCounts {
+  return copies?.[id] ?? regions ?? replicationFactor;
 }
 
 function placementOn(topology: Topology, rules: PlacementRules): Placement {
   const memberCount = topology.members.length;
-  const wanted = replicationFactorIn(topology.copies, rules);
+  const counts = copyCountsIn(topology.copies, rules);
+  const wanted = totalCopies(counts);
   const replicationFactor = rules.allowsFewerReplicas ? Math.min(wanted, memberCount) : wanted;
   if (
     !Number.isInteger(replicationFactor) ||
@@ -78,7 +82,10 @@ function placementOn(topology: Topology, rules: PlacementRules): Placement {
   }
   const ranges = topology.ranges?.[rules.id ?? ''] ?? rangesOfSplitKeys(rules.splitKeys ?? []);
   const layout = partitioners[rules.partitioner](topology, ranges);
-  const lists = layout.orders.map((order) => preferenceListOf(order, replicationFactor));
+  const regions = typeof counts === 'number' ? undefined : counts;
+  const lists = layout.orders.map((order) =>
+    regions ? regionalListOf(order, regions) : preferenceListOf(order, replicationFactor),
+  );
   return {
     epoch: topology.epoch,
     partitions: lists.length,
@@ -86,6 +93,7 @@ function placementOn(topology: Topology, rules: PlacementRules): Placement {
     partitionOf: layout.partitionOf,
     partitionsOfRange: layout.partitionsOfRange,
     splitKeys: layout.splitKeys,
+    regionLayouts: regions && ((partition) => [layoutOf(lists[partition] ?? [], regions)]),
     preferenceList: (partition) => {
       const list = lists[partition];
       if (!list)
@@ -121,6 +129,38 @@ export function preferenceListOf(
     ...primaries.map(({ member }) => entryOf(member, 'primary')),
     ...fallbacks.map((member) => entryOf(member, 'fallback')),
   ];
+}
+
+/**
+ * Picks each region's primaries from its own members, and lists them region by region. A change in one region therefore
+ * moves no data in another. Throws RangeError if a region has too few members.
+ */
+function regionalListOf(
+  order: readonly Member[],
+  regions: readonly RegionCopies[],
+): readonly PreferenceEntry[] {
+  const primaries = regions.flatMap(({ region, copies }) => {
+    const members = order.filter((member) => member.region === region);
+    if (members.length < copies)
+      throw new RangeError(
+        `Region "${region}" has ${members.length} replicas, too few for ${copies} copies.`,
+      );
+    return preferenceListOf(members, copies).slice(0, copies);
+  });
+  const chosen = new Set(primaries.map(({ replica }) => replica));
+  const fallbacks = order.filter(({ id }) => !chosen.has(id));
+  return [...primaries, ...fallbacks.map((member) => entryOf(member, 'fallback'))];
+}
+
+function layoutOf(
+  list: readonly PreferenceEntry[],
+  regions: readonly RegionCopies[],
+): RegionLayout {
+  let end = 0;
+  return regions.map(({ region, copies }) => {
+    end += copies;
+    return { region, replicas: list.slice(end - copies, end).map(({ replica }) => replica) };
+  });
 }
 
 function entryOf({ id, zone }: Member, role: PreferenceEntry['role']): PreferenceEntry {

@@ -17,6 +17,8 @@ export const featureLevels = {
   transactions: 4,
   /** Pushed schemas. An older gateway would drop a model from its keyspace, and not validate its writes. */
   models: 5,
+  /** Regions, the levels that count them, and default staleness bounds. An older gateway would misplace keys. */
+  regions: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

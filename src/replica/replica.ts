@@ -36,6 +36,7 @@ export interface Replica
     TopologyFence,
     WriteHistory {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly zone: string | undefined;
   /** The actor of the dots minted on this replica. Undefined until the first connection. */
   readonly incarnation: string | undefined;

@@ -1,3 +1,4 @@
+import type { RegionScope } from '../coordinator/region-quorum.ts';
 import { majority } from '../placement/quorum.ts';
 
 /** The requirements that a consistency level places on the coordinator and the session. */
@@ -6,6 +7,8 @@ export interface Level {
   readonly route: 'quorum' | 'consensus';
   readonly readNeed: (n: number) => number;
   readonly writeNeed: (n: number) => number;
+  /** Requires majorities per region. If it is `local`, they replace the numbers above in a keyspace with regions. */
+  readonly scope?: RegionScope;
   /** Whether a read that finds stale replicas repairs a quorum before it returns. */
   readonly writeBack: boolean;
   /** The part of the session that a read must reflect: nothing, its writes, or its reads and writes. */
@@ -24,7 +27,7 @@ const needOne = (): number => 1;
 const needAll = (n: number): number => n;
 
 const rangeReason = 'consensus covers one key at a time, so it cannot serve a range';
-const feedReason = 'subscriptions support only ONE, QUORUM and ALL';
+const feedReason = 'subscriptions support only ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM and ALL';
 
 /** Layers below `service/` see only plans, never level names. See docs/reference/guarantees.md. */
 export const levels = {
@@ -67,6 +70,16 @@ export const levels = {
     strength: 3,
     unsupportedOn: { changes: feedReason },
   },
+  LOCAL_QUORUM: {
+    route: 'quorum',
+    readNeed: majority,
+    writeNeed: majority,
+    scope: 'local',
+    writeBack: true,
+    floor: 'none',
+    storesDependencies: false,
+    strength: 4,
+  },
   QUORUM: {
     route: 'quorum',
     readNeed: majority,
@@ -74,7 +87,17 @@ export const levels = {
     writeBack: true,
     floor: 'none',
     storesDependencies: false,
-    strength: 4,
+    strength: 5,
+  },
+  EACH_QUORUM: {
+    route: 'quorum',
+    readNeed: majority,
+    writeNeed: majority,
+    scope: 'each',
+    writeBack: true,
+    floor: 'none',
+    storesDependencies: false,
+    strength: 6,
   },
   ALL: {
     route: 'quorum',
@@ -83,7 +106,7 @@ export const levels = {
     writeBack: true,
     floor: 'none',
     storesDependencies: false,
-    strength: 5,
+    strength: 7,
   },
   LINEARIZABLE: {
     route: 'consensus',
@@ -92,7 +115,7 @@ export const levels = {
     writeBack: true,
     floor: 'none',
     storesDependencies: false,
-    strength: 6,
+    strength: 8,
     unsupportedOn: { range: rangeReason, changes: feedReason },
   },
 } as const satisfies Record<string, Level>;

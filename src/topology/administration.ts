@@ -1,3 +1,4 @@
+import { totalCopies } from '../placement/regions.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
@@ -161,7 +162,7 @@ export class TopologyAdministration {
     if (change ? copies !== before && change.copies?.[id] === copies : copies === before) return;
     // Lower the factor in the directory first. Quorum sizes shrink with it, so no level needs all replicas during the
     // move.
-    if (!change && copies < before) await directory.setReplicationFactor(id, copies);
+    if (!change && copies < totalCopies(before)) await directory.setReplicationFactor(id, copies);
     const plan = planIdOf(record.epoch, { copies: { [id]: copies } });
     const updated = await manager.change((latest) => {
       if (latest.change) return undefined;
@@ -183,7 +184,9 @@ export class TopologyAdministration {
     const { copies, change } = this.#deps.manager.current ?? {};
     const target = (change ?? { copies }).copies?.[id];
     // The keyspace may come from a cache that has not seen the end of the move yet.
-    return target !== copies?.[id] || target !== replicationFactor ? target : undefined;
+    return target !== copies?.[id] || target !== replicationFactor
+      ? target && totalCopies(target)
+      : undefined;
   }
 
   /** Counts the keys that a non-member holds. Returns undefined for a member or if the count fails. */

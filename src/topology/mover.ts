@@ -1,3 +1,4 @@
+import { totalCopies } from '../placement/regions.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { MoveStage } from '../placement/membership.ts';
 import type { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
@@ -147,7 +148,8 @@ export class Mover {
 
   async #saveReplicationFactors({ copies: before, change }: TopologyRecord): Promise<void> {
     for (const [keyspace, copies] of Object.entries(change?.copies ?? {}))
-      if (before?.[keyspace] !== copies) await this.#deps.setReplicationFactor(keyspace, copies);
+      if (before?.[keyspace] !== copies)
+        await this.#deps.setReplicationFactor(keyspace, totalCopies(copies));
   }
 
   /** Returns why the stage is incomplete, or '' if it is complete. */

@@ -19,6 +19,7 @@ export interface KeyspaceSize {
 
 export interface ReplicaEstimate {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly zone: string | undefined;
   readonly partitionsBefore: number;
   readonly partitionsAfter: number;

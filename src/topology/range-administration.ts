@@ -1,3 +1,4 @@
+import { totalCopies } from '../placement/regions.ts';
 import { checkKey } from '../service/request/validation.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
@@ -204,7 +205,7 @@ export function isUnavailable({ state }: Pick<GuardedReplica, 'state'>): boolean
 export type RangeAdmin = Pick<RangeAdministration, keyof RangeAdministration>;
 
 function copiesOf(record: TopologyRecord, keyspace: Keyspace): number {
-  return record.copies?.[keyspaceId(keyspace)] ?? keyspace.replicationFactor;
+  return totalCopies(record.copies?.[keyspaceId(keyspace)] ?? keyspace.replicationFactor);
 }
 
 function checkReplicas(

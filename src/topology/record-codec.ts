@@ -6,6 +6,7 @@ import type { TopologyRecord } from './record.ts';
 
 const memberSchema = z.object({
   id: z.string(),
+  region: z.string().optional(),
   zone: z.string().optional(),
   seat: z.string().optional(),
 });

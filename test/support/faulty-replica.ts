@@ -98,13 +98,16 @@ export class FaultyReplica implements Replica {
   readonly #clock: ManualClock;
   #frozen: (() => void)[] = [];
 
-  constructor(options: { id: string; zone?: string; clock: ManualClock }) {
+  constructor(options: { id: string; region?: string; zone?: string; clock: ManualClock }) {
     this.#clock = options.clock;
     this.inner = new MemoryReplica({ ...options, incarnation: `incarnation-of-${options.id}` });
   }
 
   get id(): string {
     return this.inner.id;
+  }
+  get region(): string | undefined {
+    return this.inner.region;
   }
   get zone(): string | undefined {
     return this.inner.zone;

@@ -58,11 +58,23 @@ export type ConsistencyLevel =
    */
   | 'CAUSAL'
   /**
+   * Waits for a majority of the key's replicas in each region. LOCAL_QUORUM reads in every region see
+   * such a write, and such a read sees the LOCAL_QUORUM writes of every region. The same as QUORUM in
+   * a keyspace without regions.
+   */
+  | 'EACH_QUORUM'
+  /**
    * Operations on a key take effect in a single order, as if it had one copy. A read takes one round
    * trip if a majority agrees; a write takes two. Not available for ranges, subscriptions or
    * LAST_WRITE_WINS keyspaces.
    */
   | 'LINEARIZABLE'
+  /**
+   * Waits for a majority of the key's replicas in the gateway's region, and for no other region. A
+   * read sees every write that completed at LOCAL_QUORUM in this region, or at EACH_QUORUM or ALL
+   * anywhere. The same as QUORUM in a keyspace without regions.
+   */
+  | 'LOCAL_QUORUM'
   /**
    * Waits for one replica. Eventually consistent: reads may be stale, but both sides of a network
    * partition stay available.

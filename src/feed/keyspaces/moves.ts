@@ -1,3 +1,4 @@
+import { totalCopies } from '../../placement/regions.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { jointPlacement } from '../../placement/joint-placement.ts';
 import type { Topology } from '../../placement/membership.ts';
@@ -48,7 +49,7 @@ export class MoveStep {
     // The keyspace record may already have the new replication factor, so compare the topologies' values.
     const copies = first.copies?.[id];
     if (others.some((layout) => layout.copies?.[id] !== copies)) return undefined;
-    const factor = copies ?? keyspace.replicationFactor;
+    const factor = totalCopies(copies ?? keyspace.replicationFactor);
     if ([first, ...others].some(({ members }) => members.length < factor)) return undefined;
     const place = (layout: Topology): Placement => createPlacement(layout, { ...keyspace, id });
     const source = place(first);

@@ -47,16 +47,19 @@ export const entryResolvers: Pick<
   },
   Receipt: {
     level: sourceOnly(({ level }) => level ?? null),
+    region: sourceOnly(({ region }) => region ?? null),
     leader: sourceOnly(({ leader }) => leader ?? null),
     term: sourceOnly(({ term }) => term ?? null),
     stalenessMs: sourceOnly(({ stalenessMs }) => stalenessMs ?? null),
   },
   ReplicaOutcome: {
+    region: sourceOnly(({ region }) => region ?? null),
     zone: sourceOnly(({ zone }) => zone ?? null),
     elapsedMs: sourceOnly(({ elapsedMs }) => elapsedMs ?? null),
     reason: sourceOnly(({ reason }) => reason ?? null),
   },
   KeyCopy: {
+    region: sourceOnly(({ region }) => region ?? null),
     zone: sourceOnly(({ zone }) => zone ?? null),
     elapsedMs: sourceOnly(({ elapsedMs }) => elapsedMs ?? null),
     reason: sourceOnly(({ reason }) => reason ?? null),

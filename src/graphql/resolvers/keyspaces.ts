@@ -18,6 +18,7 @@ export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
     indexes: ({ name, indexes = [] }) => indexes.map((index) => ({ ...index, keyspace: name })),
   },
   ReplicaInfo: {
+    region: ({ region }) => region ?? null,
     zone: ({ zone }) => zone ?? null,
     clockSkewMs: ({ clockSkewMs }) => clockSkewMs ?? null,
     strayKeys: async ({ id }, _args, { topology }) =>

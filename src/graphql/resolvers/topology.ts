@@ -21,6 +21,7 @@ export const topologyResolvers: Pick<
     maxMinutes: ({ minutesMost }) => minutesMost,
   },
   ReplicaPlan: {
+    region: ({ region }) => region ?? null,
     zone: ({ zone }) => zone ?? null,
   },
   Cluster: {

@@ -76,6 +76,9 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   get id(): string {
     return this.inner.id;
   }
+  get region(): string | undefined {
+    return this.inner.region;
+  }
   get zone(): string | undefined {
     return this.inner.zone;
   }

@@ -51,6 +51,7 @@ import { ChangeNotifier } from './changes/change-notifier.ts';
 
 export interface PostgresReplicaOptions {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly zone: string | undefined;
   readonly url: string;
   readonly clock: Clock;
@@ -67,6 +68,7 @@ export interface PostgresReplicaOptions {
 
 export class PostgresReplica implements Replica {
   readonly id: string;
+  readonly region: string | undefined;
   readonly zone: string | undefined;
   readonly #options: PostgresReplicaOptions;
   readonly #kinds: ReturnType<typeof callKinds>;
@@ -85,6 +87,7 @@ export class PostgresReplica implements Replica {
 
   constructor(options: PostgresReplicaOptions) {
     this.id = options.id;
+    this.region = options.region;
     this.zone = options.zone;
     this.#options = options;
     this.#migration = new MigrationGate(options.migrate);

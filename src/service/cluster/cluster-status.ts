@@ -7,6 +7,7 @@ export interface ClusterView {
 }
 export interface ReplicaView {
   readonly id: string;
+  readonly region: string | undefined;
   readonly zone: string | undefined;
   readonly state: 'UP' | 'SUSPECT' | 'DOWN' | 'REPAIRING' | 'JOINING' | 'LEAVING';
   /** Empty until the replica has been reached. */

@@ -28,6 +28,7 @@ export function buildClusterView(
     partitions: topology.partitions,
     replicas: replicas.map((replica) => ({
       id: replica.id,
+      region: replica.region,
       zone: replica.zone,
       state: replica.state,
       incarnation: replica.incarnation ?? '',

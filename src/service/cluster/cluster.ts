@@ -2,8 +2,9 @@ import type { ClaimQuorum } from '../../coordinator/consensus/ballots.ts';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import type { PlacedKey, Target } from '../../coordinator/plan.ts';
 import type { PlacedRange } from '../../coordinator/range/range-report.ts';
+import { regionQuorumsOf } from '../../coordinator/region-quorum.ts';
 import { StoreError } from '../../errors.ts';
-import { allMembers, type Topology } from '../../placement/membership.ts';
+import { allMembers, type Member, type Topology } from '../../placement/membership.ts';
 import { extraResponses } from '../../placement/joint-placement.ts';
 import type { Placement } from '../../placement/placement.ts';
 import { majority } from '../../placement/quorum.ts';
@@ -20,6 +21,8 @@ import type { ClusterView } from './cluster-status.ts';
 /** Maps keys to replicas, using the latest topology that this gateway knows. */
 export class Cluster {
   readonly leaderTable: LeaderTable;
+  /** This gateway's region. */
+  readonly region: string | undefined;
   #topology: Topology;
   #replicas: ReadonlyMap<string, GuardedReplica>;
   #placements: Placements;
@@ -36,8 +39,9 @@ export class Cluster {
   constructor(
     topology: Topology,
     replicas: readonly GuardedReplica[],
-    { zone, ...viewSources }: ViewSources & { readonly zone?: string | undefined } = {},
+    { region, zone, ...viewSources }: ViewSources & Pick<Member, 'region' | 'zone'> = {},
   ) {
+    this.region = region;
     this.leaderTable = new LeaderTable(zone);
     this.#topology = topology;
     this.#placements = placementsOf(topology);
@@ -100,6 +104,11 @@ export class Cluster {
     this.#claimQuorum = undefined;
   }
 
+  /** Reports whether the replica is known to be in another region than this gateway. */
+  isRemote({ region }: Pick<Member, 'region'>): boolean {
+    return region !== undefined && this.region !== undefined && region !== this.region;
+  }
+
   /** Returns whether the replica stores data. False for one that has been replaced and is only being cleared. */
   holdsData(id: string): boolean {
     const { move } = this.#topology;
@@ -150,7 +159,10 @@ export class Cluster {
     const replicationFactor = effectiveReplicationFactor(keyspace, placement, maxFactor);
     const { tenant, storageName } = keyspace;
     const partition = placement.partitionOf(key);
-    const { targets, fallbacks } = this.#replicasOfPartition(placement, partition).preferred;
+    const { targets, fallbacks, regions } = this.#replicasOfPartition(
+      placement,
+      partition,
+    ).preferred;
     return {
       // Keyspaces stored on all members hold the topology itself. They carry no epoch, so that a gateway with an
       // outdated topology can still read them.
@@ -161,6 +173,7 @@ export class Cluster {
       keyspace: keyspace.name,
       targets,
       fallbacks,
+      regions,
       replicationFactor,
       convergence: policies[keyspace.conflicts],
       epoch,
@@ -281,11 +294,17 @@ export class Cluster {
     const all = placement.preferenceList(partition).flatMap(({ replica: id, role }): Target[] => {
       const replica = this.#replicas.get(id);
       if (!replica && role === 'primary') throw replicaNotConfiguredError(id);
-      return replica ? [{ replica, role }] : [];
+      if (!replica) return [];
+      return [this.isRemote(replica) ? { replica, role, isRemote: true } : { replica, role }];
     });
+    const layouts = placement.regionLayouts?.(partition);
     const targets = all.filter(({ role }) => role === 'primary');
     const list = {
-      preferred: { targets, fallbacks: all.filter(({ role }) => role === 'fallback') },
+      preferred: {
+        targets,
+        fallbacks: all.filter(({ role }) => role === 'fallback'),
+        regions: layouts && regionQuorumsOf(layouts, this.region),
+      },
       primaries: targets.map(({ replica }) => replica.id),
     };
     lists[partition] = list;
@@ -324,7 +343,7 @@ function replicaNotConfiguredError(id: string): StoreError {
 }
 
 interface PlacedPartition {
-  readonly preferred: Pick<PlacedKey, 'targets' | 'fallbacks'>;
+  readonly preferred: Pick<PlacedKey, 'targets' | 'fallbacks' | 'regions'>;
   readonly primaries: readonly string[];
 }
 

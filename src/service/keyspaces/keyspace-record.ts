@@ -31,6 +31,11 @@ const settingsSchema = z.object({
   partitioner: z.enum(Object.keys(partitioners) as [keyof typeof partitioners]),
   splitKeys: z.array(z.string()),
   replicationFactor: z.int(),
+  regions: z
+    .array(z.object({ region: z.string(), copies: z.int() }))
+    .readonly()
+    .optional(),
+  leaderRegion: z.string().optional(),
   replication: z.enum(['LEADERLESS', 'LEADER']).default('LEADERLESS'),
   strictContext: z.boolean().default(false),
   conflicts: z.enum(Object.keys(policies) as [keyof typeof policies]),
@@ -42,6 +47,7 @@ const settingsSchema = z.object({
   maxValueBytes: z.int(),
   maxSiblings: z.int(),
   defaultTtlSeconds: z.int().optional(),
+  defaultMaxStalenessMs: z.int().optional(),
   rules: z.array(ruleSchema).optional(),
   model: z.custom<RecordShape>((value) => typeof value === 'object' && value !== null).optional(),
   modelIndexes: z.array(z.string()).readonly().optional(),

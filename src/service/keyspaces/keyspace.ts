@@ -5,6 +5,7 @@ import type { Rule } from '../../rules/rule.ts';
 import type { PolicyName } from '../policies.ts';
 import type { ResolveRule } from '../resolution.ts';
 import type { PartitionerName } from '../../placement/partitioner.ts';
+import type { RegionCopies } from '../../placement/regions.ts';
 
 export interface Keyspace {
   readonly tenant: string;
@@ -19,6 +20,10 @@ export interface Keyspace {
   /** In byte order. Used only by the RANGE partitioner. */
   readonly splitKeys: readonly string[];
   readonly replicationFactor: number;
+  /** The copies in each region, sorted by region. They add up to `replicationFactor`. */
+  readonly regions?: readonly RegionCopies[] | undefined;
+  /** With LEADER, the region whose replicas lead whenever they can. */
+  readonly leaderRegion?: string | undefined;
   /** With LEADER, one replica of each partition orders its writes, and all writes are LINEARIZABLE. */
   readonly replication: 'LEADERLESS' | 'LEADER';
   /** If true, a LINEARIZABLE put or delete never replaces a version that its context has not seen. */
@@ -39,6 +44,8 @@ export interface Keyspace {
   readonly maxValueBytes: number;
   readonly maxSiblings: number;
   readonly defaultTtlSeconds?: number | undefined;
+  /** The staleness bound of reads that specify neither a bound nor a level. */
+  readonly defaultMaxStalenessMs?: number | undefined;
   /** The access rules for the USER role. Without any, a USER has no access. */
   readonly rules?: readonly Rule[] | undefined;
   /** Set if a pushed schema declares this keyspace as a model. Writes must then fit this shape. */
@@ -56,7 +63,10 @@ export type KeyspaceSettings = Omit<
   'tenant' | 'name' | 'storageName' | 'version' | 'isBeingRestored' | 'indexes' | 'indexVersion'
 >;
 export type KeyspaceChanges = Partial<
-  Omit<KeyspaceSettings, 'partitioner' | 'splitKeys' | 'replicationFactor' | 'conflicts'>
+  Omit<
+    KeyspaceSettings,
+    'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions' | 'conflicts'
+  >
 > & {
   /** If set, the change fails with CONFLICT unless these are the current rules. */
   readonly expectedRules?: readonly Rule[] | undefined;

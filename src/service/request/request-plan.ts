@@ -81,10 +81,15 @@ export function resolveLevel(
     throw levelTooWeakError(keyspace, side, { requested: name, minimum });
   const need = needOf(level, side, keyspace.replicationFactor);
   const { startMs, deadlineMs } = times;
-  const plan = { startMs, deadlineMs, need, writeBack: level.writeBack };
+  const plan = withScope({ startMs, deadlineMs, need, writeBack: level.writeBack }, level);
   if (options.finishesIntents) return { side, name, level, plan, finishesIntents: true };
   if (!options.isUnlisted || level.floor === 'none') return { side, name, level, plan };
   return { side, name, level, plan: writeBackPlan(plan, majority(keyspace.replicationFactor)) };
+}
+
+function withScope(plan: Plan, { scope }: Level): Plan {
+  if (!scope) return plan;
+  return scope === 'local' ? { ...plan, scope, staysLocal: true } : { ...plan, scope };
 }
 
 const stalenessLimitMs = 3_600_000;

@@ -47,6 +47,7 @@ const maxCallMs = 1_500;
 /** A process's client for one replica. See `Wire` for the network behavior. */
 export class Link implements Replica {
   readonly id: string;
+  readonly region: string | undefined;
   readonly zone: string | undefined;
   incarnation: string | undefined;
   readonly identityStore: IdentityClient;
@@ -62,6 +63,7 @@ export class Link implements Replica {
 
   constructor(deps: LinkDeps, process: Process, server: Server) {
     this.id = server.id;
+    this.region = server.replica.region;
     this.zone = server.replica.zone;
     this.#deps = deps;
     this.#process = process;

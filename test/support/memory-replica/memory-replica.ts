@@ -85,6 +85,7 @@ import {
 
 export interface MemoryReplicaOptions {
   readonly id: string;
+  readonly region?: string;
   readonly zone?: string;
   readonly incarnation: string;
   readonly clock: Clock;
@@ -97,6 +98,7 @@ export interface MemoryReplicaOptions {
 /** An in-memory `Replica`, used by the simulator and as the reference for the contract tests. */
 export class MemoryReplica implements Replica {
   readonly id: string;
+  readonly region: string | undefined;
   readonly zone: string | undefined;
   readonly identityStore: MemoryIdentity;
   readonly changes: MemoryChange[] = [];
@@ -108,6 +110,7 @@ export class MemoryReplica implements Replica {
 
   constructor(options: MemoryReplicaOptions) {
     this.id = options.id;
+    this.region = options.region;
     this.zone = options.zone;
     this.#options = options;
     this.#hints = new MemoryHints(options.clock);
