@@ -271,6 +271,7 @@ function createCoordinatorDeps(
     deletions,
     consensus: tracedConsensus(consensus, tracing),
     gatewayId,
+    region: options.region,
     mintMs,
     hedging,
     pageBytes,

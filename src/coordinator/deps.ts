@@ -27,6 +27,8 @@ export interface Deps {
   readonly consensus: Consensus;
   /** Identifies this gateway in LWW stamps. It changes on every start. */
   readonly gatewayId: string;
+  /** This gateway's region. */
+  readonly region?: string | undefined;
   /** How long one replica may take to mint a dot before another is tried. */
   readonly mintMs: number;
   readonly hedging: Hedging;

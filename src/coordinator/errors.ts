@@ -1,6 +1,7 @@
 import { StoreError } from '../errors.ts';
 import { StaleTopologyError } from '../replica/replica.ts';
 import { defaultInFlightLimits } from '../replica/guard/traffic.ts';
+import { inRegion, unmetGroup, type GroupQuorum } from './region-quorum.ts';
 import { votersOf, type Plan, type PlacedKey, type Target } from './plan.ts';
 import type { ReplicaOutcome, ReplicaStatus } from './receipt.ts';
 import { outcomeOf, type Attempt } from './attempt.ts';
@@ -14,16 +15,31 @@ export interface ErrorSubject {
 
 /**
  * Throws QUORUM_UNAVAILABLE or OVERLOADED before anything is sent if too few replicas can take the request. For a
- * sloppy write, each live fallback substitutes for one unavailable primary.
+ * sloppy write, each live fallback substitutes for one unavailable primary. If a region lacks its majority, the error
+ * names it.
  */
 export function checkEnoughReplicas(
   key: PlacedKey,
-  { need, sloppy }: Pick<Plan, 'need' | 'sloppy'>,
+  { need, sloppy, groups = noGroups }: Pick<Plan, 'need' | 'sloppy' | 'groups'>,
   subject: ErrorSubject,
 ): void {
   const isHealthy = ({ replica }: Target): boolean =>
     replica.state === 'UP' && !replica.isFullFor(key.ref.tenant);
   if (key.targets.length >= need && key.targets.every(isHealthy)) return;
+  for (const { region, replicas, need: regionalNeed } of groups) {
+    const targets = key.targets.filter(({ replica }) => replicas.includes(replica.id));
+    checkAvailable({ ...key, targets }, { need: regionalNeed, sloppy, region }, subject);
+  }
+  checkAvailable(key, { need, sloppy }, subject);
+}
+
+const noGroups: readonly GroupQuorum[] = [];
+
+function checkAvailable(
+  key: PlacedKey,
+  { need, sloppy, region }: Pick<Plan, 'need' | 'sloppy'> & Pick<Shortage, 'region'>,
+  subject: ErrorSubject,
+): void {
   const isRead = subject.verb === 'read';
   const live = isRead ? votersOf(key.targets) : key.targets.filter(isLive);
   const unavailable = key.targets.length - live.length;
@@ -37,12 +53,26 @@ export function checkEnoughReplicas(
     const status = initialStatus(replica, isRead);
     return {
       replica: replica.id,
+      ...regionDetail(replica.region),
       role: role === 'primary' ? 'PRIMARY' : 'FALLBACK',
       status,
       ...(status === 'NOT_ASKED' ? {} : { reason: replica.reason }),
     };
   });
-  throw quorumUnavailable(subject, { required: need, alive, perReplica }, sloppyNote(key, sloppy));
+  const shortage = { required: need, alive, perReplica, ...regionDetail(region) };
+  throw quorumUnavailable(subject, shortage, sloppyNote(key, sloppy));
+}
+
+export function regionDetail(region: string | undefined): { region?: string } {
+  return region === undefined ? {} : { region };
+}
+
+/** The details of QUORUM_UNAVAILABLE. With `region`, the counts and replicas are those of that region. */
+interface Shortage {
+  readonly required: number;
+  readonly alive: number;
+  readonly perReplica: readonly ReplicaOutcome[];
+  readonly region?: string | undefined;
 }
 
 export function sloppyNote({ fallbacks }: PlacedKey, sloppy: true | undefined): string {
@@ -87,15 +117,11 @@ export function notAcceptedInTime(
   );
 }
 
-export function quorumUnavailable(
-  subject: ErrorSubject,
-  details: { required: number; alive: number; perReplica: readonly ReplicaOutcome[] },
-  note = '',
-): StoreError {
+export function quorumUnavailable(subject: ErrorSubject, details: Shortage, note = ''): StoreError {
   return new StoreError(
     'QUORUM_UNAVAILABLE',
-    `Cannot ${phrases[subject.verb]} keyspace "${subject.keyspace}": not enough replicas are reachable (${details.alive} of ${details.perReplica.length}; ${details.required} required).${note}`,
-    details,
+    `Cannot ${phrases[subject.verb]} keyspace "${subject.keyspace}": not enough replicas are reachable${inRegion(details.region)} (${details.alive} of ${details.perReplica.length}; ${details.required} required).${note}`,
+    { ...details },
   );
 }
 
@@ -112,14 +138,29 @@ function classifyReadError(round: Round<unknown>, plan: Plan, subject: ErrorSubj
       status !== 'DOWN' &&
       target.replica.state !== 'REPAIRING' &&
       !(error instanceof StaleTopologyError),
-  ).length;
-  if (alive < plan.need)
-    return quorumUnavailable(subject, { required: plan.need, alive, perReplica });
+  );
+  const short = unmetGroup(plan.groups, isAmong(alive));
+  if (short)
+    return quorumUnavailable(subject, {
+      required: short.need,
+      alive: short.replicas.filter(isAmong(alive)).length,
+      perReplica: perReplica.filter(({ replica }) => short.replicas.includes(replica)),
+      ...regionDetail(short.region),
+    });
+  if (alive.length < plan.need)
+    return quorumUnavailable(subject, { required: plan.need, alive: alive.length, perReplica });
+  const silent = unmetGroup(plan.groups, isAmong(round.replies));
+  const required = silent?.need ?? plan.need;
+  const received = (silent?.replicas.filter(isAmong(round.replies)) ?? round.replies).length;
   return new StoreError(
     'READ_TIMEOUT',
-    `Read from keyspace "${subject.keyspace}" timed out: received ${round.replies.length} of ${plan.need} required responses.`,
-    { required: plan.need, received: round.replies.length, perReplica },
+    `Read from keyspace "${subject.keyspace}" timed out: received ${received} of ${required} required responses${inRegion(silent?.region)}.`,
+    { required, received, perReplica, ...regionDetail(silent?.region) },
   );
+}
+
+function isAmong(attempts: readonly Attempt<unknown>[]): (replica: string) => boolean {
+  return (id) => attempts.some(({ target }) => target.replica.id === id);
 }
 
 export function writeUncertain(
@@ -128,13 +169,15 @@ export function writeUncertain(
     verdict: Round<unknown>['verdict'];
     required: number;
     acknowledged: number;
+    /** The region that lacks its majority. The counts are then those of that region. */
+    region?: string;
     writeId: string;
     keyspace: string;
   },
 ): StoreError {
   const { keyspace, verdict, ...details } = args;
   const perReplica = attempts.map((attempt) => outcomeOf(attempt, finalStatus(attempt, verdict)));
-  const message = `The write to keyspace "${keyspace}" may or may not have been applied: received ${args.acknowledged} of ${args.required} required acknowledgments in time.`;
+  const message = `The write to keyspace "${keyspace}" may or may not have been applied: received ${args.acknowledged} of ${args.required} required acknowledgments${inRegion(args.region)} in time.`;
   return new StoreError('WRITE_UNCERTAIN', message, { ...details, perReplica });
 }
 

@@ -3,20 +3,29 @@ import type { Target } from './plan.ts';
 
 /**
  * Sorts replicas by health, and puts those that are slow for this kind of call or at capacity later. For reads, near
- * replicas precede far ones. Replicas in other regions follow the local ones in the same state. The sort is stable.
+ * replicas precede far ones. Replicas in other regions follow the local ones in the same state, and for reads the
+ * nearest region comes first. The sort is stable.
  */
 export function sortByHealth(
   targets: readonly Target[],
   kind: EvaluatedType = 'write',
 ): readonly Target[] {
   const rankOf = ({ replica, isRemote }: Target): number => {
-    if (isRemote) return ranks[replica.state] + 1.5;
+    if (isRemote) return ranks[replica.state] + 1.5 + (kind === 'write' ? 0 : remoteRank(replica));
     const { slow, far } = replica.statsFor(kind);
     if (slow || replica.isFull) return ranks[replica.state] + 1;
     return ranks[replica.state] + (far && kind === 'read' ? 0.5 : 0);
   };
   if (targets.every((target) => rankOf(target) === 0)) return targets;
   return targets.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** Latencies within one step rank equally, so that jitter does not reorder the replicas of a region. */
+const latencyStepMs = 25;
+
+/** Returns a value from 0 to 0.4. */
+function remoteRank({ latencyMs = 0, isFull }: Target['replica']): number {
+  return isFull ? 0.4 : Math.min(0.39, Math.round(latencyMs / latencyStepMs) / 100);
 }
 
 const ranks = { UP: 0, SUSPECT: 2, REPAIRING: 4, DOWN: 6 } as const;

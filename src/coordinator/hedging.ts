@@ -62,9 +62,15 @@ export class Hedging {
     };
   }
 
-  #delayMs({ replica }: Target, kind: CallType): number {
+  #delayMs({ replica, isRemote }: Target, kind: CallType): number {
     const { minDelayMs, maxDelayMs, minSamples, silenceMs } = hedgeLimits;
     const p95 = replica.statsFor(kind).p95(this.#clock.monotonicMs(), minSamples);
+    if (isRemote) {
+      // The bounds are meant for one region. They would hedge every call whose round trip exceeds them.
+      const roundTripMs = replica.latencyMs ?? maxDelayMs;
+      if (p95 === undefined) return roundTripMs + silenceMs;
+      return Math.min(p95, roundTripMs + maxDelayMs) + minDelayMs;
+    }
     return p95 === undefined ? silenceMs : Math.min(maxDelayMs, Math.max(minDelayMs, p95));
   }
 

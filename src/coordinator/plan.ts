@@ -5,6 +5,7 @@ import { extraResponses } from '../placement/joint-placement.ts';
 import { majority } from '../placement/quorum.ts';
 import {
   groupsFor,
+  regionalNeed,
   type GroupQuorum,
   type RegionQuorums,
   type RegionScope,
@@ -79,7 +80,7 @@ export interface Plan {
    * the key's replicas, whatever their number; see `reachesMajority`.
    */
   readonly staysLocal?: true | undefined;
-  /** The conditions that `scope` puts on one key. Set by `planForKey`, and only if the key has regions. */
+  /** Conditions on one key in addition to `need`. Set by `planForKey`, and only if the key has regions. */
   readonly groups?: readonly GroupQuorum[] | undefined;
 }
 
@@ -89,11 +90,12 @@ export interface Plan {
  * was made. Idempotent.
  */
 export function planForKey(key: QuorumSource, plan: Plan): Plan {
-  if (!plan.scope) return withExtraResponses(key, plan);
+  if (!plan.scope) return key.regions ? unscopedPlan(key, plan) : withExtraResponses(key, plan);
   if (!key.regions) {
     // Without regions, the key's replicas form one group.
     const adjusted = withExtraResponses(key, plan);
-    return { ...adjusted, need: Math.max(adjusted.need, majorityOf(key)), groups: undefined };
+    const need = Math.max(adjusted.need, majorityOf(key));
+    return { ...adjusted, need, groups: undefined, staysLocal: undefined };
   }
   const groups = groupsFor(key.keyspace, key.regions, plan.scope);
   if (!plan.staysLocal) return { ...withExtraResponses(key, plan), groups };
@@ -101,6 +103,17 @@ export function planForKey(key: QuorumSource, plan: Plan): Plan {
 }
 
 type QuorumSource = Pick<PlacedKey, 'targets' | 'replicationFactor' | 'keyspace' | 'regions'>;
+
+/**
+ * While a key with regions moves, a plan for one response needs one old and one new replica. Counting extra responses
+ * instead would make it wait for other regions.
+ */
+function unscopedPlan(key: QuorumSource, plan: Plan): Plan {
+  const isMoving = key.targets.length > key.replicationFactor;
+  if (isMoving && plan.need - (plan.extra ?? 0) === 1 && !plan.sloppy)
+    return { ...plan, need: 1, extra: 0, groups: key.regions?.anyOne };
+  return withExtraResponses(key, plan.groups ? { ...plan, groups: undefined } : plan);
+}
 
 function withExtraResponses({ targets, replicationFactor }: QuorumSource, plan: Plan): Plan {
   const extra = extraResponses(targets.length, replicationFactor);
@@ -123,7 +136,9 @@ export function majorityOf({
  */
 export function majorityPlan(key: PlacedKey, plan: Plan): Plan {
   const adjusted = planForKey(key, acrossRegions(plan));
-  return adjusted.need >= majorityOf(key) ? adjusted : { ...adjusted, need: majorityOf(key) };
+  if (adjusted.need >= majorityOf(key)) return adjusted;
+  const extra = extraResponses(key.targets.length, key.replicationFactor);
+  return { ...adjusted, need: majorityOf(key), extra };
 }
 
 /** Returns the plan with `need` raised to at least this many of all the key's replicas, in any region. */
@@ -139,4 +154,37 @@ function acrossRegions(plan: Plan): Plan {
 /** Reports whether the plan waits for a majority of all the key's replicas. */
 export function reachesMajority(plan: Plan, replicationFactor: number): boolean {
   return !plan.staysLocal && plan.need >= majority(replicationFactor);
+}
+
+/** Reports whether a response from this replica counts toward the plan, which must come from `planForKey`. */
+export function countsFor(plan: Pick<Plan, 'staysLocal' | 'groups'>, { replica }: Target): boolean {
+  if (!plan.staysLocal || !plan.groups) return true;
+  return plan.groups.some(({ replicas }) => replicas.includes(replica.id));
+}
+
+/** Returns the targets that count toward the plan: the local ones if it stays local, and otherwise all. */
+export function targetsFor(
+  plan: Pick<Plan, 'staysLocal' | 'groups'>,
+  targets: readonly Target[],
+): readonly Target[] {
+  return plan.staysLocal ? targets.filter((target) => countsFor(plan, target)) : targets;
+}
+
+/** Returns the number of responses that the plan waits for, including those for its regional majorities. */
+export function requiredOf({ need, groups }: Pick<Plan, 'need' | 'groups'>): number {
+  return groups ? Math.max(need, regionalNeed(groups)) : need;
+}
+
+/** Returns R or W for a receipt. It excludes the extra responses of a move. */
+export function reportedNeed({ need, extra = 0, groups }: Plan): number {
+  return requiredOf({ need: need - extra, groups });
+}
+
+/** Returns `Receipt.holders`: the number of the key's replicas, if it is moving. */
+export function holdersOf(
+  { targets, replicationFactor }: PlacedKey,
+  plan: Plan,
+): number | undefined {
+  const isMoving = plan.groups ? targets.length > replicationFactor : plan.extra;
+  return isMoving ? targets.length : undefined;
 }

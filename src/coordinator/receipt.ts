@@ -1,3 +1,5 @@
+import { majority } from '../placement/quorum.ts';
+
 /** A replica's status in one request, at the time of the response. */
 export type ReplicaStatus =
   'OK' | 'STALE' | 'REPAIRED' | 'HINTED' | 'TIMEOUT' | 'DOWN' | 'REFUSED' | 'PENDING' | 'NOT_ASKED';
@@ -19,7 +21,10 @@ export interface Receipt {
   readonly replicationFactor: number;
   /** The number of replicas that hold the key, if a move makes it exceed `replicationFactor`. */
   readonly holders?: number | undefined;
+  /** Do not compare it with a majority; use `isGlobalQuorum`. */
   readonly required: number;
+  /** Set if `required` and `answered` count only the replicas in the gateway's region. */
+  readonly isLocal?: true | undefined;
   /** The number of replicas that responded to the read or acknowledged the write. Hints are excluded. */
   readonly answered: number;
   /** The number of replicas that were behind the result. */
@@ -40,6 +45,14 @@ export interface Receipt {
    */
   readonly stalenessMs?: number | undefined;
   readonly elapsedMs: number;
+}
+
+/** Reports whether the request waited for a majority of all the key's replicas. A local quorum never counts as one. */
+export function isGlobalQuorum(
+  { required, isLocal }: Pick<Receipt, 'required' | 'isLocal'>,
+  replicationFactor: number,
+): boolean {
+  return !isLocal && required >= majority(replicationFactor);
 }
 
 /** Statuses from best to worst. */
@@ -86,6 +99,7 @@ export function combineReceipts(receipts: readonly Receipt[]): Receipt {
   return {
     ...first,
     ...maxHolders(receipts),
+    isLocal: receipts.find(({ isLocal }) => isLocal)?.isLocal,
     leader: rest.every(({ leader }) => leader === first.leader) ? first.leader : undefined,
     stalenessMs: maxStalenessMs === Infinity ? undefined : maxStalenessMs,
     answered: Math.min(...receipts.map(({ answered }) => answered)),

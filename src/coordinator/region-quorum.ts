@@ -17,6 +17,8 @@ export interface RegionQuorums {
   /** Undefined if the gateway's region has no copy, or is gaining or losing its copies in a move. */
   readonly local: readonly GroupQuorum[] | undefined;
   readonly each: readonly GroupQuorum[];
+  /** One replica of each layout, in any region. */
+  readonly anyOne: readonly GroupQuorum[];
 }
 
 export function regionQuorumsOf(
@@ -31,6 +33,11 @@ export function regionQuorumsOf(
     home,
     local: localGroups(layouts, home)?.map(quorumOf),
     each: layouts.flat().map(quorumOf),
+    anyOne: layouts.map((layout) => ({
+      region: undefined,
+      replicas: layout.flatMap(({ replicas }) => replicas),
+      need: 1,
+    })),
   };
 }
 
@@ -58,7 +65,28 @@ export function satisfiesGroups(
   groups: readonly GroupQuorum[] | undefined,
   counts: (replica: string) => boolean,
 ): boolean {
-  return groups?.every(({ replicas, need }) => replicas.filter(counts).length >= need) ?? true;
+  return unmetGroup(groups, counts) === undefined;
+}
+
+/** Returns the first group in which too few replicas pass `counts`. */
+export function unmetGroup(
+  groups: readonly GroupQuorum[] | undefined,
+  counts: (replica: string) => boolean,
+): GroupQuorum | undefined {
+  return groups?.find(({ replicas, need }) => replicas.filter(counts).length < need);
+}
+
+/** Returns the sum of the regions' majorities. During a move, a region counts once, with the larger of its two. */
+export function regionalNeed(groups: readonly GroupQuorum[]): number {
+  const needs = new Map<string, number>();
+  for (const { region, need } of groups)
+    if (region !== undefined) needs.set(region, Math.max(need, needs.get(region) ?? 0));
+  return [...needs.values()].reduce((sum, need) => sum + need, 0);
+}
+
+/** Returns the words that name a region in a message, with a leading space, or nothing. */
+export function inRegion(region: string | undefined): string {
+  return region === undefined ? '' : ` in region "${region}"`;
 }
 
 /** Returns what the groups still need once `holders` have responded. */

@@ -3,7 +3,7 @@ import { ReplicaError } from '../replica/replica.ts';
 import { createAttempt, recordError, recordReply, type Attempt } from './attempt.ts';
 import { hedgeLimits, type Hedge } from './hedging.ts';
 import type { Plan, Target } from './plan.ts';
-import { satisfiesGroups } from './region-quorum.ts';
+import { GroupProgress, type Progress } from './group-progress.ts';
 import { verdict, type Verdict } from '../placement/quorum.ts';
 
 /** The state of a scatter call at the time its verdict was reached. */
@@ -20,7 +20,10 @@ export interface ScatterOptions<T> {
   readonly clock: Clock;
   readonly plan: Pick<Plan, 'need' | 'deadlineMs' | 'groups'>;
   readonly call: (target: Target) => Promise<T>;
-  /** The number of targets to call immediately. The rest are called one at a time, after a failure or to hedge. */
+  /**
+   * The number of targets to call immediately; more are called if `plan.groups` needs them. The rest are called one at
+   * a time, after a failure or to hedge.
+   */
   readonly initialCalls: number;
   readonly hedge?: Hedge;
   /** An existing acknowledgment. It counts toward `initialCalls`, and its replica is not called again. */
@@ -53,6 +56,7 @@ class Scatter<T> {
   readonly #options: ScatterOptions<T>;
   readonly #attempts: readonly Attempt<T>[];
   readonly #resolve: (round: Round<T>) => void;
+  readonly #groups: GroupProgress<T> | undefined;
   #allSettled: ((attempts: readonly Attempt<T>[]) => void) | undefined;
   #cancel: Cancel | undefined;
   #halfTimeoutMs = 0;
@@ -73,6 +77,9 @@ class Scatter<T> {
     this.#attempts = targets.map((target) =>
       target.replica === first?.target.replica ? first : createAttempt(target),
     );
+    const { groups } = options.plan;
+    this.#groups =
+      groups && new GroupProgress(groups, this.#attempts, (attempt) => this.#progressOf(attempt));
   }
 
   start(): void {
@@ -80,6 +87,7 @@ class Scatter<T> {
     const nowMs = clock.monotonicMs();
     this.#halfTimeoutMs = Math.max(0, plan.deadlineMs - nowMs) / 2;
     for (let started = 0; started < initialCalls; started += 1) this.#callNext(nowMs);
+    this.#callMissing(nowMs);
     this.#wait(this.#hedgeDelayMs(), nowMs);
     this.#evaluate();
   }
@@ -95,8 +103,19 @@ class Scatter<T> {
       hedgeMs < leftMs ? clock.after(hedgeMs, () => this.#hedge()) : clock.after(leftMs, late);
   }
 
+  #nextAttempt(): Attempt<T> | undefined {
+    if (!this.#groups) return this.#attempts[this.#next];
+    const { first } = this.#options;
+    return this.#next === 0 && first && this.#attempts.includes(first) ? first : this.#groups.next;
+  }
+
+  /** Calls replicas until every group has enough calls that may still succeed. */
+  #callMissing(startedMs: number): void {
+    while (!this.#done && this.#groups?.missing) this.#callNext(startedMs);
+  }
+
   #callNext(startedMs: number): void {
-    const attempt = this.#attempts[this.#next];
+    const attempt = this.#nextAttempt();
     if (!attempt || this.#done) return;
     this.#next += 1;
     const { clock, call, first } = this.#options;
@@ -201,29 +220,22 @@ class Scatter<T> {
     // Callers that pass `enough` make `need` unreachable on purpose, so wait for all calls.
     if (enough && this.#inFlight > 0) return;
     const result = verdict({ sent: this.#attempts.length, need: plan.need, acks, faults });
-    const final = plan.groups && result !== 'unreachable' ? this.#groupVerdict(result) : result;
+    const final = this.#groups && result !== 'unreachable' ? this.#groupVerdict(result) : result;
     if (final !== 'pending') this.#finish(final);
   }
 
   /** Applies the regional conditions to the verdict of the plain count. */
   #groupVerdict(counted: Verdict): Verdict {
-    const acknowledged = new Set<string>();
-    const possible = new Set<string>();
-    for (const attempt of this.#attempts) {
-      const substitute = this.#substitutes?.get(attempt);
-      const { id } = attempt.target.replica;
-      if (isAck(attempt) || substitute === 'counts') acknowledged.add(id);
-      if (!isFailed(attempt) || substitute) possible.add(id);
-    }
-    const { groups } = this.#options.plan;
-    if (satisfiesGroups(groups, (id) => acknowledged.has(id))) return counted;
-    if (!satisfiesGroups(groups, (id) => possible.has(id))) return 'unreachable';
-    // The responses came from the wrong regions, so no failure or hedge would start the next call.
-    if (this.#inFlight === 0 && this.#next < this.#attempts.length) {
-      this.#callNext(this.#options.clock.monotonicMs());
-      return this.#groupVerdict(counted);
-    }
-    return 'pending';
+    if (this.#groups?.missing) this.#callMissing(this.#options.clock.monotonicMs());
+    const regional = this.#groups?.verdict ?? 'met';
+    return regional === 'met' ? counted : regional;
+  }
+
+  #progressOf(attempt: Attempt<T>): Progress {
+    const substitute = this.#substitutes?.get(attempt);
+    if (isAck(attempt) || substitute === 'counts') return 'acknowledged';
+    if (attempt.status === 'NOT_ASKED') return 'uncalled';
+    return isFailed(attempt) && !substitute ? 'failed' : 'pending';
   }
 
   #finish(result: Round<T>['verdict']): void {

@@ -9,6 +9,7 @@ import {
   completeRead,
   unresolvedWriteIds,
   copiesOf,
+  isWorthComparing,
   observeStamp,
   type ReadResult,
   type QuorumReadOptions,
@@ -75,7 +76,7 @@ type Group = readonly [PlacedKey, ...PlacedKey[]];
 export function groupByReplicas(keys: readonly PlacedKey[]): readonly Group[] {
   const groups = new Map<string, [PlacedKey, ...PlacedKey[]]>();
   for (const key of keys) {
-    const name = groupIdOf(key.targets);
+    const name = groupIdOf(key);
     const group = groups.get(name);
     if (group) group.push(key);
     else groups.set(name, [key]);
@@ -86,11 +87,13 @@ export function groupByReplicas(keys: readonly PlacedKey[]): readonly Group[] {
 /** Cached by identity, because all keys of a partition share one array of targets. */
 const groupIds = new WeakMap<readonly Target[], string>();
 
-function groupIdOf(targets: readonly Target[]): string {
+function groupIdOf({ targets, regions }: PlacedKey): string {
   const cached = groupIds.get(targets);
   if (cached !== undefined) return cached;
   const ids = targets.map(({ replica }) => replica.id);
-  const name = ids.toSorted().join('\0');
+  // During a move, keys with the same replicas can differ in which of them are old and which are new.
+  const layouts = regions?.anyOne.map(({ replicas }) => replicas) ?? [ids];
+  const name = layouts.map((replicas) => replicas.toSorted().join('\0')).join('\0\0');
   groupIds.set(targets, name);
   return name;
 }
@@ -213,7 +216,7 @@ async function readRemaining(
   const refs = group.map(({ ref }) => ref);
   const reads = (await settled).map(async (attempt) => {
     const { replica } = attempt.target;
-    if (attempt.status !== 'NOT_ASKED' || !replica.votes) return attempt;
+    if (attempt.status !== 'NOT_ASKED' || !isWorthComparing(attempt.target)) return attempt;
     const options = { deadlineMs: backgroundDeadline(deps, attempt.target) };
     const reply = await replica.readMany(refs, options).catch(() => undefined);
     return { ...attempt, reply };

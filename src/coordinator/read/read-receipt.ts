@@ -2,9 +2,9 @@ import type { Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
-import type { PlacedKey, Plan } from '../plan.ts';
+import { countsFor, holdersOf, reportedNeed, type PlacedKey, type Plan } from '../plan.ts';
 import type { Receipt, ReplicaStatus } from '../receipt.ts';
-import { outcomeOf, roundedMs, type Attempt } from '../attempt.ts';
+import { createAttempt, outcomeOf, roundedMs, type Attempt } from '../attempt.ts';
 import type { Round } from '../scatter.ts';
 
 /** Includes responses that arrived during the write-back. */
@@ -26,15 +26,20 @@ export function readReceipt(
     if (repaired.has(target.replica.id)) return 'REPAIRED';
     return reply && isBehind(reply) ? 'STALE' : status;
   };
+  const replicas = round.attempts.map((attempt) => outcomeOf(attempt, statusOf(attempt)));
+  if (round.attempts.length < key.targets.length)
+    for (const target of key.targets)
+      if (!countsFor(plan, target)) replicas.push(outcomeOf(createAttempt(target)));
   return {
     replicationFactor: key.replicationFactor,
-    holders: plan.extra ? key.targets.length : undefined,
-    required: plan.need - (plan.extra ?? 0),
+    holders: holdersOf(key, plan),
+    required: reportedNeed(plan),
+    isLocal: plan.staysLocal,
     answered: round.attempts.filter(({ reply }) => reply).length,
     stale: round.attempts.filter(({ reply }) => reply && isBehind(reply)).length,
     repaired: repaired.size,
     hinted: 0,
-    replicas: round.attempts.map((attempt) => outcomeOf(attempt, statusOf(attempt))),
+    replicas,
     epoch: key.epoch,
     elapsedMs: roundedMs(deps.clock.monotonicMs() - plan.startMs),
   };

@@ -8,7 +8,8 @@ import type { Deps } from '../deps.ts';
 import { readError, checkEnoughReplicas } from '../errors.ts';
 import { sortByHealth } from '../health-order.ts';
 import { backgroundDeadline } from '../timeouts.ts';
-import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { satisfiesGroups } from '../region-quorum.ts';
+import { majorityPlan, targetsFor, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import { traced } from '../traced.ts';
 import { withKeyPlacement } from '../topology-retry.ts';
 import { readReceipt } from './read-receipt.ts';
@@ -95,9 +96,9 @@ export async function queryReadQuorum<T>(
 ): Promise<Round<T>> {
   const { plan, keys, call } = args;
   const subject = { verb: 'read', keyspace: key.keyspace } as const;
-  checkEnoughReplicas(key, { need: plan.need }, subject);
+  checkEnoughReplicas(key, { need: plan.need, groups: plan.groups }, subject);
   const preferred = plan.need === 1 ? key.lead?.nearestFirst : key.lead?.leaderFirst;
-  const targets = sortByHealth(preferred ?? key.targets, 'read');
+  const targets = sortByHealth(targetsFor(plan, preferred ?? key.targets), 'read');
   const round = await scatter(targets, {
     clock: deps.clock,
     plan,
@@ -123,8 +124,7 @@ export async function completeRead(
   if (usable && !usable(cellsOf(round.replies))) return undefined;
   const { cell, digest, behind } = converge(copiesOf(round.replies), key.convergence);
   if (key.convergence.isLww) observeStamp(deps, cell);
-  const isOnQuorum =
-    !plan.writeBack || behind.length === 0 || round.replies.length - behind.length >= plan.need;
+  const isOnQuorum = !plan.writeBack || behind.length === 0 || isHeldByQuorum(plan, round, behind);
   const written = isOnQuorum
     ? nothingWritten
     : await writeBack(deps, { key, plan, cell, behind, round });
@@ -138,6 +138,17 @@ export async function completeRead(
   const { repaired } = written;
   repairInBackground(deps, key, { round, repaired });
   return { cell, receipt: readReceipt(deps, key, { plan, round, cell, digest, repaired }) };
+}
+
+function isHeldByQuorum(
+  plan: Plan,
+  { replies }: Round<StoredCell>,
+  behind: readonly ReplicaCopy[],
+): boolean {
+  const holds = (id: string): boolean =>
+    replies.some(({ target }) => target.replica.id === id) &&
+    !behind.some(({ store }) => store.id === id);
+  return replies.length - behind.length >= plan.need && satisfiesGroups(plan.groups, holds);
 }
 
 /** Advances the hybrid clock, so that an LWW write after this read gets a higher stamp. */
@@ -176,8 +187,7 @@ async function finishResolution(
   key: PlacedKey,
   { plan, writeId }: { plan: Plan; writeId: string },
 ): Promise<void> {
-  const need = Math.max(plan.need, majorityOf(key));
-  const args = { plan: { ...plan, need }, alwaysAccepts: true } as const;
+  const args = { plan: majorityPlan(key, plan), alwaysAccepts: true } as const;
   const { result } = await consensus.run(key, { ...args, operation: evaluateWrite(writeId) });
   if (result.kind === 'fenced')
     await consensus.run(key, { ...args, operation: fence(writeId, undefined) });
@@ -231,9 +241,14 @@ function matchesFirst(
   return attempt.status === 'OK' && attempt.reply?.digest === all[0]?.reply?.digest;
 }
 
+/** Excludes a suspect replica in another region, where calls would accumulate while the region is cut off. */
+export function isWorthComparing({ replica, isRemote }: Target): boolean {
+  return isRemote ? replica.state === 'UP' : replica.votes;
+}
+
 async function readCopy(deps: Deps, key: PlacedKey, target: Target): Promise<ReplicaCopy[]> {
   const { replica } = target;
-  if (!replica.votes) return [];
+  if (!isWorthComparing(target)) return [];
   const options = { deadlineMs: backgroundDeadline(deps, target) };
   return replica.read(key.ref, options).then(
     (stored) => [{ store: replica, stored }],

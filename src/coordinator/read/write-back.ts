@@ -6,7 +6,9 @@ import type { StoredCell } from '../../replica/replica.ts';
 import { joinedCellsOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
 import { readError, type ErrorSubject } from '../errors.ts';
-import type { PlacedKey, Plan } from '../plan.ts';
+import { sortByHealth } from '../health-order.ts';
+import { targetsFor, type PlacedKey, type Plan } from '../plan.ts';
+import { remainingGroups } from '../region-quorum.ts';
 import { scatter, type Round } from '../scatter.ts';
 
 /** The delay before retrying a read that a consensus round has blocked. */
@@ -47,7 +49,10 @@ export async function writeBack(
       .filter(({ target }) => !staleById.has(target.replica.id))
       .map(({ target }) => target),
   );
-  const others = key.targets.filter((target) => !upToDate.has(target));
+  const candidates = key.regions ? sortByHealth(targetsFor(plan, key.targets)) : key.targets;
+  const others = candidates.filter((target) => !upToDate.has(target));
+  const holderIds = Array.from(upToDate, ({ replica }) => replica.id);
+  const groups = remainingGroups(plan.groups, holderIds);
   // Try the known lagging replicas first. Those that have not responded are substitutes.
   const targets = [...others].sort(
     (a, b) => Number(staleById.has(b.replica.id)) - Number(staleById.has(a.replica.id)),
@@ -57,7 +62,7 @@ export async function writeBack(
     reply.status === 'joined' && descendsFrom(reply.cell, cell);
   const repair = await scatter(targets, {
     clock: deps.clock,
-    plan: { need: plan.need - holders, deadlineMs: plan.deadlineMs },
+    plan: { need: plan.need - holders, groups, deadlineMs: plan.deadlineMs },
     initialCalls: behind.length,
     // A replica can serve reads but hang on writes.
     hedge: deps.hedging.forCall('write'),

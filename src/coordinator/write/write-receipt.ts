@@ -1,5 +1,5 @@
 import type { Clock } from '../../runtime/clock.ts';
-import type { PlacedKey, Plan } from '../plan.ts';
+import { countsFor, holdersOf, reportedNeed, type PlacedKey, type Plan } from '../plan.ts';
 import type { Receipt } from '../receipt.ts';
 import { outcomeOf, roundedMs, type Attempt } from '../attempt.ts';
 
@@ -10,9 +10,11 @@ export function writeReceipt(
 ): Receipt {
   return {
     replicationFactor: key.replicationFactor,
-    holders: plan.extra ? key.targets.length : undefined,
-    required: plan.need - (plan.extra ?? 0),
-    answered: attempts.filter(({ status }) => status === 'OK').length,
+    holders: holdersOf(key, plan),
+    required: reportedNeed(plan),
+    isLocal: plan.staysLocal,
+    answered: attempts.filter(({ status, target }) => status === 'OK' && countsFor(plan, target))
+      .length,
     stale: 0,
     repaired: 0,
     hinted: attempts.filter(

@@ -1,11 +1,16 @@
 import { emptyCell, intentOf, type Cell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
-import { writeBackPlan, type PlacedKey, type Plan } from '../../coordinator/plan.ts';
+import {
+  reachesMajority,
+  writeBackPlan,
+  type PlacedKey,
+  type Plan,
+} from '../../coordinator/plan.ts';
 import { readCovering } from '../../coordinator/read/read-covering.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
 import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
-import type { Receipt } from '../../coordinator/receipt.ts';
+import { isGlobalQuorum, type Receipt } from '../../coordinator/receipt.ts';
 import { agreeOnConsensus, noOperation } from '../../paxos/proposer.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
@@ -219,7 +224,7 @@ export class Reader {
     const { ref, lead } = target.placed;
     const { entry, receipt } = await this.#enforceLevel(target, attempt);
     const quorum = majority(target.keyspace.replicationFactor);
-    const isCurrent = plan.need >= quorum;
+    const isCurrent = reachesMajority(plan, target.keyspace.replicationFactor);
     if (isCurrent) this.#staleness.confirm(ref, entry.cell, plan.startMs);
     // An intent may have committed at any time since it was prepared.
     const boundMs = (): number =>
@@ -292,7 +297,7 @@ export class Reader {
     { entry, receipt }: EntryRead,
   ): boolean {
     const isOnQuorum =
-      receipt.stale === 0 && receipt.required >= majority(entry.keyspace.replicationFactor);
+      receipt.stale === 0 && isGlobalQuorum(receipt, entry.keyspace.replicationFactor);
     return !isOnQuorum && this.#deps.sessions.hasUnlistedDependencies(entry, level, session);
   }
 

@@ -69,7 +69,7 @@ export class RequestLifecycle {
     const request = { path, keys, carriesSession };
     const tracking = planSessionTracking(
       keyspace,
-      resolveLevel(keyspace, options, { path, times }),
+      resolveLevel(keyspace, options, { path, times, region: coordinator.region }),
       request,
     );
     const { resolved, isListed, isUnlistedOnQuorum, reserve } = tracking;

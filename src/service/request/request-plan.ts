@@ -6,6 +6,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import { checkInteger } from './validation.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type Level, type LevelName, type RequestPath } from '../levels.ts';
+import { copiesForEachRegion, isOverlapping, localMajority } from './overlap.ts';
 import { policies } from '../policies.ts';
 import type { ConsistencyOptions, ClientReceipt } from '../store.ts';
 
@@ -18,6 +19,8 @@ export interface ResolvedLevel {
   /** An entry of `levels`, or `replicaCountLevel` if the request gave a number of replicas. */
   readonly level: Level;
   readonly plan: Plan;
+  /** The gateway's region. */
+  readonly region?: string | undefined;
   readonly maxStalenessMs?: number;
   /** See `ConsistencyOptions.finishesIntents`. */
   readonly finishesIntents?: true;
@@ -60,7 +63,23 @@ export function requestTimes(
 export function resolveLevel(
   keyspace: Keyspace,
   options: ConsistencyOptions,
-  { path, times }: { path: RequestPath; times: RequestTimes },
+  context: LevelContext,
+): ResolvedLevel {
+  const resolved = resolvePlan(keyspace, options, context);
+  return context.region === undefined ? resolved : { ...resolved, region: context.region };
+}
+
+interface LevelContext {
+  readonly path: RequestPath;
+  readonly times: RequestTimes;
+  /** The gateway's region. */
+  readonly region?: string | undefined;
+}
+
+function resolvePlan(
+  keyspace: Keyspace,
+  options: ConsistencyOptions,
+  { path, times, region }: LevelContext,
 ): ResolvedLevel {
   const side = path === 'write' ? 'write' : 'read';
   if (options.level !== undefined && options.replicas !== undefined) {
@@ -79,7 +98,8 @@ export function resolveLevel(
   const minimum = minimumOf(keyspace, side);
   if (level.strength < levels[minimum].strength)
     throw levelTooWeakError(keyspace, side, { requested: name, minimum });
-  const need = needOf(level, side, keyspace.replicationFactor);
+  const localNeed = level.scope === 'local' ? localMajority(keyspace, region) : undefined;
+  const need = localNeed ?? needOf(level, side, keyspace.replicationFactor);
   const { startMs, deadlineMs } = times;
   const plan = withScope({ startMs, deadlineMs, need, writeBack: level.writeBack }, level);
   if (options.finishesIntents) return { side, name, level, plan, finishesIntents: true };
@@ -140,22 +160,15 @@ export function levelNamesWhere(predicate: (level: Level) => boolean): string[] 
   return Object.entries(levels).flatMap(([name, level]) => (predicate(level) ? [name] : []));
 }
 
-/**
- * Adds the level's name to a receipt, and whether R + W > N holds against the keyspace's default for the other side. A
- * write that counted hints overlaps with no read.
- */
+/** Adds the level's name and the gateway's region to a receipt, and whether the request overlaps the other side. */
 export function withLevel(
   keyspace: Keyspace,
-  { side, name, plan }: ResolvedLevel,
+  resolved: ResolvedLevel,
   receipt: Receipt,
 ): ClientReceipt {
-  const n = keyspace.replicationFactor;
-  const other =
-    side === 'read'
-      ? needOf(levels[keyspace.defaultWriteLevel], 'write', n)
-      : needOf(levels[keyspace.defaultReadLevel], 'read', n);
-  const isSloppy = side === 'write' && receipt.answered < plan.need;
-  return { ...receipt, level: name, overlapping: !isSloppy && plan.need + other > n };
+  const { name, region } = resolved;
+  const overlapping = isOverlapping(keyspace, resolved, receipt);
+  return { ...receipt, level: name, region, overlapping };
 }
 
 /** The level of a request that gives `replicas`. It has no session guarantees, and the plan carries the count. */
@@ -185,7 +198,8 @@ function resolveReplicaCount(
   const minimum = minimumOf(keyspace, side);
   const required: Level = levels[minimum];
   const needsNamedLevel = required.floor !== 'none' || required.route === 'consensus';
-  if (needsNamedLevel || replicas < needOf(required, side, n))
+  const inEachRegion = required.scope === 'each' ? copiesForEachRegion(keyspace) : 0;
+  if (needsNamedLevel || replicas < Math.max(needOf(required, side, n), inEachRegion))
     throw levelTooWeakError(keyspace, side, { requested: `replicas: ${replicas}`, minimum });
   return {
     side,

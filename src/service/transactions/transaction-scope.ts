@@ -48,7 +48,7 @@ export async function startTransactionScope(
   const scopeOf = (keyspace: Keyspace): RequestScope => ({
     ...started,
     keyspace,
-    resolved: resolveLevel(keyspace, options, { path, times }),
+    resolved: resolveLevel(keyspace, options, { path, times, region: deps.coordinator.region }),
   });
   const scopes = new Map(keyspaces.map((keyspace) => [keyspace.name, scopeOf(keyspace)]));
   const main = scopeOf(longest);

@@ -164,7 +164,8 @@ export class WriteResolver {
     const { directory, timeouts, coordinator } = this.#deps;
     const times = requestTimes(options, coordinator.clock, timeouts);
     const keyspace = await directory.require(caller.tenant, name, times.deadlineMs);
-    return { keyspace, resolved: resolveLevel(keyspace, options, { path: 'write', times }) };
+    const context = { path: 'write', times, region: coordinator.region } as const;
+    return { keyspace, resolved: resolveLevel(keyspace, options, context) };
   }
 }
 
