@@ -5,6 +5,7 @@ import type { Clock } from '../runtime/clock.ts';
 import { withTimeout } from '../runtime/deadline.ts';
 import { sortByHealth } from './health-order.ts';
 import type { PlacedKey, Target } from './plan.ts';
+import type { GroupQuorum } from './region-quorum.ts';
 import { createAttempt, type Attempt } from './attempt.ts';
 
 export interface HintingDeps {
@@ -16,6 +17,8 @@ export interface HintingRequest {
   readonly cell: Cell;
   /** For a sloppy write, the deadline until which hints count as acknowledgments. */
   readonly countsUntilMs?: number | undefined;
+  /** The write's regional conditions. A fallback then substitutes only for a primary in its own region. */
+  readonly groups?: readonly GroupQuorum[] | undefined;
   /** The replica that minted the cell. It is preferred as a hint holder. */
   readonly mintedAt?: Target | undefined;
   /**
@@ -59,11 +62,27 @@ export class Hinting {
     if (!this.#deps.hints.isEnabled) return undefined;
     // A primary that rejects the epoch is not unavailable, and that epoch's fallbacks may have left the cluster.
     const isUnavailable = !(attempt.error instanceof StaleTopologyError);
-    if (isUnavailable && this.#request.countsUntilMs !== undefined)
-      return this.#storeAtFallback(attempt);
+    if (isUnavailable && this.#canSubstitute(attempt.target)) return this.#storeAtFallback(attempt);
     this.#hint(attempt);
     return undefined;
   };
+
+  /** A primary outside the write's groups is not waited for, so it must not use up a fallback. */
+  #canSubstitute({ replica }: Target): boolean {
+    const { countsUntilMs, groups } = this.#request;
+    if (countsUntilMs === undefined) return false;
+    return groups?.some(({ replicas }) => replicas.includes(replica.id)) ?? true;
+  }
+
+  #takeFallback({ replica }: Target): Target | undefined {
+    const region = this.#request.groups?.find(
+      (group) => group.region !== undefined && group.replicas.includes(replica.id),
+    )?.region;
+    const index = this.#unusedFallbacks.findIndex(
+      (fallback) => region === undefined || fallback.replica.region === region,
+    );
+    return index < 0 ? undefined : this.#unusedFallbacks.splice(index, 1)[0];
+  }
 
   markMaybeApplied(): void {
     const deferred = this.#deferred ?? [];
@@ -121,13 +140,17 @@ export class Hinting {
     return stored;
   }
 
-  /** Returns candidate holders: fallbacks, which add a copy, then the minting replica, then the other primaries. */
+  /**
+   * Returns candidate holders: fallbacks, which add a copy, then the minting replica, then the other primaries. Other
+   * regions come last, because the target's whole region may be unreachable.
+   */
   #holders(target: Target): readonly Target['replica'][] {
     const { mintedAt } = this.#request;
     const primaries = sortByHealth(this.#key.targets).filter((other) => other !== mintedAt);
     const all = [...sortByHealth(this.#key.fallbacks), ...(mintedAt ? [mintedAt] : [])];
     return [...new Set([...all, ...primaries])]
       .filter((other) => other !== target && other.replica.state !== 'DOWN')
+      .sort((a, b) => Number(a.isRemote ?? false) - Number(b.isRemote ?? false))
       .map(({ replica }) => replica);
   }
 
@@ -136,9 +159,9 @@ export class Hinting {
     const { clock, hints } = this.#deps;
     const missed = { ...this.#missedWrite(attempt.target), counts: true } as const;
     for (
-      let fallback = this.#unusedFallbacks.shift();
+      let fallback = this.#takeFallback(attempt.target);
       fallback;
-      fallback = this.#unusedFallbacks.shift()
+      fallback = this.#takeFallback(attempt.target)
     ) {
       const startedMs = clock.monotonicMs();
       const fallbackAttempt: Attempt<unknown> = {

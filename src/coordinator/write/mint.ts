@@ -131,10 +131,19 @@ async function responsiveFirst(deps: Deps, key: PlacedKey, plan: Plan): Promise<
   return [first.target, ...targets.filter((target) => target !== first.target)];
 }
 
-/** Fallbacks come last, because their versions must be handed over later. */
-function candidates({ targets, fallbacks }: PlacedKey, { sloppy }: Plan): readonly Target[] {
+/**
+ * Fallbacks follow primaries, because their versions must be handed over later. A write that waits only for its own
+ * region never mints in another, and one that waits for a single replica does so only as a last resort.
+ */
+function candidates({ targets, fallbacks, regions }: PlacedKey, plan: Plan): readonly Target[] {
   const primaries = sortByHealth(targets);
-  return sloppy ? [...primaries, ...sortByHealth(fallbacks)] : primaries;
+  const all = plan.sloppy ? [...primaries, ...sortByHealth(fallbacks)] : primaries;
+  if (!regions?.local || primaries.every(({ isRemote }) => isRemote)) return all;
+  const local = all.filter(({ isRemote }) => !isRemote);
+  if (plan.staysLocal && plan.groups) return local;
+  if (plan.need > 1) return all;
+  const live = local.filter(({ replica }) => replica.state !== 'DOWN');
+  return [...live, ...all.filter((target) => !live.includes(target))];
 }
 
 function mintError(
@@ -160,6 +169,7 @@ function mintError(
 function notAppliedError(key: PlacedKey, plan: Plan, all: readonly Attempt<unknown>[]): StoreError {
   const reachable = all.filter(
     ({ target, error }) =>
+      !(plan.staysLocal && plan.groups && target.isRemote) &&
       target.replica.state !== 'DOWN' &&
       target.replica.hasRespondedSince(plan.startMs) &&
       (error === undefined || isLate(error) || error instanceof InFlightLimitError),

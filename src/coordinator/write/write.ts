@@ -15,6 +15,7 @@ import type { Minted } from './minted.ts';
 import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import { observeStamp, read } from '../read/read.ts';
 import type { Receipt } from '../receipt.ts';
+import { remainingGroups } from '../region-quorum.ts';
 import { joinedCellsOf, outcomeOf, type Attempt } from '../attempt.ts';
 import { scatter, type Round } from '../scatter.ts';
 import { traced } from '../traced.ts';
@@ -96,17 +97,19 @@ async function forward(
     cell: minted.cell,
     mintedAt,
     countsUntilMs: plan.sloppy && plan.deadlineMs,
+    groups: plan.groups,
   });
   hinting.markMaybeApplied();
   const others = key.targets.filter((target) => target !== mintedAt);
   // A minting fallback counts only through its hint, because only hints are handed over.
   const ownAcks = mintedAt?.role === 'primary' ? 1 : 0;
+  const groups = plan.groups && remainingGroups(plan.groups, mintedAt ? [mintedAt.replica.id] : []);
   const minDeadlineMs = deps.clock.monotonicMs() + minForwardMs;
   const forwardUntilMs = Math.max(minDeadlineMs, plan.deadlineMs);
   const isLong = forwardUntilMs > minDeadlineMs;
   const round = await scatter(others, {
     clock: deps.clock,
-    plan: { need: plan.need - ownAcks, deadlineMs: plan.deadlineMs },
+    plan: { need: plan.need - ownAcks, deadlineMs: plan.deadlineMs, groups },
     initialCalls: others.length,
     call: (target) => {
       const sent = minted.forward(target.replica, key.ref, forwardUntilMs);
@@ -229,7 +232,11 @@ async function storeLww(
   checkEnoughReplicas(key, plan, { verb: 'write', keyspace: key.keyspace });
   const next = { cell, stamp: key.convergence.stampOf(cell) };
   const options = { deadlineMs: plan.deadlineMs };
-  const hinting = new Hinting(deps, key, { cell, countsUntilMs: plan.sloppy && plan.deadlineMs });
+  const hinting = new Hinting(deps, key, {
+    cell,
+    countsUntilMs: plan.sloppy && plan.deadlineMs,
+    groups: plan.groups,
+  });
   const deletionOptions = { majority: majorityOf(key), isTimed: true };
   const deletion = deps.deletions.track(key.ref, cell, deletionOptions);
   const store = async ({ replica }: Target): Promise<KeepResult & { cell?: Cell }> => {
