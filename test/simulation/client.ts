@@ -5,12 +5,13 @@ import type {
   Entry,
   EntryResult,
   PutManyArguments,
+  RangeResult,
   Store,
 } from '../../src/service/store.ts';
 import type { LevelName } from '../../src/service/levels.ts';
 import { StoreError, type ErrorCode } from '../../src/errors.ts';
 import type { Random } from '../../src/runtime/random.ts';
-import type { Operation, Resolved, Shown } from './history.ts';
+import { valuesIn, type Operation, type Resolved, type Shown } from './history.ts';
 import { GatewayKilled, type Gateway } from './world/gateway.ts';
 import type { World } from './world/world.ts';
 
@@ -41,6 +42,13 @@ export interface ClientOptions {
   readonly blind?: boolean;
   /** Maximum retries after an unknown outcome, with the same idempotency key, through any gateway. */
   readonly retries?: number;
+  /** An index that contains every key. Values are then documents (see `valuesIn`), and some reads use `find`. */
+  readonly index?: string;
+  /** Whether each write replaces all earlier writes of this client, as in a LWW key that has no other writer. */
+  readonly isSoleWriter?: boolean;
+  readonly ttlSeconds?: number;
+  /** Error codes that the scenario explains, in addition to `expectedCodes`. */
+  readonly alsoExpects?: readonly ErrorCode[];
 }
 
 /** Error codes that injected faults can cause. Any other code is a bug. */
@@ -73,6 +81,7 @@ export class Client {
   tokenOf: Operation | undefined;
   readonly sessionName: string;
   readonly #seen = new Map<string, SeenVersions>();
+  readonly #written = new Map<string, readonly number[]>();
   readonly #keysRead = new Set<string>();
   /** Separate random stream for batching, so that batching does not affect other choices. */
   readonly #batchRandom: Random;
@@ -115,26 +124,34 @@ export class Client {
     // Keys are in order of first use, so the key can be at any position.
     const keys = [...this.#keysRead, ...this.#bulk()];
     const isOnPage = this.options.pages && this.#batchRandom.next() < 1 / 3;
-    return this.#perform({ op: 'read', key, level }, async (store, options) => {
-      if (this.options.ranges) return this.#page(store, key, { first: 1, from: key }, options);
-      if (isOnPage) return this.#page(store, key, { first: 20 }, options);
-      if (!isOneOfMany) return store.get(this.caller, { keyspace, key }, options);
-      const answer = await store.getMany(this.caller, { keyspace, keys }, options);
-      const entry = answer.entries[keys.indexOf(key)]!;
-      return { entry, receipt: answer.receipt, session: answer.session };
-    });
+    const { index, ranges } = this.options;
+    const isFound = index !== undefined && this.#batchRandom.next() < 1 / 5;
+    const via = isFound
+      ? 'find'
+      : ranges || isOnPage
+        ? 'range'
+        : isOneOfMany
+          ? 'getMany'
+          : undefined;
+    return this.#perform(
+      { op: 'read', key, level, ...(via && { via }) },
+      async (store, options) => {
+        const page = { keyspace, ...(ranges ? { first: 1, from: key } : { first: 20 }) };
+        if (isFound)
+          return this.#entryOn(await store.find(this.caller, { ...page, index }, options), key);
+        if (via === 'range')
+          return this.#entryOn(await store.range(this.caller, page, options), key);
+        if (!isOneOfMany) return store.get(this.caller, { keyspace, key }, options);
+        const answer = await store.getMany(this.caller, { keyspace, keys }, options);
+        const entry = answer.entries[keys.indexOf(key)]!;
+        return { entry, receipt: answer.receipt, session: answer.session };
+      },
+    );
   }
 
-  /** Reads a key through a range. A key that is not on the page counts as absent. */
-  async #page(
-    store: Store,
-    key: string,
-    range: { first: number; from?: string },
-    options: ConsistencyOptions,
-  ): Promise<EntryResult> {
+  /** Returns a key's entry on a page. A key that is not on the page counts as absent. */
+  #entryOn({ edges, receipt, session }: RangeResult, key: string): EntryResult {
     const { keyspace: name } = this.options;
-    const args = { keyspace: name, ...range };
-    const { edges, receipt, session } = await store.range(this.caller, args, options);
     const keyspace = this.world.keyspaces.find((item) => item.name === name)!;
     const gone: Entry = { keyspace, key, cell: emptyCell, live: [] };
     const entry = edges.find((edge) => edge.entry.key === key)?.entry ?? gone;
@@ -148,8 +165,11 @@ export class Client {
     level: LevelName = this.options.write,
   ): Promise<Operation | undefined> {
     const known = this.#seenVersions(key);
-    const args = { ...this.#writeTo(key), value: String(value), context: known?.context };
-    const line = { op: 'write', key, level, value, replaced: known?.values ?? [] } as const;
+    const { index, ttlSeconds, isSoleWriter } = this.options;
+    const text = index === undefined ? String(value) : `{"v${value}":1}`;
+    const args = { ...this.#writeTo(key), value: text, context: known?.context, ttlSeconds };
+    const line = { op: 'write', key, level, value, replaced: this.#replaced(key) } as const;
+    if (isSoleWriter) this.#written.set(key, [...line.replaced, value]);
     const bulk = this.#bulk();
     return this.#perform(line, (store, options) =>
       bulk.length === 0
@@ -160,6 +180,22 @@ export class Client {
             options,
           ),
     );
+  }
+
+  /** Adds 1 to a document's `total`, and to a member of its own that stands for `value`. */
+  increment(key: string, value: number, level: LevelName): Promise<Operation | undefined> {
+    const changes = ['/total', `/v${value}`].map(
+      (path) => ({ kind: 'increment', path, value: '1' }) as const,
+    );
+    const args = { ...this.#writeTo(key), changes };
+    return this.#perform({ op: 'write', key, level, value, replaced: [] }, (store, options) =>
+      store.update(this.caller, args, options),
+    );
+  }
+
+  /** Returns the values that the next write of a key replaces. */
+  #replaced(key: string): readonly number[] {
+    return this.#written.get(key) ?? this.#seenVersions(key)?.values ?? [];
   }
 
   /** Returns the result of the first item. */
@@ -186,7 +222,7 @@ export class Client {
     const known = this.#seenVersions(key);
     if (!known && !this.options.blind) return this.read(key);
     const args = { ...this.#writeTo(key), context: known?.context };
-    const line = { op: 'delete', key, level, replaced: known?.values ?? [] } as const;
+    const line = { op: 'delete', key, level, replaced: this.#replaced(key) } as const;
     return this.#perform(line, (store, options) => store.delete(this.caller, args, options));
   }
 
@@ -246,7 +282,9 @@ export class Client {
 
   /** Runs and records an operation. Returns undefined once the run is over. */
   async #perform(
-    line: Pick<Operation, 'op' | 'key' | 'value' | 'expected' | 'replaced'> & { level: LevelName },
+    line: Pick<Operation, 'op' | 'key' | 'value' | 'expected' | 'replaced' | 'via'> & {
+      level: LevelName;
+    },
     request: (
       store: Store,
       options: ConsistencyOptions,
@@ -284,6 +322,7 @@ export class Client {
       retry += 1
     ) {
       await this.think(20);
+      operation.retries = retry + 1;
       await this.#attempt(operation, {
         key: line.key,
         gateway: this.gateway(),
@@ -307,6 +346,8 @@ export class Client {
   ): Promise<void> {
     const { key, gateway, request } = options;
     const beganMs = this.world.schedule.nowMs;
+    operation.gateway = gateway.name;
+    operation.region = gateway.region;
     try {
       this.#succeed(operation, { key, gateway, answer: await gateway.ask(request) });
     } catch (error) {
@@ -342,7 +383,8 @@ export class Client {
     if (typeof writeId === 'string') operation.writeId = writeId;
     const isKnown =
       error instanceof GatewayKilled ||
-      (error instanceof StoreError && expectedCodes.includes(error.code));
+      (error instanceof StoreError &&
+        [...expectedCodes, ...(this.options.alsoExpects ?? [])].includes(error.code));
     if (!isKnown) this.world.problems.push(unexpected(operation, error));
     // A retry that certainly failed does not settle the earlier attempt.
     const isCertain =
@@ -388,7 +430,7 @@ export class Client {
 }
 
 export function shownValues(entry: Entry): readonly number[] {
-  return entry.live.map(({ value }) => Number(value));
+  return entry.live.flatMap(({ value }) => valuesIn(value));
 }
 
 function toReadValue(values: readonly number[]): Shown {

@@ -1,8 +1,10 @@
 import { encodeCell } from '../../src/causality/cell-codec.ts';
 import { visibleVersions } from '../../src/causality/cell.ts';
+import { mergedVersions } from '../../src/merging/merged-cell.ts';
 import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
 import type { StoredCell } from '../../src/replica/replica.ts';
 import type { FinalState } from './checkers/siblings.ts';
+import { valuesIn } from './history.ts';
 import type { World } from './world/world.ts';
 
 type Held = FinalState extends ReadonlyMap<string, infer Cells> ? Cells : never;
@@ -10,8 +12,10 @@ type HeldCell = Held extends ReadonlyMap<string, infer One> ? One : never;
 
 /** Returns the cells that each key's replicas currently hold. */
 export function finalState(world: World, keyspace: Keyspace): FinalState {
-  const isMoving = world.options.initialMembers !== undefined;
-  return isMoving ? copies(world, keyspace) : ownRows(world, keyspace);
+  const { initialMembers, regions } = world.options;
+  return initialMembers !== undefined || regions
+    ? copies(world, keyspace)
+    : ownRows(world, keyspace);
 }
 
 /** Returns the cells of each replica, limited to the keys it owns. */
@@ -24,7 +28,7 @@ export function ownRows(world: World, keyspace: Keyspace): FinalState {
   );
 }
 
-/** Like `ownRows`, but indexed by position in the preference list, for scenarios that move data. */
+/** Like `ownRows`, but indexed by position in the preference list, for scenarios with moves or regions. */
 function copies(world: World, keyspace: Keyspace): FinalState {
   const places = Array.from(
     { length: keyspace.replicationFactor },
@@ -80,14 +84,13 @@ function rowsOf(
     const isHere = tenant === keyspace.tenant && storageName === keyspace.storageName;
     if (!isHere || stored.cell.context.size === 0) return [];
     const isOwner = world.owners(keyspace, key).includes(server);
-    return [{ key, isOwner, held: heldOf(stored) }];
+    return [{ key, isOwner, held: heldOf(stored, keyspace) }];
   });
 }
 
-function heldOf({ cell }: StoredCell): HeldCell {
+function heldOf({ cell }: StoredCell, { conflicts }: Keyspace): HeldCell {
   const { siblings, context } = encodeCell(cell);
-  const values = visibleVersions(cell).flatMap(({ value }) =>
-    value === null ? [] : [Number(value)],
-  );
+  const versions = conflicts === 'MERGE' ? mergedVersions(cell, 0) : visibleVersions(cell);
+  const values = versions.flatMap(({ value }) => valuesIn(value));
   return { text: `${siblings} ${context}`, values };
 }

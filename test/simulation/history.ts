@@ -20,7 +20,13 @@ export interface Operation {
   end?: number;
   status: 'ok' | 'fail' | 'unknown';
   readonly level?: string;
-  readonly gateway?: string;
+  /** The gateway of the latest attempt, and its region. */
+  gateway?: string;
+  region?: string | undefined;
+  /** The number of attempts after the first. */
+  retries?: number;
+  /** The request that a read used, if it was not `get`. */
+  via?: 'getMany' | 'range' | 'find';
   /** Error code. */
   code?: string;
   /** Values in this write's context, which it replaces. */
@@ -79,6 +85,18 @@ export function printHistory(operations: readonly Operation[]): string {
 function printed({ after: _, ...operation }: Operation): object {
   const { process, op, key, value, expected, applied, start, end, status, ...ours } = operation;
   return { process, op, key, value, expected, applied, start, end, status, ...ours };
+}
+
+/**
+ * Returns the written values that a stored version contains. It is either a number, or a document in which the member
+ * `v12` counts how often the write of 12 was applied.
+ */
+export function valuesIn(text: string | null): readonly number[] {
+  if (text === null) return [];
+  if (!text.startsWith('{')) return [Number(text)];
+  return [...text.matchAll(/"v(\d+)":(\d+)/g)].flatMap(([, value, count]) =>
+    Array<number>(Number(count)).fill(Number(value)),
+  );
 }
 
 export function valuesOf(shown: Shown | undefined): readonly number[] {

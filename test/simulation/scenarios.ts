@@ -28,6 +28,7 @@ import { oneSiblings } from './workloads/one-siblings.ts';
 import { ownership } from './workloads/ownership/ownership.ts';
 import { quorum } from './workloads/quorum.ts';
 import { range } from './workloads/range.ts';
+import { regions } from './workloads/regions/regions.ts';
 import { repair } from './workloads/repair.ts';
 import { resolve, resolveLinearizable, resolveNewest } from './workloads/resolve.ts';
 import { retried } from './workloads/retried.ts';
@@ -37,6 +38,7 @@ import { strictContext } from './workloads/strict-context.ts';
 import { session } from './workloads/session.ts';
 import { sessionBulk } from './workloads/session-bulk.ts';
 import { sessionNewest } from './workloads/session-newest.ts';
+import { staleness } from './workloads/staleness.ts';
 import { stallsMoving } from './workloads/stalls.ts';
 import { bank } from './workloads/transactions/bank.ts';
 import { listAppend } from './workloads/transactions/list-append.ts';
@@ -86,6 +88,8 @@ export const scenarios: readonly Scenario[] = [
   changesReplaced,
   availability,
   clocks,
+  regions,
+  staleness,
   ...[quorum, linearizable, leader, session, causal].map((scenario) => moving(scenario)),
   ...[oneSiblings, oneLww].map((scenario) => moving(scenario)),
   moving(repair, { slowness: 2 }),

@@ -86,7 +86,8 @@ export function falseConflicts({ writeOf, reads }: Versions): readonly string[] 
 }
 
 /** Describes an operation for a violation message. */
-export function nameOf({ op, process, key, value, start, level }: Operation): string {
+export function nameOf({ op, process, key, value, start, level, region, via }: Operation): string {
+  const where = `${via ? ` with ${via}` : ''}${region === undefined ? '' : ` in ${region}`}`;
   const args = op === 'read' || value === undefined || value === null ? '' : ` of ${String(value)}`;
-  return `the ${op}${args} on ${key.slice(0, 24)} by client ${process}${level === undefined ? '' : ` at ${level}`} (from ${(start / 1e6).toFixed(1)} ms)`;
+  return `the ${op}${args} on ${key.slice(0, 24)} by client ${process}${level === undefined ? '' : ` at ${level}`}${where} (from ${(start / 1e6).toFixed(1)} ms)`;
 }

@@ -53,6 +53,9 @@ export class PassingLink implements Replica {
   get id(): string {
     return this.inner.id;
   }
+  get region(): string | undefined {
+    return this.inner.region;
+  }
   get zone(): string | undefined {
     return this.inner.zone;
   }

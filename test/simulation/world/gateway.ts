@@ -53,6 +53,7 @@ export interface FeedOptions {
 /** A gateway process without its HTTP layer. Clients call `store` directly. */
 export class Gateway {
   readonly name: string;
+  readonly region: string | undefined;
   readonly process: Process;
   readonly store: Store;
   readonly assembled: AssembledStore;
@@ -63,6 +64,7 @@ export class Gateway {
 
   constructor(world: World, process: Process, random: Random) {
     this.name = process.name;
+    this.region = world.network.regionOf(process.name);
     this.process = process;
     this.#defects = world.options.defects;
     const { requestMs, mintMs, pageBytes, defects, identity } = world.options;
@@ -73,6 +75,7 @@ export class Gateway {
       log: silentLog,
       metrics,
       replicas: world.servers.map((server) => world.link(process, server)),
+      region: this.region,
       partitions: 8,
       signingKeys: ['simulation'],
       timeouts: { requestMs, mintMs },

@@ -15,6 +15,10 @@ export interface Faults {
   readonly strand?: number;
   /** Messages between one gateway and one replica are dropped in one direction. */
   readonly oneWay?: number;
+  /** One region is cut off from the others. */
+  readonly regionCut?: number;
+  /** Messages into one region are dropped, or those out of it. */
+  readonly regionOneWay?: number;
   readonly gatewayCrash?: number;
   readonly wipe?: number;
   /** A disk is silently replaced by an empty one or, for `oldDisk`, by an older copy. */
@@ -104,6 +108,12 @@ export class Nemesis {
           options.howLongMs % 2 < 1 ? [gateway.name, server.id] : [server.id, gateway.name];
         world.network.cut(...ends);
         undo(() => world.network.reconnect(...ends));
+        return;
+      }
+      case 'regionCut':
+      case 'regionOneWay': {
+        const oneWay = options.howLongMs % 2 < 1 ? 'in' : 'out';
+        undo(world.network.cutRegion(gateway.region!, fault === 'regionCut' ? 'both' : oneWay));
         return;
       }
       case 'gatewayCrash':

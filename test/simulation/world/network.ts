@@ -23,9 +23,39 @@ export class Network {
   readonly #chances: Readonly<Record<Lane, Random>>;
   readonly #cut = new Set<string>();
   readonly #blocked = new Set<string>();
+  /** The region of each process that has one. */
+  readonly #regions = new Map<string, string>();
+  /** The number of overlapping partitions per direction between two regions. */
+  readonly #regionCuts = new Map<string, number>();
+  readonly #crossingMs: number;
 
-  constructor(chances: Readonly<Record<Lane, Random>>) {
+  /** `crossingMs` is added to each message between regions. */
+  constructor(chances: Readonly<Record<Lane, Random>>, crossingMs = 0) {
     this.#chances = chances;
+    this.#crossingMs = crossingMs;
+  }
+
+  locate(process: string, region: string | undefined): void {
+    if (region !== undefined) this.#regions.set(process, region);
+  }
+
+  regionOf(process: string): string | undefined {
+    return this.#regions.get(process);
+  }
+
+  /** Drops messages into a region, out of it, or both. Returns a function that ends the partition. */
+  cutRegion(region: string, direction: 'in' | 'out' | 'both'): () => void {
+    const others = new Set(this.#regions.values()).difference(new Set([region]));
+    const paths = [...others].flatMap((other) => [
+      ...(direction === 'out' ? [] : [`${other}>${region}`]),
+      ...(direction === 'in' ? [] : [`${region}>${other}`]),
+    ]);
+    const count = (step: number): void => {
+      for (const path of paths)
+        this.#regionCuts.set(path, Math.max(0, (this.#regionCuts.get(path) ?? 0) + step));
+    };
+    count(1);
+    return () => count(-1);
   }
 
   /** Drops everything from one process to another, in this direction only. */
@@ -53,6 +83,7 @@ export class Network {
   heal(): void {
     this.#blocked.clear();
     this.#cut.clear();
+    this.#regionCuts.clear();
   }
 
   /**
@@ -68,7 +99,10 @@ export class Network {
     const lost = random.next() < loss && lane !== 'moves';
     const far = random.next() < tail && lane !== 'moves';
     const delayMs = 0.5 + random.next() * (far ? farMs : nearMs);
-    return lost || this.#cut.has(`${from}>${to}`) ? undefined : delayMs;
+    if (lost || this.#cut.has(`${from}>${to}`)) return undefined;
+    const [here, there] = [this.#regions.get(from), this.#regions.get(to)];
+    if (here === undefined || there === undefined || here === there) return delayMs;
+    return this.#regionCuts.get(`${here}>${there}`) ? undefined : delayMs + this.#crossingMs;
   }
 
   duplicates(lane: Lane = 'data'): boolean {

@@ -22,6 +22,16 @@ import { Server, type OpenTransactions } from './server.ts';
 import { StalledLink, type Stalls } from './stalled-link.ts';
 import { createTrace, type Trace } from './trace.ts';
 
+/** The regions of a simulated cluster. */
+export interface Geography {
+  /** The region of each replica, by index. */
+  readonly replicas: readonly string[];
+  /** The region of each gateway, by index. A replacement starts in the same region. */
+  readonly gateways: readonly string[];
+  /** One-way delay between any two regions. */
+  readonly crossingMs: number;
+}
+
 export interface WorldOptions {
   readonly seed: number;
   readonly replicas: number;
@@ -30,6 +40,8 @@ export interface WorldOptions {
   /** Time for gateways to adopt a new topology before copying starts. */
   readonly adoptMs: number;
   readonly gateways: number;
+  /** Default: no process has a region. */
+  readonly regions?: Geography;
   readonly weather: NetworkConditions;
   /** Maximum offset of a gateway's wall clock, in either direction. */
   readonly skewMaxMs: number;
@@ -94,12 +106,15 @@ export class World {
     this.options = options;
     this.rounds = new Rounds(options.replicas);
     this.trace = createTrace(options.trace);
-    this.network = new Network({
-      data: this.randomFor('network'),
-      hints: this.randomFor('network of hints'),
-      register: this.randomFor('network of registers'),
-      moves: this.randomFor('network of moves'),
-    });
+    this.network = new Network(
+      {
+        data: this.randomFor('network'),
+        hints: this.randomFor('network of hints'),
+        register: this.randomFor('network of registers'),
+        moves: this.randomFor('network of moves'),
+      },
+      options.regions?.crossingMs,
+    );
     this.history = new History(() => this.schedule.nowMs);
     this.servers = Array.from({ length: options.replicas }, (_, index) => this.#startServer(index));
     const system = { tenant: '$system', name: 'keyspaces', storageName: 'keyspaces' };
@@ -107,7 +122,7 @@ export class World {
       { ...keyspaceDefaults, ...system, replicationFactor: 3, allowsFewerReplicas: true },
     ];
     for (let index = 0; index < options.gateways; index += 1)
-      this.gateways.push(this.#startGateway());
+      this.gateways.push(this.#startGateway(index));
   }
 
   /** Returns an independent random stream for `part`, so that components do not affect each other. */
@@ -201,7 +216,7 @@ export class World {
   /** Kills a gateway and replaces it with one that has a new id. */
   async replaceGateway(index: number): Promise<void> {
     const gateway = this.gateways[index]!;
-    const next = this.#startGateway();
+    const next = this.#startGateway(index);
     await this.#ready(next);
     this.note(`${gateway.name} is killed, and ${next.name} takes its place`);
     gateway.kill();
@@ -244,8 +259,11 @@ export class World {
       name: `r${index}`,
       originMs: Math.floor(random.next() * 1e6),
     });
+    const region = this.options.regions?.replicas[index];
+    this.network.locate(process.name, region);
     const options = {
       id: process.name,
+      ...(region === undefined ? {} : { region }),
       incarnation: random.uuid(),
       clock: process.clock,
       // Every second replica treats all cells as large, so digest reads return only digests.
@@ -256,7 +274,7 @@ export class World {
     return new Server({ process, replica }, time);
   }
 
-  #startGateway(): Gateway {
+  #startGateway(index: number): Gateway {
     const number = ++this.#gatewaysMade;
     const random = this.randomFor(`gateway${number}`);
     const process = new Process(this.schedule, {
@@ -264,6 +282,7 @@ export class World {
       originMs: Math.floor(random.next() * 1e6),
       skewMs: Math.round((random.next() * 2 - 1) * this.options.skewMaxMs),
     });
+    this.network.locate(process.name, this.options.regions?.gateways[index]);
     return new Gateway(this, process, random);
   }
 }
