@@ -11,9 +11,15 @@ const demoKeyspaces = [
 ] as const;
 
 /** Stands in for a local cluster, so that the other settings can be validated before it starts. */
-export function placeholderCluster(ids: readonly string[]): ClusterSettings {
+export function placeholderCluster(
+  ids: readonly string[],
+  specs: readonly { readonly id: string; readonly region?: string | undefined }[] = [],
+): ClusterSettings {
   return {
-    replicas: ids.map((id) => ({ id, url: `postgres://localhost/${id}` })),
+    replicas: ids.map((id) => {
+      const region = specs.find((spec) => spec.id === id)?.region;
+      return { id, ...(region && { region }), url: `postgres://localhost/${id}` };
+    }),
     signingKeys: ['a placeholder that never signs anything'],
   };
 }
@@ -47,6 +53,15 @@ export function withDemoKeyspaces(config: Config): Config {
     .filter(
       ({ name }) => !config.keyspaces.some((own) => own.tenant === tenant && own.name === name),
     )
-    .map((keyspace) => ({ tenant, ...keyspace }));
+    .map((keyspace) => ({ tenant, ...keyspace, ...copiesInEveryRegion(config) }));
   return { ...config, keyspaces: [...missing, ...config.keyspaces] };
+}
+
+function copiesInEveryRegion({ replicas }: Config) {
+  const names = replicas.flatMap(({ region }) => region ?? []).toSorted();
+  const regions = [...Map.groupBy(names, (name) => name)].map(([region, { length }]) => ({
+    region,
+    copies: length,
+  }));
+  return regions.length === 0 ? {} : { regions, replicationFactor: names.length };
 }

@@ -1,6 +1,7 @@
 /** A running Postgres database, as passed to the gateway. */
 export interface LocalReplica {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly zone: string | undefined;
   /** Includes the password. Never log it. */
   readonly url: string;
@@ -8,6 +9,7 @@ export interface LocalReplica {
 
 export interface ReplicaSpec {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly zone?: string | undefined;
   /** True while the replica's data is being moved off, before it is removed. */
   readonly isLeaving?: true | undefined;

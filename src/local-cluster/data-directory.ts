@@ -18,6 +18,7 @@ export interface ClusterRecord {
 
 export interface StoredReplica {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly zone?: string | undefined;
   /** Reused across restarts, so that connection strings stay valid. */
   readonly port: number;
@@ -98,7 +99,7 @@ export function writeClusterRecord(directory: string, record: ClusterRecord): vo
   withDirectoryErrors(directory, () => writeAtomically(join(directory, 'cluster.json'), text));
 }
 
-/** Throws if `specs` omits a stored replica or changes its zone, since data placement depends on both. */
+/** Throws if `specs` omits a stored replica or changes its region or zone, since data placement depends on them. */
 export function assertSamePlacement(
   directory: string,
   record: ClusterRecord,
@@ -106,8 +107,8 @@ export function assertSamePlacement(
 ): void {
   const describe = (replicas: readonly ReplicaSpec[]): string =>
     replicas.map(({ id, zone }) => (zone === undefined ? id : `${id} in ${zone}`)).join(', ');
-  const isRequested = ({ id, zone }: StoredReplica): boolean =>
-    specs.some((spec) => spec.id === id && spec.zone === zone);
+  const isRequested = ({ id, region, zone }: StoredReplica): boolean =>
+    specs.some((spec) => spec.id === id && spec.region === region && spec.zone === zone);
   if (record.replicas.every(isRequested)) return;
   throw new ClusterError(
     `The cluster in ${directory} has ${describe(record.replicas)}, but ${describe(specs)} was requested. ` +
@@ -126,11 +127,18 @@ export function loadLocalReplicas(path: string): readonly LocalReplica[] {
       `No local cluster found in ${directory}. Start one with "quorate dev", or pass --config.`,
     );
   }
-  return record.replicas.map(({ id, zone, port }) => ({ id, zone, url: localUrl(port, password) }));
+  return record.replicas.map((replica) => toLocalReplica(replica, password));
+}
+
+export function toLocalReplica(
+  { id, region, zone, port = 0 }: ReplicaSpec & { readonly port: number | undefined },
+  password: string,
+): LocalReplica {
+  return { id, ...(region && { region }), zone, url: localUrl(port, password) };
 }
 
 /** Returns the URL of a local replica. It sets `sslmode` so that PGSSLMODE does not apply. */
-export function localUrl(port: number, password: string): string {
+function localUrl(port: number, password: string): string {
   return `postgres://quorate:${password}@127.0.0.1:${port}/quorate?sslmode=disable`;
 }
 

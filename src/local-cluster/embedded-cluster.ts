@@ -18,7 +18,7 @@ import {
   readClusterRecord,
   assertSamePlacement,
   loadOrCreateSecret,
-  localUrl,
+  toLocalReplica,
   writeClusterRecord,
 } from './data-directory.ts';
 import { explainFileError } from './explain.ts';
@@ -107,15 +107,13 @@ async function startEmbedded(
 
 function saveMembers(directory: string, members: readonly Member[]): void {
   const replicas = members.map(
-    ({ id, zone, port, isNew, isLeaving }) =>
-      ({ id, zone, port, isNew, isLeaving }) as StoredReplica,
+    ({ id, region, zone, port, isNew, isLeaving }) =>
+      ({ id, region, zone, port, isNew, isLeaving }) as StoredReplica,
   );
   writeClusterRecord(directory, { replicas });
 }
 
-interface Member {
-  readonly id: string;
-  readonly zone: string | undefined;
+interface Member extends ReplicaSpec {
   readonly isNew: true | undefined;
   readonly isLeaving: true | undefined;
   readonly directory: string;
@@ -138,7 +136,7 @@ function createMember(
   { clock, log, settings, fill }: EmbeddedOptions,
   member: MemberOptions,
 ): Member {
-  const { id, zone, port, isNew, isLeaving, password, user: preferred, binaries } = member;
+  const { id, region, zone, port, isNew, isLeaving, password, user: preferred, binaries } = member;
   const directory = join(member.directory, id);
   const logFile = join(member.directory, `${id}.log`);
   const onLost = (exitReason: string): void =>
@@ -157,7 +155,7 @@ function createMember(
     if (await postmaster.replaceOrphan())
       log.info({ replica: id }, 'stopped an orphaned Postgres from a previous run');
   };
-  return { id, zone, isNew, isLeaving, directory, postmaster, port, prepareDirectory };
+  return { id, region, zone, isNew, isLeaving, directory, postmaster, port, prepareDirectory };
 }
 
 /** Starts every member. If another process takes a port first, that member retries on a new one. */
@@ -206,9 +204,7 @@ export class EmbeddedCluster implements LocalCluster {
     this.#members = members;
     this.#directory = options.directory;
     this.#release = options.release;
-    this.replicas = members.map(({ id, zone, port }) => {
-      return { id, zone, url: localUrl(port ?? 0, options.password) };
-    });
+    this.replicas = members.map((member) => toLocalReplica(member, options.password));
   }
 
   async kill(id: string): Promise<void> {

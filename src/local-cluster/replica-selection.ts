@@ -24,7 +24,8 @@ export function selectReplicas(
   const all = createReplicaSpecs(Math.max(targetCount, stored.length), zones ?? zonesOf(stored));
   const replicas = all.map(({ id, zone }, index): ReplicaSpec => {
     const previous = zones ? undefined : stored.find((replica) => replica.id === id);
-    const spec = { id, zone: previous ? previous.zone : zone };
+    const region = previous?.region;
+    const spec = { id, ...(region && { region }), zone: previous ? previous.zone : zone };
     return index < targetCount ? spec : { ...spec, isLeaving: true };
   });
   const initialMembers = record && stored.filter(({ isNew }) => !isNew).map(({ id }) => id);

@@ -1,22 +1,27 @@
 import type { Config } from '../../config/config.ts';
 import type { LocalReplica } from '../../local-cluster/cluster.ts';
+import { regionsOf } from '../../local-cluster/regions.ts';
 import { plural } from '../../runtime/plural.ts';
+import { formatRegions } from '../output/regions.ts';
 
 export interface BannerOptions {
   readonly url: string;
   readonly replicas: readonly LocalReplica[];
   readonly dataDirectory: string;
-  readonly config: Pick<Config, 'auth' | 'keyspaces' | 'replicationFactor'>;
+  readonly config: Pick<Config, 'auth' | 'keyspaces' | 'region' | 'replicationFactor'>;
+  /** The simulated delay between the gateway and other regions. */
+  readonly roundTripMs?: number;
   readonly color: boolean;
 }
 
 export function formatBanner(options: BannerOptions): string {
   const { url, replicas, dataDirectory, config } = options;
   const style = createStyles(options.color);
-  const replicaLines = replicas.map(({ id, zone, url: connection }) => {
+  const replicaLines = replicas.map(({ id, region, zone, url: connection }) => {
     // Omit the query string, which would need quoting in a shell.
     const [baseUrl] = connection.split('?');
-    return `  ${style.bold(id)}${zone === undefined ? '' : ` (${zone})`}  ${baseUrl}`;
+    const location = region ?? zone;
+    return `  ${style.bold(id)}${location === undefined ? '' : ` (${location})`}  ${baseUrl}`;
   });
   return [
     '',
@@ -27,7 +32,7 @@ export function formatBanner(options: BannerOptions): string {
     '',
     ...formatTenants(config),
     `Data:      ${dataDirectory}`,
-    `Replicas:  ${replicas.length}, with ${plural(config.replicationFactor, 'copy', 'copies')} of each key`,
+    ...formatLayout(options),
     '',
     ...replicaLines,
     '',
@@ -46,6 +51,23 @@ export function formatBanner(options: BannerOptions): string {
     style.dim('Press Ctrl-C to stop. The data is preserved for the next run.'),
     '',
   ].join('\n');
+}
+
+function formatLayout({ replicas, config, roundTripMs = 0 }: BannerOptions): readonly string[] {
+  const copies = plural(config.replicationFactor, 'copy', 'copies');
+  const { region: home, keyspaces } = config;
+  if (home === undefined) return [`Replicas:  ${replicas.length}, with ${copies} of each key`];
+  const distance = roundTripMs === 0 ? 'no added delay' : `${roundTripMs} ms round trip, simulated`;
+  const others = regionsOf(replicas).filter((region) => region !== home);
+  const layouts = keyspaces.flatMap(({ name, regions }) =>
+    regions ? [`${name} (${formatRegions(regions)})`] : [],
+  );
+  return [
+    `Regions:   ${home} (this gateway), ${others.map((region) => `${region} (${distance})`).join(', ')}`,
+    ...(layouts.length === 0 ? [] : [`Copies:    ${layouts.join(', ')}`]),
+    `Levels:    LOCAL_QUORUM waits only for ${home}. Compare the levels on the console's Levels page`,
+    `Replicas:  ${replicas.length}. A keyspace without regions has ${copies} of each key`,
+  ];
 }
 
 function formatTenants({ auth, keyspaces }: BannerOptions['config']): readonly string[] {

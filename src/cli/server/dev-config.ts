@@ -19,7 +19,9 @@ import { readText } from '../yaml-file.ts';
 
 /** The settings that come from the options of `dev`. */
 export interface DevSettings {
-  readonly selection: Pick<ReplicaSelection, 'members'>;
+  readonly selection: Pick<ReplicaSelection, 'members'> &
+    Partial<Pick<ReplicaSelection, 'replicas'>>;
+  readonly region: string | undefined;
   readonly replicationFactor: number;
   readonly listen: { readonly port: number; readonly host: string };
   readonly logLevel: string;
@@ -31,6 +33,7 @@ type Settings = Readonly<Record<string, unknown>>;
 const unsupportedSettings = {
   replicas: 'it starts its own databases. Use --replicas and --zones, or "quorate serve"',
   signingKeys: 'it keeps its own key in the data directory',
+  region: 'use --regions',
   partitions: 'the local cluster always has 256',
   replicationFactor: 'use --replication-factor',
   listen: 'use --port and --host',
@@ -44,7 +47,7 @@ const unsupportedSettings = {
  */
 export function loadDevConfig(
   file: string | undefined,
-  { selection, replicationFactor, listen, logLevel }: DevSettings,
+  { selection, region, replicationFactor, listen, logLevel }: DevSettings,
   env: Environment,
 ): (cluster?: ClusterSettings) => Config {
   const source =
@@ -53,8 +56,9 @@ export function loadDevConfig(
   const input = {
     ...withRuntimeVariables(withDevDefaults(checkSupported(settings ?? {}, source.file)), env),
     ...{ replicationFactor, listen, logLevel },
+    ...(region && { region }),
   };
-  const configure = (cluster = placeholderCluster(selection.members)): Config =>
+  const configure = (cluster = placeholderCluster(selection.members, selection.replicas)): Config =>
     withDemoKeyspaces(
       completeConfig(checkConfig({ ...input, ...cluster }, source.file, alternatives), source),
     );

@@ -6,11 +6,10 @@ import {
   loadOrCreateSecret,
 } from '../../local-cluster/data-directory.ts';
 import { type EmbeddedCluster, embeddedProvider } from '../../local-cluster/embedded-cluster.ts';
+import { viewFromRegion, type RegionView } from '../../local-cluster/regions.ts';
 import {
-  type ReplicaSelection,
   defaultReplicationFactor,
   maxLocalReplicas,
-  selectReplicas,
 } from '../../local-cluster/replica-selection.ts';
 import { type Log, createLog } from '../../runtime/log.ts';
 import { plural } from '../../runtime/plural.ts';
@@ -21,6 +20,7 @@ import { readSchemaFile } from '../schema/push-client.ts';
 import { watchSchema } from '../schema/watch-schema.ts';
 import { formatBanner } from './banner.ts';
 import { type DevSettings, loadDevConfig } from './dev-config.ts';
+import { type DevLayout, parseLayout } from './dev-layout.ts';
 import { resize } from './resize.ts';
 import { type ShutdownSignal, listenForShutdown, drainWithTimeout } from './shutdown.ts';
 import { withStoredPolicies } from './stored-keyspaces.ts';
@@ -28,9 +28,9 @@ import { startGateways, parseWorkerCount } from './worker-pool.ts';
 
 const migrationTimeoutMs = 60_000;
 
-interface DevOptions extends DevSettings {
+interface DevOptions extends DevSettings, DevLayout {
   readonly directory: string;
-  readonly selection: ReplicaSelection;
+  readonly selection: DevLayout['selection'];
   readonly workers: number;
   readonly schemaFile: string | undefined;
 }
@@ -47,15 +47,19 @@ export async function devCommand(flags: Flags, ctx: CliContext): Promise<number>
   const provider = embeddedProvider({ dataDirectory: options.directory, log, ...ctx });
   const cluster = await provider.start(options.selection.replicas);
   shutdown.onForce(() => cluster.abandon());
+  let view: RegionView | undefined;
   try {
     await migrateAll(cluster.replicas, { log, timeoutMs: migrationTimeoutMs });
+    const { region, roundTripMs } = options;
+    view = await viewFromRegion(cluster.replicas, { region, roundTripMs, clock: ctx.clock });
     const config = configure({
-      replicas: cluster.replicas,
+      replicas: view.replicas,
       signingKeys: [loadOrCreateSecret(options.directory, 'signing-key', ctx.random)],
     });
     for (const warning of configWarnings(config, ctx.env)) log.warn(warning);
     return await runGateway({ config, log, shutdown, cluster, options, ctx });
   } finally {
+    await view?.close();
     await cluster.stop();
   }
 }
@@ -99,11 +103,11 @@ async function runGateway(run: DevRun): Promise<number> {
     await Promise.race([watch?.started, shutdown.exitCode]);
     if (!shutdown.isRequested()) {
       const { url } = gateway;
-      const { directory: dataDirectory } = options;
+      const { directory: dataDirectory, roundTripMs } = options;
       const { replicas } = cluster;
       const { color } = ctx;
       const actual = await withStoredPolicies(config, { url, clock: ctx.clock });
-      ctx.print(formatBanner({ url, replicas, dataDirectory, config: actual, color }));
+      ctx.print(formatBanner({ url, replicas, dataDirectory, roundTripMs, config: actual, color }));
       if (initialMembers) resizing = moveData(run, url);
     }
     return await shutdown.exitCode;
@@ -141,24 +145,17 @@ async function moveData(run: DevRun, url: string): Promise<void> {
 
 function parseDevOptions(flags: Flags, { env }: CliContext): DevOptions {
   const factor = integerFlag(flags, 'replication-factor', { min: 1, max: maxLocalReplicas });
-  const count = integerFlag(flags, 'replicas', { min: 1, max: maxLocalReplicas });
+  const layoutIn = parseLayout(flags);
   const port = integerFlag(flags, 'port', { min: 0, max: 65_535, env: ['PORT', env['PORT']] });
   const host = stringFlag(flags, 'host', env['HOST']) ?? '127.0.0.1';
   const logLevel = stringFlag(flags, 'log-level') ?? 'warn';
   if (!logLevels.includes(logLevel)) {
     throw new UsageError(`--log-level must be one of ${logLevels.join(', ')}; got "${logLevel}".`);
   }
-  const zones = stringFlag(flags, 'zones')
-    ?.split(',')
-    .map((zone) => zone.trim());
-  if (zones?.some((zone) => !/^[A-Za-z0-9][\w-]{0,62}$/.test(zone))) {
-    throw new UsageError(
-      `--zones must be names separated by commas, such as a,b,c; got "${zones.join()}".`,
-    );
-  }
   const dataDir = stringFlag(flags, 'data-dir', env['QUORATE_DATA_DIR']) ?? '.quorate';
   const directory = openDataDirectory(dataDir);
-  const selection = selectReplicas(readClusterRecord(directory), count, zones);
+  const layout = layoutIn(directory);
+  const { selection } = layout;
   const { members } = selection;
   if (factor !== undefined && factor > members.length) {
     throw new UsageError(
@@ -169,7 +166,7 @@ function parseDevOptions(flags: Flags, { env }: CliContext): DevOptions {
   const workers = parseWorkerCount(flags);
   const listen = { port: port ?? 4000, host };
   const schemaFile = stringFlag(flags, 'schema');
-  return { directory, selection, replicationFactor, listen, logLevel, workers, schemaFile };
+  return { directory, ...layout, replicationFactor, listen, logLevel, workers, schemaFile };
 }
 
 const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'silent'];
