@@ -83,7 +83,7 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
   const manager = new TopologyManager(deps, cluster);
   const gossip = new Gossip({ clock, gatewayId: owner, tables: gossipTables });
   const mover = new Mover({
-    ...{ clock, log, cluster, manager, owner },
+    ...{ clock, log, cluster, directory, manager, owner },
     timing: options.moverTiming ?? defaultMoverTiming,
     throttle: new MoveThrottle({ clock, share, members: () => cluster.members }),
     antiEntropy: repair.antiEntropy,
@@ -93,7 +93,6 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
       if (indexBuilder.mayHaveIndexes) await indexBuilder.prepareJoiningReplicas();
       return affectedKeyspaces(keyspaces, manager.current);
     },
-    setReplicationFactor: (keyspace, copies) => directory.setReplicationFactor(keyspace, copies),
   });
   const elector = new Elector({ ...deps, cluster, manager, timing: elections });
   const admin =

@@ -96,6 +96,8 @@ export function withEnvironment(raw: unknown, env: Environment): unknown {
   const configured = raw['listen'] ?? {};
   return {
     ...withRuntimeVariables(raw, env),
+    ...(env['QUORATE_REGION'] ? { region: env['QUORATE_REGION'] } : {}),
+    ...(env['QUORATE_ZONE'] ? { zone: env['QUORATE_ZONE'] } : {}),
     signingKeys: signingKeys.length > 0 ? signingKeys : (raw['signingKeys'] ?? []),
     listen: isRecord(configured) ? { ...configured, ...listen } : configured,
   };

@@ -1,13 +1,16 @@
 import { z } from 'zod';
 import { nameSchema } from './auth.ts';
 import { indexesSchema } from './indexes.ts';
+import { regionsSchema } from './regions.ts';
 import { rulesSchema } from './rules.ts';
 
 const maxKeyBytes = 1_024;
 
 const levelNames = [
   'ONE',
+  'LOCAL_QUORUM',
   'QUORUM',
+  'EACH_QUORUM',
   'ALL',
   'READ_YOUR_WRITES',
   'SESSION',
@@ -42,6 +45,8 @@ export const keyspaceSchema = z
     partitioner: z.enum(['CONSISTENT_HASH', 'MODULO_HASH', 'RANGE']).optional(),
     splitKeys: z.array(splitKey).max(1_000).readonly().optional(),
     replicationFactor: count(64),
+    regions: regionsSchema.optional(),
+    leaderRegion: nameSchema.optional(),
     replication: z.enum(['LEADERLESS', 'LEADER']).optional(),
     strictContext: z.boolean().optional(),
     defaultReadLevel: level,

@@ -3,6 +3,7 @@ import { authSchema, nameSchema } from './auth.ts';
 import { corsSchema } from './cors.ts';
 import { documentsSchema } from './documents.ts';
 import { findKeyspaceProblems, keyspaceSchema } from './keyspaces.ts';
+import { findRegionProblems } from './regions.ts';
 import { limitsSchema } from './limits.ts';
 import { metricsSchema } from './metrics.ts';
 import { destinationOf, postgresUrlProblem } from './postgres-url.ts';
@@ -52,10 +53,14 @@ export const configSchema = z
       .describe('Number of hash partitions. It cannot change once the cluster has data.'),
     region: nameSchema
       .optional()
-      .describe('The region of this gateway. LOCAL_QUORUM waits only for replicas in it.'),
+      .describe(
+        'The region of this gateway. LOCAL_QUORUM waits only for replicas in it. `QUORATE_REGION` overrides it.',
+      ),
     zone: nameSchema
       .optional()
-      .describe('The zone of this gateway. Follower reads prefer replicas in it.'),
+      .describe(
+        'The zone of this gateway. Follower reads prefer replicas in it. `QUORATE_ZONE` overrides it.',
+      ),
     topology: z
       .strictObject({
         share: z
@@ -204,6 +209,7 @@ export const configSchema = z
   .readonly();
 
 interface CrossCheckedSettings {
+  readonly region?: string | undefined;
   readonly listen: { readonly port: number };
   readonly metrics: z.output<typeof metricsSchema>;
   readonly replicas: readonly z.output<typeof replicaSchema>[];
@@ -234,4 +240,5 @@ function checkAcrossSettings(config: CrossCheckedSettings, context: z.Refinement
   }
   for (const { path, message } of findKeyspaceProblems(config.keyspaces, replicaCount))
     report(['keyspaces', ...path], message);
+  for (const { path, message } of findRegionProblems(config)) report(path, message);
 }

@@ -179,12 +179,14 @@ export type CreateKeyspaceInput = {
   readonly defaultReadLevel?: InputMaybe<ConsistencyLevel>;
   readonly defaultTtlSeconds?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultWriteLevel?: InputMaybe<ConsistencyLevel>;
+  readonly leaderRegion?: InputMaybe<Scalars['String']['input']>;
   readonly maxSiblings?: InputMaybe<Scalars['Int']['input']>;
   readonly maxValueBytes?: InputMaybe<Scalars['Int']['input']>;
   readonly minimumReadLevel?: InputMaybe<ConsistencyLevel>;
   readonly minimumWriteLevel?: InputMaybe<ConsistencyLevel>;
   readonly name: Scalars['String']['input'];
   readonly partitioner?: InputMaybe<Partitioner>;
+  readonly regions?: InputMaybe<ReadonlyArray<RegionCopiesInput>>;
   readonly replication?: InputMaybe<Replication>;
   readonly replicationFactor?: InputMaybe<Scalars['Int']['input']>;
   readonly resolve?: InputMaybe<ResolveRule>;
@@ -435,17 +437,20 @@ export type Keyspace = Node & {
   readonly defaultWriteLevel: ConsistencyLevel;
   readonly id: Scalars['ID']['output'];
   readonly indexes: ReadonlyArray<Index>;
+  readonly leaderRegion?: Maybe<Scalars['String']['output']>;
   readonly maxSiblings: Scalars['Int']['output'];
   readonly maxValueBytes: Scalars['Int']['output'];
   readonly minimumReadLevel: ConsistencyLevel;
   readonly minimumWriteLevel: ConsistencyLevel;
   readonly name: Scalars['String']['output'];
   readonly partitioner: Partitioner;
+  readonly regions: ReadonlyArray<RegionCopies>;
   readonly replication: Replication;
   readonly replicationFactor: Scalars['Int']['output'];
   readonly resolve: ResolveRule;
   readonly rules: ReadonlyArray<AccessRule>;
   readonly strictContext: Scalars['Boolean']['output'];
+  readonly targetRegions?: Maybe<ReadonlyArray<RegionCopies>>;
   readonly targetReplicationFactor?: Maybe<Scalars['Int']['output']>;
 };
 
@@ -1101,6 +1106,17 @@ export type Receipt = {
   readonly term?: Maybe<Scalars['Int']['output']>;
 };
 
+export type RegionCopies = {
+  readonly __typename?: 'RegionCopies';
+  readonly copies: Scalars['Int']['output'];
+  readonly region: Scalars['String']['output'];
+};
+
+export type RegionCopiesInput = {
+  readonly copies: Scalars['Int']['input'];
+  readonly region: Scalars['String']['input'];
+};
+
 export type ReplacementInput = {
   readonly new: Scalars['ID']['input'];
   readonly old: Scalars['ID']['input'];
@@ -1407,10 +1423,12 @@ export type UpdateKeyspaceInput = {
   readonly defaultTtlSeconds?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultWriteLevel?: InputMaybe<ConsistencyLevel>;
   readonly expectedRules?: InputMaybe<ReadonlyArray<AccessRuleInput>>;
+  readonly leaderRegion?: InputMaybe<Scalars['String']['input']>;
   readonly maxSiblings?: InputMaybe<Scalars['Int']['input']>;
   readonly maxValueBytes?: InputMaybe<Scalars['Int']['input']>;
   readonly minimumReadLevel?: InputMaybe<ConsistencyLevel>;
   readonly minimumWriteLevel?: InputMaybe<ConsistencyLevel>;
+  readonly regions?: InputMaybe<ReadonlyArray<RegionCopiesInput>>;
   readonly replication?: InputMaybe<Replication>;
   readonly replicationFactor?: InputMaybe<Scalars['Int']['input']>;
   readonly resolve?: InputMaybe<ResolveRule>;
@@ -1623,6 +1641,8 @@ export type ResolversTypes = {
   Quota: ResolverTypeWrapper<Quota>;
   QuotaInput: QuotaInput;
   Receipt: ResolverTypeWrapper<ClientReceipt>;
+  RegionCopies: ResolverTypeWrapper<RegionCopies>;
+  RegionCopiesInput: RegionCopiesInput;
   ReplacementInput: ReplacementInput;
   ReplicaInfo: ResolverTypeWrapper<ReplicaView>;
   ReplicaOutcome: ResolverTypeWrapper<StoreReplicaOutcome>;
@@ -1737,6 +1757,8 @@ export type ResolversParentTypes = {
   Quota: Quota;
   QuotaInput: QuotaInput;
   Receipt: ClientReceipt;
+  RegionCopies: RegionCopies;
+  RegionCopiesInput: RegionCopiesInput;
   ReplacementInput: ReplacementInput;
   ReplicaInfo: ReplicaView;
   ReplicaOutcome: StoreReplicaOutcome;
@@ -2056,17 +2078,20 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   defaultWriteLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
   id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
   indexes?: Resolver<ReadonlyArray<ResolversTypes['Index']>, ParentType, ContextType>;
+  leaderRegion?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   maxSiblings?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   maxValueBytes?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   minimumReadLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
   minimumWriteLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   partitioner?: Resolver<ResolversTypes['Partitioner'], ParentType, ContextType>;
+  regions?: Resolver<ReadonlyArray<ResolversTypes['RegionCopies']>, ParentType, ContextType>;
   replication?: Resolver<ResolversTypes['Replication'], ParentType, ContextType>;
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   resolve?: Resolver<ResolversTypes['ResolveRule'], ParentType, ContextType>;
   rules?: Resolver<ReadonlyArray<ResolversTypes['AccessRule']>, ParentType, ContextType>;
   strictContext?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  targetRegions?: Resolver<Maybe<ReadonlyArray<ResolversTypes['RegionCopies']>>, ParentType, ContextType>;
   targetReplicationFactor?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
 };
@@ -2234,6 +2259,11 @@ export type ReceiptResolvers<ContextType = RequestContext, ParentType extends Re
   stale?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   stalenessMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   term?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
+};
+
+export type RegionCopiesResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['RegionCopies'] = ResolversParentTypes['RegionCopies']> = {
+  copies?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  region?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
 export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ReplicaInfo'] = ResolversParentTypes['ReplicaInfo']> = {
@@ -2487,6 +2517,7 @@ export type Resolvers<ContextType = RequestContext> = {
   Query?: QueryResolvers<ContextType>;
   Quota?: QuotaResolvers<ContextType>;
   Receipt?: ReceiptResolvers<ContextType>;
+  RegionCopies?: RegionCopiesResolvers<ContextType>;
   ReplicaInfo?: ReplicaInfoResolvers<ContextType>;
   ReplicaOutcome?: ReplicaOutcomeResolvers<ContextType>;
   ReplicaPlan?: ReplicaPlanResolvers<ContextType>;

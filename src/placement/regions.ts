@@ -1,3 +1,5 @@
+import { compareKeys } from './key-order.ts';
+
 /** The number of copies of each key that one region holds. */
 export interface RegionCopies {
   readonly region: string;
@@ -9,6 +11,16 @@ export type CopyCounts = number | readonly RegionCopies[];
 
 export function totalCopies(counts: CopyCounts): number {
   return typeof counts === 'number' ? counts : counts.reduce((sum, { copies }) => sum + copies, 0);
+}
+
+/** Counts the members of each region, in the order of the regions' names. */
+export function regionSizes(
+  members: readonly { readonly region?: string | undefined }[],
+): ReadonlyMap<string, number> {
+  const sizes = new Map<string, number>();
+  for (const region of members.flatMap((member) => member.region ?? []).sort(compareKeys))
+    sizes.set(region, (sizes.get(region) ?? 0) + 1);
+  return sizes;
 }
 
 /** The primaries of one partition in one region. */

@@ -1,3 +1,4 @@
+import { isRegionalLevel } from '../service/keyspaces/keyspace-regions.ts';
 import type { AuthConfig } from '../config/auth.ts';
 import type { IdentityProvider } from '../config/identity-providers.ts';
 import { StoreError } from '../errors.ts';
@@ -165,6 +166,8 @@ export class TenantAdministration {
     quota?: Quota,
   ): Promise<void> {
     await this.providers.checkAvailable(name, providers);
+    if (quota?.allowedLevels?.some(isRegionalLevel))
+      return this.#deps.fenceOlderGateways('allow LOCAL_QUORUM or EACH_QUORUM', 'regions');
     if (quota?.indexes !== undefined)
       return this.#deps.fenceOlderGateways('store an index quota', 'indexes');
     const feature = providers.length > 0 ? 'identity providers' : 'per-user quotas';
@@ -186,5 +189,6 @@ export class TenantAdministration {
 
 /** Returns true if an older gateway could not read a tenant record with this quota. */
 function hasNewerLimits(quota: Quota): boolean {
-  return hasUserLimits(quota) || quota.indexes !== undefined;
+  const { indexes, allowedLevels = [] } = quota;
+  return hasUserLimits(quota) || indexes !== undefined || allowedLevels.some(isRegionalLevel);
 }

@@ -1,15 +1,16 @@
-import { totalCopies } from '../placement/regions.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Records } from '../service/system/system-records.ts';
-import { badInput, StoreError } from '../errors.ts';
+import { StoreError } from '../errors.ts';
 import { createTopology, seatOf } from '../placement/membership.ts';
+import { totalCopies, type RegionCopies } from '../placement/regions.ts';
 import type { GuardedReplica } from '../replica/guard/guarded-replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { deadlineIn } from '../runtime/deadline.ts';
 import { plural } from '../runtime/plural.ts';
 import { changeView, type ChangeView } from './change-view.ts';
+import { changeCopies, targetCopiesOf, type CopiesRequest } from './copy-changes.ts';
 import type { GatewayRegistry } from './gateway-registry.ts';
 import { estimateKeyspaceSizes, countLeftoverKeys } from './keyspace-sizes.ts';
 import { LeaderAdministration } from './leaders/leader-administration.ts';
@@ -19,7 +20,6 @@ import {
   membersAfter,
   planIdOf,
   validateRequest,
-  changeInProgressMessage,
   type Candidate,
   type ClusterState,
   type TopologyRequest,
@@ -143,50 +143,28 @@ export class TopologyAdministration {
   }
 
   /**
-   * Changes a keyspace's replication factor online. Throws BAD_USER_INPUT, KEYSPACE_NOT_FOUND, or CONTENDED if another
-   * change is in progress.
+   * Changes a keyspace's replication factor or copies per region online. Throws BAD_USER_INPUT, KEYSPACE_NOT_FOUND, or
+   * CONTENDED if another change is in progress.
    */
-  async setReplicationFactor(tenant: string, name: string, copies: number): Promise<void> {
-    const { directory, manager } = this.#deps;
-    const keyspace = await directory.require(tenant, name);
-    const id = `${tenant}/${keyspace.storageName}`;
-    const { members, change, ...record } = await this.#record();
-    const before = record.copies?.[id] ?? keyspace.replicationFactor;
-    if (!Number.isInteger(copies) || copies < 1 || copies > members.length)
-      throw badInput(
-        `Setting "replicationFactor" of keyspace "${name}" must be an integer from 1 to ${members.length} (the number of replicas); got ${copies}.`,
-        'replicationFactor',
-        { limit: members.length, value: copies },
-      );
-    // A repeated request finds its own move in progress.
-    if (change ? copies !== before && change.copies?.[id] === copies : copies === before) return;
-    // Lower the factor in the directory first. Quorum sizes shrink with it, so no level needs all replicas during the
-    // move.
-    if (!change && copies < totalCopies(before)) await directory.setReplicationFactor(id, copies);
-    const plan = planIdOf(record.epoch, { copies: { [id]: copies } });
-    const updated = await manager.change((latest) => {
-      if (latest.change) return undefined;
-      const currentCopies = { ...latest.copies, [id]: before };
-      const next = { copies: { ...currentCopies, [id]: copies }, plan, lost: [] };
-      return startChange({ ...latest, copies: currentCopies }, next);
-    });
-    if (updated.change?.plan !== plan)
-      throw new StoreError('CONTENDED', `${changeInProgressMessage(updated.change)}.`);
+  async setCopies(tenant: string, name: string, request: CopiesRequest): Promise<void> {
+    const keyspace = await this.#deps.directory.require(tenant, name);
+    await changeCopies(this.#deps, await this.#record(), keyspace, request);
   }
 
-  /** Returns the replication factor that the keyspace is moving to, or undefined if it is not changing. */
-  targetReplicationFactor({
-    tenant,
-    storageName,
-    replicationFactor,
-  }: Keyspace): number | undefined {
-    const id = `${tenant}/${storageName}`;
-    const { copies, change } = this.#deps.manager.current ?? {};
-    const target = (change ?? { copies }).copies?.[id];
-    // The keyspace may come from a cache that has not seen the end of the move yet.
-    return target !== copies?.[id] || target !== replicationFactor
-      ? target && totalCopies(target)
-      : undefined;
+  setReplicationFactor(tenant: string, name: string, replicationFactor: number): Promise<void> {
+    return this.setCopies(tenant, name, { replicationFactor });
+  }
+
+  /** Returns the replication factor that the keyspace is moving to, or undefined if its copies are not changing. */
+  targetReplicationFactor(keyspace: Keyspace): number | undefined {
+    const target = targetCopiesOf(this.#deps.manager.current, keyspace);
+    return target === undefined ? undefined : totalCopies(target);
+  }
+
+  /** Like `targetReplicationFactor`. Empty if the target is a plain replication factor. */
+  targetRegions(keyspace: Keyspace): readonly RegionCopies[] | undefined {
+    const target = targetCopiesOf(this.#deps.manager.current, keyspace);
+    return typeof target === 'number' ? [] : target;
   }
 
   /** Counts the keys that a non-member holds. Returns undefined for a member or if the count fails. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { KeyRange } from '../placement/key-range.ts';
 import { partitionByKeys } from '../placement/key-range.ts';
@@ -17,7 +18,7 @@ export function affectedKeyspaces(
     return keyspaces;
   return keyspaces.flatMap((keyspace) => {
     const id = `${keyspace.tenant}/${keyspace.storageName}`;
-    if (record.copies?.[id] !== change.copies?.[id]) return [keyspace];
+    if (!isDeepStrictEqual(record.copies?.[id], change.copies?.[id])) return [keyspace];
     const [old, next] = [record.ranges?.[id], change.ranges?.[id]];
     const within = old && next && movedKeyRange(old, next);
     return within ? [{ ...keyspace, within }] : [];

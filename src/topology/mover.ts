@@ -1,5 +1,5 @@
-import { totalCopies } from '../placement/regions.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
+import type { Directory } from '../service/keyspaces/directory.ts';
 import type { MoveStage } from '../placement/membership.ts';
 import type { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
 import { stepCount, type RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
@@ -15,6 +15,7 @@ import { deadlineIn } from '../runtime/deadline.ts';
 import type { Log } from '../runtime/log.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
 import { withoutLost } from './change-scope.ts';
+import { changedCopies, recordRegionalCopies } from './copy-changes.ts';
 import type { MoveThrottle } from './move-throttle.ts';
 import { advanceChange, type TopologyRecord } from './record.ts';
 import { adoptedWithinMs, type TopologyManager } from './topology-manager.ts';
@@ -26,8 +27,7 @@ export interface MoverDeps {
   readonly manager: TopologyManager;
   readonly antiEntropy: Pick<AntiEntropy, 'pass'>;
   readonly keyspaces: () => Promise<readonly RepairKeyspace[]>;
-  /** Stores a keyspace's new replication factor in the directory. */
-  readonly setReplicationFactor: (keyspace: string, copies: number) => Promise<void>;
+  readonly directory: Pick<Directory, 'setCopies' | 'setReplicationFactor'>;
   readonly owner: string;
   readonly throttle: Pick<MoveThrottle, 'reset' | 'wait'>;
   readonly timing: MoverTiming;
@@ -146,10 +146,9 @@ export class Mover {
     return this.#deps.cluster.unconfigured.every((id) => change?.lost.includes(id));
   }
 
-  async #saveReplicationFactors({ copies: before, change }: TopologyRecord): Promise<void> {
-    for (const [keyspace, copies] of Object.entries(change?.copies ?? {}))
-      if (before?.[keyspace] !== copies)
-        await this.#deps.setReplicationFactor(keyspace, totalCopies(copies));
+  async #saveReplicationFactors(record: TopologyRecord): Promise<void> {
+    for (const { id, after } of changedCopies(record))
+      if (typeof after === 'number') await this.#deps.directory.setCopies(id, after);
   }
 
   /** Returns why the stage is incomplete, or '' if it is complete. */
@@ -162,7 +161,10 @@ export class Mover {
       JOINT: () => this.#compare(epoch, lost),
       NEW: () => this.#clear(epoch, members),
     };
-    return (await this.#fenceMembers(epoch, members)) || work[stage]();
+    const unfenced = await this.#fenceMembers(epoch, members);
+    if (unfenced !== '') return unfenced;
+    if (stage !== 'JOINT') await recordRegionalCopies(this.#deps.directory, record);
+    return work[stage]();
   }
 
   /** Fences all members against older epochs. Returns the reason for any failure, or ''. */

@@ -11,7 +11,8 @@ const memberSchema = z.object({
   seat: z.string().optional(),
 });
 
-const copiesSchema = z.record(z.string(), z.int()).optional();
+const regionsSchema = z.array(z.object({ region: z.string(), copies: z.int() }));
+const copiesSchema = z.record(z.string(), z.union([z.int(), regionsSchema])).optional();
 const rangeSchema = z.object({
   from: z.string(),
   point: z.int(),

@@ -14,6 +14,7 @@ import type { CellRef } from '../replica/replica.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
 import { noElections, type LeaderRecord } from './leaders/election.ts';
 import { decodeRecord } from './record-codec.ts';
+import { fenceForMembers } from './region-labels.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 
 /** Every connected gateway adopts a new topology within this time. */
@@ -75,6 +76,7 @@ export class TopologyManager {
     if ((await this.refresh()) !== undefined) return;
     const { topology } = this.#cluster;
     const first = { epoch: 1, partitions: topology.partitions, members: topology.members };
+    await fenceForMembers(this.#deps, this.#cluster, first.members);
     await this.#round((stored) => stored ?? first);
   }
 

@@ -90,6 +90,8 @@ export const memoryTopology: Services['topology'] = {
   pause: () => Promise.resolve(undefined),
   cancel: () => Promise.resolve(undefined),
   targetReplicationFactor: () => undefined,
+  targetRegions: () => undefined,
+  setCopies: refused,
   countLeftoverKeys: () => Promise.resolve(undefined),
   leaders: {
     view: () => Promise.resolve({ term: 1, replicas: [] }),

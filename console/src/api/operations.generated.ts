@@ -196,6 +196,14 @@ export type QuotaInput = {
   readonly weight?: number | null | undefined;
 };
 
+/** The number of copies of each key that one region should hold. */
+export type RegionCopiesInput = {
+  /** From 1 to the number of replicas in the region. */
+  readonly copies: number;
+  /** The name of a region that has replicas. */
+  readonly region: string;
+};
+
 /** A replica's role in a request. */
 export type ReplicaRole =
   /** A replica that stands in for an unavailable primary. */
@@ -326,6 +334,11 @@ export type UpdateKeyspaceInput = {
   /** Fails the update with CONFLICT unless the keyspace has exactly these rules. Default: no check. */
   readonly expectedRules?: ReadonlyArray<AccessRuleInput> | null | undefined;
   /**
+   * The region whose replicas lead whenever they can. Requires `replication: LEADER`. An empty string
+   * removes the preference.
+   */
+  readonly leaderRegion?: string | null | undefined;
+  /**
    * The maximum number of live versions per key. A write that would exceed it fails with
    * TOO_MANY_SIBLINGS.
    */
@@ -336,6 +349,11 @@ export type UpdateKeyspaceInput = {
   readonly minimumReadLevel?: ConsistencyLevel | null | undefined;
   /** The weakest level allowed for writes. */
   readonly minimumWriteLevel?: ConsistencyLevel | null | undefined;
+  /**
+   * The number of copies in each region. Changes online, like `replicationFactor`. A region that is not
+   * listed loses its copies. An empty list returns to a plain `replicationFactor`.
+   */
+  readonly regions?: ReadonlyArray<RegionCopiesInput> | null | undefined;
   /**
    * Whether a leader orders the writes of each partition. Changes online. LEADER requires
    * `minimumWriteLevel: LINEARIZABLE`.

@@ -13,6 +13,9 @@ export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
     id: ({ name }) => keyspaceId(name),
     targetReplicationFactor: (keyspace, _args, { topology }) =>
       topology.targetReplicationFactor(keyspace) ?? null,
+    regions: ({ regions }) => regions ?? [],
+    targetRegions: (keyspace, _args, { topology }) => topology.targetRegions(keyspace) ?? null,
+    leaderRegion: ({ leaderRegion }) => leaderRegion ?? null,
     defaultTtlSeconds: ({ defaultTtlSeconds }) => defaultTtlSeconds ?? null,
     rules: ({ rules }) => rules ?? [],
     indexes: ({ name, indexes = [] }) => indexes.map((index) => ({ ...index, keyspace: name })),
@@ -41,7 +44,7 @@ export function toKeyspaceSettings(input: CreateKeyspaceInput): Partial<Keyspace
 }
 
 export function toKeyspaceChanges(
-  input: Omit<UpdateKeyspaceInput, 'replicationFactor'>,
+  input: Omit<UpdateKeyspaceInput, 'replicationFactor' | 'regions'>,
 ): KeyspaceChanges {
   return withoutNulls<KeyspaceChanges>({
     ...input,

@@ -85,13 +85,14 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
     createKeyspace: (_root, { input }, { store, principal }) =>
       store.createKeyspace(principal, input.name, toKeyspaceSettings(input)),
     updateKeyspace: async (_root, { name, input }, { store, principal, topology, rules }) => {
-      const { replicationFactor, ...otherChanges } = input;
-      const factor = orUndefined(replicationFactor);
+      const { replicationFactor: factor, regions, ...otherChanges } = input;
+      const copies = { replicationFactor: orUndefined(factor), regions: orUndefined(regions) };
       const changes = toKeyspaceChanges(otherChanges);
-      // Validate the rules first, because the factor changes in a separate step that cannot be undone here.
-      if (factor !== undefined && changes.rules)
-        await rules.validate(principal, name, changes.rules);
-      if (factor !== undefined) await topology.setReplicationFactor(principal.tenant, name, factor);
+      // Validate the rules first, because the copies change in a separate step that cannot be undone here.
+      if ((copies.regions ?? copies.replicationFactor) !== undefined) {
+        if (changes.rules) await rules.validate(principal, name, changes.rules);
+        await topology.setCopies(principal.tenant, name, { ...changes, ...copies });
+      }
       return store.updateKeyspace(principal, name, changes);
     },
     dropKeyspace: (_root, { name }, { store, principal }) => store.dropKeyspace(principal, name),

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Deps } from '../../coordinator/deps.ts';
 import { badInput, StoreError } from '../../errors.ts';
+import type { CopyCounts, RegionCopies } from '../../placement/regions.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { CatalogRecord } from '../indexes/catalog-changes.ts';
@@ -17,9 +19,18 @@ import {
   addDroppedGeneration,
   type KeyspaceRecord,
 } from './keyspace-record.ts';
+import {
+  checkLeaderRegion,
+  checkRegions,
+  defaultRegions,
+  regionsAfterMove,
+  usesRegionFeatures,
+  withCopies,
+} from './keyspace-regions.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
 import { fenceOlderGateways } from './older-gateways.ts';
+import { fenceForRegions } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
 import { SystemRecords, type PlanOverrides } from '../system/system-records.ts';
 
@@ -82,6 +93,11 @@ export class Directory {
       cache: cachePolicy,
     });
     this.dropped = new DroppedKeyspaces({ ...deps, cluster, records: this.#records });
+  }
+
+  /** The regions of a new keyspace that specifies neither `regions` nor `replicationFactor`. */
+  get defaultRegions(): readonly RegionCopies[] {
+    return defaultRegions(this.#cluster.topology, this.defaultFactor);
   }
 
   /** True once this gateway has looked up a keyspace that has, or has had, an index. */
@@ -188,9 +204,14 @@ export class Directory {
     overrides: Partial<KeyspaceSettings>,
     { isRestored = false } = {},
   ): Promise<Keyspace> {
-    const replicas = this.#cluster.topology.members.length;
-    const settings = settingsWithDefaults(overrides, this.defaultFactor);
-    checkSettings(name, settings, replicas);
+    const { topology } = this.#cluster;
+    const { regions = overrides.replicationFactor === undefined ? this.defaultRegions : [] } =
+      overrides;
+    const settings = settingsWithDefaults({ ...overrides, regions }, this.defaultFactor);
+    checkRegions(name, settings, topology);
+    checkSettings(name, settings, topology.members.length);
+    checkLeaderRegion(name, settings, topology);
+    await fenceForRegions(this.#deps, this.#cluster, [settings]);
     if (policies[settings.conflicts].merges)
       await fenceOlderGateways(
         this.#deps,
@@ -231,6 +252,7 @@ export class Directory {
     name: string,
     { expectedRules, ...changes }: KeyspaceChanges,
   ): Promise<Keyspace> {
+    if (usesRegionFeatures(changes)) await this.#prepareRegions(tenant, name, changes);
     await this.#prepareLeaders(changes);
     if (changes.rules?.length) {
       const current = await this.require(tenant, name);
@@ -281,20 +303,30 @@ export class Directory {
     if (this.#records.isKnown(keyOf(tenant, name))) await this.reload(tenant, name);
   }
 
-  /**
-   * Records a new replication factor after the topology has applied it. `id` is `tenant/storageName`. Does nothing if
-   * the keyspace has been dropped since.
-   */
-  async setReplicationFactor(id: string, replicationFactor: number): Promise<void> {
+  /** Records new copies after the topology has applied them. `id` is `tenant/storageName`. */
+  setCopies(id: string, copies: CopyCounts): Promise<void> {
+    return this.#changeSettings(id, (settings) => withCopies(settings, copies));
+  }
+
+  /** Changes only the factor that requests count their quorums against. */
+  setReplicationFactor(id: string, replicationFactor: number): Promise<void> {
+    return this.#changeSettings(id, (settings) => ({ ...settings, replicationFactor }));
+  }
+
+  /** Does nothing if the keyspace has been dropped since. */
+  async #changeSettings(
+    id: string,
+    modify: (settings: KeyspaceSettings) => KeyspaceSettings,
+  ): Promise<void> {
     const slash = id.indexOf('/');
     const [tenant, storageName] = [id.slice(0, slash), id.slice(slash + 1)];
     const [name = ''] = storageName.split('@');
     await this.#records.change(keyOf(tenant, name), (before) => {
-      if (!before || before.dropped || before.settings.replicationFactor === replicationFactor)
-        return undefined;
+      if (!before || before.dropped) return undefined;
       if (keyspaceOf(tenant, name, before).storageName !== storageName) return undefined;
-      const settings = { ...before.settings, replicationFactor };
-      return { ...before, version: before.version + 1, settings };
+      const settings = modify(before.settings);
+      if (isDeepStrictEqual(settings, before.settings)) return undefined;
+      return { ...before, version: before.version + 1, settings } as KeyspaceRecord;
     });
   }
 
@@ -331,6 +363,16 @@ export class Directory {
   async #prepareLeaders({ replication }: KeyspaceChanges): Promise<void> {
     if (replication === 'LEADER')
       await fenceOlderGateways(this.#deps, this.#cluster, 'enable replication: LEADER');
+  }
+
+  async #prepareRegions(tenant: string, name: string, changes: KeyspaceChanges): Promise<void> {
+    const { topology } = this.#cluster;
+    const current = (await this.reload(tenant, name)) ?? (await this.require(tenant, name));
+    const settings = applyChanges(current, changes);
+    checkSettings(name, settings, topology.members.length);
+    const regions = regionsAfterMove(current, topology);
+    if (changes.leaderRegion) checkLeaderRegion(name, { ...settings, regions }, topology);
+    await fenceForRegions(this.#deps, this.#cluster, [changes]);
   }
 
   /** An older gateway would drop the rules when it rewrites the record. */

@@ -6,6 +6,7 @@ import { skipReasons } from '../../indexing/encoding.ts';
 import type { RecordShape } from '../../models/model.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { partitioners } from '../../placement/partitioner.ts';
+import { totalCopies } from '../../placement/regions.ts';
 import { checkKey } from '../request/validation.ts';
 import {
   keyspaceDefaults,
@@ -13,6 +14,7 @@ import {
   type KeyspaceChanges,
   type KeyspaceSettings,
 } from './keyspace.ts';
+import { normalizeRegions } from './keyspace-regions.ts';
 import { levels, type LevelName } from '../levels.ts';
 import { policies } from '../policies.ts';
 import { resolutions, type ResolveRule } from '../resolution.ts';
@@ -255,12 +257,13 @@ export function applyChanges(
   changes: KeyspaceChanges,
 ): KeyspaceSettings {
   const defined = Object.entries(changes).filter(([, value]) => value !== undefined);
-  return normalize({ ...settings, ...Object.fromEntries(defined) });
+  const kept = changes.replication === 'LEADERLESS' ? { ...settings, leaderRegion: '' } : settings;
+  return normalize({ ...kept, ...Object.fromEntries(defined) });
 }
 
 /** An empty list of rules is not stored, so that the record stays as older gateways write it. */
 function normalize({ rules, ...settings }: KeyspaceSettings): KeyspaceSettings {
-  return { ...raiseDefaultLevels(settings), ...(rules?.length ? { rules } : {}) };
+  return { ...raiseDefaultLevels(normalizeRegions(settings)), ...(rules?.length ? { rules } : {}) };
 }
 
 /** Raises default levels to the minimum levels. Otherwise every request without a level would be rejected. */
@@ -285,7 +288,9 @@ export function settingsWithDefaults(
   );
   const settings = {
     ...keyspaceDefaults,
-    replicationFactor,
+    replicationFactor: overrides.regions?.length
+      ? totalCopies(overrides.regions)
+      : replicationFactor,
     ...defined,
     ...(overrides.replication === 'LEADER' && { minimumWriteLevel: 'LINEARIZABLE' }),
   } as KeyspaceSettings;

@@ -20,7 +20,7 @@ export interface Keyspace {
   /** In byte order. Used only by the RANGE partitioner. */
   readonly splitKeys: readonly string[];
   readonly replicationFactor: number;
-  /** The copies in each region, sorted by region. They add up to `replicationFactor`. */
+  /** The copies in each region, sorted by region. Their sum is `replicationFactor`, unless a move is lowering that. */
   readonly regions?: readonly RegionCopies[] | undefined;
   /** With LEADER, the region whose replicas lead whenever they can. */
   readonly leaderRegion?: string | undefined;

@@ -9,7 +9,10 @@ export function checkModelSettingsKept(
 ): void {
   if (!before.model) return;
   const names = Object.keys({ ...before, ...after }) as (keyof KeyspaceSettings)[];
-  const changed = names.find((key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]));
+  // Like the copies, the leader region belongs to the deployment rather than to the model.
+  const changed = names.find(
+    (key) => key !== 'leaderRegion' && JSON.stringify(before[key]) !== JSON.stringify(after[key]),
+  );
   if (changed === undefined) return;
   const directive = changed === 'rules' ? '@allow' : '@model';
   throw badInput(

@@ -15,9 +15,9 @@ export function recordAfterPush(
   const live = before?.dropped === false ? before : undefined;
   checkSameKeyspace(live, target);
   const base = live ?? emptyRecordAfter(before);
-  // A change of the replication factor may have finished since the push read the keyspace.
-  const { replicationFactor } = live?.settings ?? target.settings;
-  const settings = { ...target.settings, replicationFactor };
+  // A change of the copies may have finished since the push read the keyspace.
+  const { replicationFactor, regions } = live?.settings ?? target.settings;
+  const settings = { ...target.settings, replicationFactor, regions };
   const catalog = catalogAfterPush(live?.catalog, target, nowMs);
   checkLevelKept(target.name, settings, catalog?.indexes);
   const version = base.version + 1;

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
+import type { RegionCopies } from '../../placement/regions.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Index } from '../indexes/index-api.ts';
 import { applyChanges, settingsWithDefaults } from '../keyspaces/keyspace-record.ts';
@@ -22,12 +23,18 @@ export function targetFor(
   model: Model,
   existing: Keyspace | undefined,
   defaultFactor: number,
+  defaultRegions: readonly RegionCopies[] = [],
 ): KeyspaceTarget {
   const { settings: declared, rules, indexes } = keyspaceFor(model);
-  const placement = existing && {
-    partitioner: existing.partitioner,
-    splitKeys: existing.splitKeys,
-  };
+  const placement = existing
+    ? {
+        partitioner: existing.partitioner,
+        splitKeys: existing.splitKeys,
+        replicationFactor: existing.replicationFactor,
+        regions: existing.regions,
+        leaderRegion: declared.replication === 'LEADER' ? existing.leaderRegion : undefined,
+      }
+    : { regions: declared.replicationFactor === undefined ? defaultRegions : undefined };
   const modelIndexes = indexes.map(({ name }) => name);
   const settings = settingsWithDefaults(
     { ...placement, ...declared, rules, model: model.shape, modelIndexes },

@@ -3,6 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { checkOpen } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { fenceOlderGateways } from '../keyspaces/older-gateways.ts';
+import { fenceForRegions } from '../keyspaces/settings-fence.ts';
 import type { Caller } from '../store.ts';
 import { applyTargets, type ApplyDeps } from './apply-push.ts';
 import { lookupsOf } from './interim-rules.ts';
@@ -41,6 +42,8 @@ export async function pushSchema(
       const building = buildingIndexes(targets.flatMap(({ existing }) => existing ?? []));
       return { version, applied: false, changes, building };
     }
+    const settings = targets.map((target) => target.settings);
+    await fenceForRegions(deps.coordinator, deps.cluster, settings);
     await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
     try {
       await applyTargets(deps, lease, targets);
@@ -102,7 +105,14 @@ async function findTargets(
     ({ name, model }) => model && !models.some((candidate) => candidate.name === name),
   );
   const targets = [
-    ...models.map((model) => targetFor(model, keyspaces.get(model.name), directory.defaultFactor)),
+    ...models.map((model) =>
+      targetFor(
+        model,
+        keyspaces.get(model.name),
+        directory.defaultFactor,
+        directory.defaultRegions,
+      ),
+    ),
     ...released.map(releaseTarget),
   ];
   for (const { name, existing } of targets) {
