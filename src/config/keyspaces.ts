@@ -45,7 +45,11 @@ export const keyspaceSchema = z
     partitioner: z.enum(['CONSISTENT_HASH', 'MODULO_HASH', 'RANGE']).optional(),
     splitKeys: z.array(splitKey).max(1_000).readonly().optional(),
     replicationFactor: count(64),
-    regions: regionsSchema.optional(),
+    regions: regionsSchema
+      .optional()
+      .describe(
+        'The copies in each region. If `replicationFactor` is also omitted, every region gets the default factor.',
+      ),
     leaderRegion: nameSchema.optional(),
     replication: z.enum(['LEADERLESS', 'LEADER']).optional(),
     strictContext: z.boolean().optional(),

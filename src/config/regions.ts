@@ -2,7 +2,14 @@ import { z } from 'zod';
 import { nameSchema } from './auth.ts';
 
 export const regionsSchema = z
-  .array(z.strictObject({ region: nameSchema, copies: z.int().min(1).max(64) }).readonly())
+  .array(
+    z
+      .strictObject({
+        region: nameSchema.describe('A region that has replicas.'),
+        copies: z.int().min(1).max(64).describe('The number of copies of each key in the region.'),
+      })
+      .readonly(),
+  )
   .readonly();
 
 interface RegionSettings {
