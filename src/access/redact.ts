@@ -45,7 +45,7 @@ const publicDetails = new Set([
     'asked',
     'allowed',
   ],
-  ...['required', 'alive', 'received', 'acknowledged', 'unseen'],
+  ...['required', 'alive', 'received', 'acknowledged', 'unseen', 'region'],
   ...['outcome', 'retryable', 'retryAfterMs'],
 ]);
 

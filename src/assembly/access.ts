@@ -24,12 +24,15 @@ export function assembleAccess(options: {
 }): AssembledAccess {
   const { assembled, store, explainsDenials = false } = options;
   const { deps: coordinator, cluster, directory, signer, timeouts } = assembled;
+  const sessions = new SessionManager({ coordinator, cluster, directory, signer });
   const deps: AccessDeps = {
     ...{ store, directory, signer, coordinator, timeouts, explainsDenials },
     unlimitedStore: options.unlimitedStore ?? assembled.store,
     transactionRecords: assembled.intents.records,
-    lookupCache: new LookupCache(assembled.store, coordinator.clock),
-    sessions: new SessionManager({ coordinator, cluster, directory, signer }),
+    lookupCache: new LookupCache(assembled.store, coordinator.clock, (keyspace) =>
+      sessions.quorums.hasLocalCopies(keyspace),
+    ),
+    sessions,
   };
   return {
     store: protectStore(deps),

@@ -34,7 +34,7 @@ interface SiblingHeader {
   readonly expiresAtMs?: number;
   readonly expirySetAtUs?: number;
   readonly after?: readonly StoredDependency[];
-  readonly afterQuorum?: true;
+  readonly afterQuorum?: Sibling['dependsOnQuorum'];
   readonly lineage?: readonly number[];
   readonly past?: Readonly<Record<string, number>>;
   readonly replaces?: readonly string[];
@@ -230,7 +230,7 @@ function toSibling(header: SiblingHeader, value: string | null): Sibling {
     ...(header.expiresAtMs === undefined ? {} : { expiresAtMs: header.expiresAtMs }),
     ...(header.expirySetAtUs === undefined ? {} : { expirySetAtUs: header.expirySetAtUs }),
     ...(header.after === undefined ? {} : { dependencies: header.after.map(fromStoredDependency) }),
-    ...(header.afterQuorum ? { dependsOnQuorum: true as const } : {}),
+    ...(header.afterQuorum ? { dependsOnQuorum: header.afterQuorum } : {}),
     ...(header.lineage ? { lineage: header.lineage } : {}),
     ...(header.past ? { past: new Map(Object.entries(header.past)) } : {}),
     ...(header.replaces ? { replaces: header.replaces } : {}),

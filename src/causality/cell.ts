@@ -29,6 +29,12 @@ export interface Dependency {
   readonly dots: readonly (readonly [actor: string, counter: number])[];
 }
 
+/**
+ * The quorum that holds what a session has seen but does not list: `true` for a majority of all replicas, a region's
+ * name for a majority there, or `*` for several of these.
+ */
+export type UnlistedQuorum = true | string;
+
 /** The ballots that a consensus version reserves for its successor, and the leader that grants one. */
 export interface Reservation {
   /**
@@ -78,7 +84,7 @@ export interface Sibling {
    */
   readonly earlier?: readonly Dot[];
   /** Set if the session had more dependencies than are listed. The unlisted ones are stored on a quorum. */
-  readonly dependsOnQuorum?: true;
+  readonly dependsOnQuorum?: UnlistedQuorum;
   /** The ID of the transaction that wrote this version. */
   readonly transaction?: string;
   /** Consensus versions only: the lock of a transaction that has not finished. */

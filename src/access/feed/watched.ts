@@ -3,7 +3,6 @@ import { parseConditions, parseSelector } from '../../feed/selector.ts';
 import { keyAfter, type KeyBounds } from '../../placement/key-bounds.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Entry } from '../../service/store.ts';
-import { quorumLevelOf } from '../lookups/lookup-cache.ts';
 import { rangesOf, type Candidate } from '../scan-plan.ts';
 import { scanIndex, scanRanges } from '../scan-ranges.ts';
 import type { UserRequest } from '../user-request.ts';
@@ -73,6 +72,6 @@ async function* readKeys(request: UserRequest, candidates: readonly Candidate[])
   }
 }
 
-function quorum({ keyspace }: UserRequest) {
-  return { level: quorumLevelOf(keyspace) };
+function quorum({ deps, keyspace }: UserRequest) {
+  return { level: deps.lookupCache.levelFor(keyspace) };
 }

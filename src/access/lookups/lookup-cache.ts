@@ -34,10 +34,22 @@ export function quorumLevelOf({ minimumReadLevel }: Keyspace): LevelName {
   return levels[minimumReadLevel].strength > levels.QUORUM.strength ? minimumReadLevel : 'QUORUM';
 }
 
+/**
+ * Returns the level of the reads that rules make. Only the keyspace's settings can make it local. If the request's level
+ * did, a user could choose one that misses a revocation.
+ */
+function ruleLevelOf(keyspace: Keyspace, hasLocalCopies: HasLocalCopies): LevelName {
+  const isLocal = keyspace.defaultReadLevel === 'LOCAL_QUORUM' && hasLocalCopies(keyspace);
+  return isLocal ? 'LOCAL_QUORUM' : quorumLevelOf(keyspace);
+}
+
+type HasLocalCopies = (keyspace: Keyspace) => boolean;
+
 /** Reads the keys that rules look up, from a quorum and without access checks, and caches them for one second. */
 export class LookupCache {
   readonly #store: Pick<Store, 'keyspace' | 'getMany'>;
   readonly #clock: Clock;
+  readonly #hasLocalCopies: HasLocalCopies;
   readonly #lookups = new LRUCache<string, Lookup>({
     maxSize: maxCacheChars,
     sizeCalculation: ({ key, result }) =>
@@ -45,9 +57,18 @@ export class LookupCache {
   });
   readonly #inFlight = new Map<string, Promise<unknown>>();
 
-  constructor(store: Pick<Store, 'keyspace' | 'getMany'>, clock: Clock) {
+  constructor(
+    store: Pick<Store, 'keyspace' | 'getMany'>,
+    clock: Clock,
+    hasLocalCopies: HasLocalCopies = () => false,
+  ) {
+    this.#hasLocalCopies = hasLocalCopies;
     this.#store = store;
     this.#clock = clock;
+  }
+
+  levelFor(keyspace: Keyspace): LevelName {
+    return ruleLevelOf(keyspace, this.#hasLocalCopies);
   }
 
   /** Returns the time on the clock of `Lookup.readMs`. */
@@ -104,7 +125,7 @@ export class LookupCache {
       .filter((key) => !isValidKey(key))
       .map((key) => failed(key, 'The looked-up key is empty, too long or malformed.'));
     const remaining = keys.filter(isValidKey);
-    const options = { level: quorumLevelOf(keyspace) };
+    const options = { level: this.levelFor(keyspace) };
     while (remaining.length > 0) {
       const batch = { keyspace: name, keys: remaining.splice(0, batchSize) };
       const batchMs = this.#clock.monotonicMs();

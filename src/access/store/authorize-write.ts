@@ -8,7 +8,6 @@ import type { Caller, Entry, WriteGuard, WriteOptions } from '../../service/stor
 import { retryable } from '../../service/write/idempotency.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
 import type { Denied } from '../denial.ts';
-import { quorumLevelOf } from '../lookups/lookup-cache.ts';
 import { valuesOf, type UserRequest } from '../user-request.ts';
 
 /** A write to one key. `value` is null for a deletion, and undefined for a partial update. */
@@ -193,7 +192,10 @@ export async function wasApplied(
 ): Promise<boolean> {
   if (idempotencyKey === undefined) return false;
   const { deps, caller, keyspace } = request;
-  const options = request.remaining({ level: quorumLevelOf(keyspace), omitValues: true });
+  const options = request.remaining({
+    level: deps.lookupCache.levelFor(keyspace),
+    omitValues: true,
+  });
   const { entry } = await deps.unlimitedStore.get(
     caller,
     { keyspace: keyspace.name, key },

@@ -1,4 +1,3 @@
-import { majority } from '../../placement/quorum.ts';
 import { requestTimes } from '../../service/request/request-plan.ts';
 import type { Caller, ConsistencyOptions, GetManyResult, KeyRef } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
@@ -52,11 +51,10 @@ export class KeyspaceRequests {
     let { session } = options;
     for (const [name, visible] of Map.groupBy(entries, ({ keyspace }) => keyspace.name)) {
       const request = this.of(name);
-      const required = majority(request.keyspace.replicationFactor);
       const read = {
         scope: { keys: visible.map(({ key }) => key) },
         visible,
-        receipt: { required },
+        isConsensus: true,
       };
       session = await sessionAfterFilter(request, { ...options, session }, read);
     }

@@ -43,7 +43,7 @@ export async function findVisible(
   });
   const receipt = withoutReplicaActivity(reads.receipt);
   const visible = page.edges.map(({ entry }) => entry);
-  const read = { scope: {}, visible, receipt, minStampUs: Math.floor(clock.nowMs() * 1_000) };
+  const read = { scope: {}, visible, minStampUs: Math.floor(clock.nowMs() * 1_000) };
   return {
     ...toConnection(page, args, (entry) => reads.release(entry)),
     receipt,

@@ -82,7 +82,7 @@ export async function readVisible(
       visible.set(entry.key, reads.release(entry));
   } while (remaining.length > 0);
   const { receipt } = reads;
-  const read = { scope: { keys }, visible: [...visible.values()], receipt };
+  const read = { scope: { keys }, visible: [...visible.values()] };
   return {
     entries: keys.map((key) => visible.get(key) ?? absentEntry({ keyspace, key })),
     receipt,

@@ -72,7 +72,7 @@ export async function readVisibleRange(
   return {
     ...toConnection(page, args, (entry) => reads.release(entry)),
     receipt,
-    session: await sessionAfterFilter(request, options, { scope: bounds, visible, receipt }),
+    session: await sessionAfterFilter(request, options, { scope: bounds, visible }),
   };
 }
 

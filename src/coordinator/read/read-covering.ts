@@ -48,6 +48,8 @@ interface CoveringRequest {
    * it can depend on which replicas responded.
    */
   readonly absenceQuorum?: () => number;
+  /** If true, reads only the replicas in this region, and only once. */
+  readonly isLocalOnly?: boolean;
 }
 
 async function pollReplicas(
@@ -60,11 +62,12 @@ async function pollReplicas(
     const cell = replies.reduce((state, reply) => key.convergence.join(state, reply.cell), found);
     return covers(cell) || (replies.length >= absenceQuorum() && cell.context.size === 0);
   };
+  const targets = args.isLocalOnly ? key.targets.filter(({ isRemote }) => !isRemote) : key.targets;
   for (;;) {
-    const round = await scatter(key.targets, {
+    const round = await scatter(targets, {
       clock: deps.clock,
-      plan: { need: key.targets.length + 1, deadlineMs: plan.deadlineMs },
-      initialCalls: key.targets.length,
+      plan: { need: targets.length + 1, deadlineMs: plan.deadlineMs },
+      initialCalls: targets.length,
       call: ({ replica }) => replica.read(key.ref, plan),
       enough: isCovered,
     });
@@ -82,7 +85,7 @@ async function pollReplicas(
     }
     const error = withStaleCause(sessionUnsatisfied(key, round), round.attempts);
     const isOutOfTime = plan.deadlineMs - deps.clock.monotonicMs() <= retryDelayMs;
-    if (isOutOfTime || error.cause !== undefined) throw error;
+    if (isOutOfTime || args.isLocalOnly || error.cause !== undefined) throw error;
     await deps.clock.sleep(retryDelayMs);
   }
 }

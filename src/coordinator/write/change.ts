@@ -46,7 +46,7 @@ export interface Change {
   /** An existing key keeps its expiry; `expiresAtMs` then applies only to a new one. */
   readonly keepExpiry?: true | undefined;
   readonly dependencies?: readonly Dependency[] | undefined;
-  readonly dependsOnQuorum?: true | undefined;
+  readonly dependsOnQuorum?: Sibling['dependsOnQuorum'];
   /** Set if the write has an idempotency key. A second write with this ID changes nothing. */
   readonly retryable?: { readonly id: string; readonly fingerprint: string } | undefined;
   /** Set if the write is the only one of a transaction. */
@@ -94,7 +94,7 @@ export function contentOf(change: Change, nowUs: number): Omit<Sibling, 'dot'> {
     value: change.value,
     ...(change.expiresAtMs === undefined ? {} : { expiresAtMs: change.expiresAtMs }),
     ...(change.dependencies?.length ? { dependencies: change.dependencies } : {}),
-    ...(change.dependsOnQuorum ? { dependsOnQuorum: true as const } : {}),
+    ...(change.dependsOnQuorum ? { dependsOnQuorum: change.dependsOnQuorum } : {}),
     ...(change.transaction === undefined ? {} : { transaction: change.transaction }),
   };
 }

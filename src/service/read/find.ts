@@ -20,8 +20,9 @@ import type { RequestScope } from '../request/request-scope.ts';
 import { checkPage } from '../request/validation.ts';
 import type { Signer } from '../signing/signer.ts';
 import type { Entry, RangeResult, Store } from '../store.ts';
-import { floorsWithin, pagePlan, sessionAfterPage } from './range-page.ts';
+import { floorsWithin, sessionAfterPage } from './range-page.ts';
 import type { Reader, ReadOptions } from './reader.ts';
+import { withPageErrors } from './session-errors.ts';
 
 export interface FindDeps {
   readonly coordinator: Deps;
@@ -55,10 +56,11 @@ export async function find(
     }))
     .filter(({ entry }) => stillMatches(selection, entry));
   if (!omitValues) for (const { entry } of rows) options.responseSize?.add(valueBytes(entry.cell));
-  const session = sessionAfterPage(
-    { ...readOptions, plan: pagePlan(keyspace, readOptions) },
-    { keyspace, bounds: {}, rows: rows.map(({ entry }) => entry) },
-  );
+  const session = sessionAfterPage(readOptions, {
+    keyspace,
+    bounds: {},
+    rows: rows.map(({ entry }) => entry),
+  });
   // If rows have expired, the page may have no edge to continue from.
   const hasLostRows = page.more && rows.length < page.rows.length;
   const upTo = page.upTo ?? (hasLostRows ? page.rows.at(-1)?.position : undefined);
@@ -128,15 +130,17 @@ async function readPage(
   const { coordinator, cluster, signer, reader } = deps;
   const size = checkPage(args.first, args.last);
   const bounds = boundsBetween(signer, { keyspace, selection }, args);
-  const plan = pagePlan(keyspace, readOptions);
-  const pageOptions = { ...readOptions, plan };
-  const known = await readSessionKeys(deps, keyspace, pageOptions);
-  const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, pageOptions);
+  const { plan } = readOptions;
+  const known = await readSessionKeys(deps, keyspace, readOptions);
+  const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
   const positionOf = (key: string, cell: Cell): string | undefined =>
     entryPosition(selection, toEntry(keyspace, key, { cell, nowMs: coordinator.clock.nowMs() }));
   const options = { ...size, plan, index: selection.index.id, bounds, positionOf, known, resolve };
   try {
-    return await findPage(coordinator, cluster.placeScan(keyspace), options);
+    return await withPageErrors(
+      readOptions,
+      findPage(coordinator, cluster.placeScan(keyspace), options),
+    );
   } catch (error) {
     if (error instanceof StoreError && error.code === 'INDEX_BUILDING')
       deps.onIndexBuilding(keyspace);

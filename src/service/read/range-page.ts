@@ -1,7 +1,6 @@
 import type { Sibling } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { keyAfter, prefixBounds, type KeyBounds } from '../../placement/key-bounds.ts';
-import { writeBackPlan, type Plan } from '../../coordinator/plan.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
 import { rowsThatFit } from '../../coordinator/range/page-fill.ts';
 import { range, type RangePage } from '../../coordinator/range/range.ts';
@@ -13,9 +12,9 @@ import { checkBound, checkPage } from '../request/validation.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { majority } from '../../placement/quorum.ts';
 import { verifyCursor, signCursor } from '../signing/signed-values.ts';
 import type { Reader, ReadOptions } from './reader.ts';
+import { withPageErrors } from './session-errors.ts';
 import type { Signer } from '../signing/signer.ts';
 import { inheritDependencies, markPartial, type Floor, type Session } from '../sessions/session.ts';
 import type { Entry, RangeResult, RangeArguments } from '../store.ts';
@@ -68,16 +67,18 @@ export async function readRange(
   const { deps, cluster, signer, reader } = rangeDeps;
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = applyCursors(rangeBounds(args), signer, keyspace, args);
-  const plan = pagePlan(keyspace, readOptions);
+  const { plan } = readOptions;
   const size = { limit, reverse };
-  const pageOptions = { ...readOptions, plan };
-  const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, pageOptions);
-  const page = await range(deps, cluster.placeRange(keyspace, bounds), { ...size, plan, resolve });
+  const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
+  const page = await withPageErrors(
+    readOptions,
+    range(deps, cluster.placeRange(keyspace, bounds), { ...size, plan, resolve }),
+  );
   const covered = await coverRows(rangeDeps, keyspace, {
     ...size,
     page,
     bounds,
-    readOptions: pageOptions,
+    readOptions,
   });
   const rows = reverse ? covered.rows.toReversed() : covered.rows;
   // Keys added for the session may have filled the page before it reached `upTo`.
@@ -104,11 +105,6 @@ function scannedUpTo(
   const last = page.rows.at(-1)?.key;
   const hasLostLast = model !== undefined && page.more && rows.at(-1)?.key !== last;
   return page.upTo ?? (hasLostLast ? last : undefined);
-}
-
-/** Session levels read a page from a quorum, with write-back, because its keys are too many to list in a token. */
-export function pagePlan(keyspace: Keyspace, { level, plan }: ReadOptions): Plan {
-  return level.floor === 'none' ? plan : writeBackPlan(plan, majority(keyspace.replicationFactor));
 }
 
 interface PageToCover {
@@ -253,7 +249,7 @@ interface KeyspaceRange {
  * page become partial too, because the session has seen that they are absent.
  */
 export function sessionAfterPage(
-  { session, plan }: ReadOptions,
+  { session, plan, unlistedQuorum }: ReadOptions,
   scanned: KeyspaceRange & { readonly rows: readonly Entry[] },
 ): Session {
   // A page read at ONE makes no promise to later reads.
@@ -261,5 +257,8 @@ export function sessionAfterPage(
   // `flatMap` would cost several times as much per row.
   const versions: Sibling[] = [];
   for (const { cell } of scanned.rows) versions.push(...cell.siblings);
-  return inheritDependencies(markPartial(session, floorsWithin(session, scanned)), versions);
+  return inheritDependencies(
+    markPartial(session, floorsWithin(session, scanned), unlistedQuorum),
+    versions,
+  );
 }

@@ -1,4 +1,4 @@
-import { emptyCell, intentOf, type Cell } from '../../causality/cell.ts';
+import { emptyCell, intentOf, type Cell, type UnlistedQuorum } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import {
@@ -10,7 +10,7 @@ import {
 import { readCovering } from '../../coordinator/read/read-covering.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
 import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
-import { isGlobalQuorum, type Receipt } from '../../coordinator/receipt.ts';
+import type { Receipt } from '../../coordinator/receipt.ts';
 import { agreeOnConsensus, noOperation } from '../../paxos/proposer.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
@@ -48,6 +48,7 @@ export interface ReadOptions {
   readonly session: Session;
   readonly maxStalenessMs?: number | undefined;
   readonly finishesIntents?: true;
+  readonly unlistedQuorum?: UnlistedQuorum | undefined;
 }
 
 /** The first read of a key. `result` is undefined if the level requires agreement and the replicas disagreed. */
@@ -131,7 +132,7 @@ export class Reader {
   ): Promise<Entry | undefined> {
     const found = { entry: this.entry(target, cell ?? emptyCell), receipt };
     const { plan } = readOptions;
-    const isCovered = cell !== undefined && this.#coversSession(target, readOptions, found);
+    const isCovered = cell !== undefined && this.#coversSession(target, readOptions, found, plan);
     if (isCovered) return undefined;
     const located = this.#locate(target.keyspace, target.key);
     const covered = await this.#readUntilCovered(located, { readOptions, plan, found });
@@ -178,11 +179,11 @@ export class Reader {
   ): Promise<readonly EntryRead[]> {
     const { coordinator } = this.#deps;
     const isConsensus = readOptions.level.route === 'consensus';
-    const planned = new Map<number, { plan: Plan; targets: LocatedKey[] }>();
+    const planned = new Map<boolean, { plan: Plan; targets: LocatedKey[] }>();
     for (const target of all) {
       const plan = isConsensus ? readOptions.plan : this.#planFor(target, readOptions);
-      // Plans differ only in `writeBack` and `need`. A numeric group key avoids building a string for each key.
-      const groupKey = plan.writeBack ? plan.need : -plan.need;
+      // All raised plans of a batch are equal.
+      const groupKey = plan === readOptions.plan;
       const group = planned.get(groupKey);
       if (group) group.targets.push(target);
       else planned.set(groupKey, { plan, targets: [target] });
@@ -260,7 +261,7 @@ export class Reader {
     if (!result) return this.#readByConsensus(target, plan);
     const found = this.#entryRead(target, result);
     if (readOptions.level.route === 'consensus') return found;
-    return this.#coversSession(target, readOptions, found)
+    return this.#coversSession(target, readOptions, found, plan)
       ? found
       : this.#readUntilCovered(target, { readOptions, plan, found });
   }
@@ -277,14 +278,19 @@ export class Reader {
   }
 
   /** Returns whether the result reflects the session's floor and its own versions' dependencies. */
-  #coversSession(target: KeyInKeyspace, readOptions: ReadOptions, found: EntryRead): boolean {
+  #coversSession(
+    target: KeyInKeyspace,
+    readOptions: ReadOptions,
+    found: EntryRead,
+    plan: Plan,
+  ): boolean {
     const { sessions } = this.#deps;
     const { level, session } = readOptions;
     if (level.floor === 'none') return true;
     const floor = sessions.floor(session, level, target);
     return (
       sessions.isCovered(found.entry, floor, level) &&
-      !this.#hasUnlistedDependencies(readOptions, found)
+      !this.#hasUnlistedDependencies(readOptions, found, plan)
     );
   }
 
@@ -295,10 +301,13 @@ export class Reader {
   #hasUnlistedDependencies(
     { level, session }: ReadOptions,
     { entry, receipt }: EntryRead,
+    plan: Plan,
   ): boolean {
-    const isOnQuorum =
-      receipt.stale === 0 && isGlobalQuorum(receipt, entry.keyspace.replicationFactor);
-    return !isOnQuorum && this.#deps.sessions.hasUnlistedDependencies(entry, level, session);
+    const { sessions } = this.#deps;
+    return (
+      sessions.hasUnlistedDependencies(entry, level, session) &&
+      !sessions.wasReadWithDependencies(entry, plan, receipt)
+    );
   }
 
   async #readUntilCovered(
@@ -320,13 +329,13 @@ export class Reader {
           await withSessionErrors(readCovering(coordinator, key, { plan, covers, found: cell })),
         );
     if (!sessions.hasUnlistedDependencies(seen.entry, level, session)) return seen;
-    // The writer's unlisted dependencies were on a quorum, so any later quorum read includes them.
-    const quorumPlan = writeBackPlan(plan, majority(target.keyspace.replicationFactor));
+    // The writer's unlisted dependencies were on a quorum, so any later read of that quorum includes them.
+    const quorumPlan = sessions.planForDependencies(seen.entry, plan);
     const quorumRead = await withSessionErrors(read(coordinator, key, quorumPlan));
     const joined = key.convergence.join(seen.entry.cell, quorumRead.cell);
     const result = this.#entryRead(target, { ...quorumRead, cell: joined });
     const next = { ...readOptions, session: sessions.withEntryRead(session, seen.entry) };
-    return this.#coversSession(target, next, result)
+    return this.#coversSession(target, next, result, quorumPlan)
       ? result
       : this.#readUntilCovered(target, { readOptions: next, plan: quorumPlan, found: result });
   }
@@ -337,5 +346,6 @@ function isResolved(read: EntryRead | Promise<EntryRead>): read is EntryRead {
 }
 
 function isRaisedForSession(plan: Plan, readOptions: ReadOptions): boolean {
-  return plan.need > readOptions.plan.need && readOptions.level.floor !== 'none';
+  const isRaised = plan.need > readOptions.plan.need || plan.scope !== undefined;
+  return isRaised && readOptions.level.floor !== 'none';
 }

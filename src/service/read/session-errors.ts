@@ -1,4 +1,15 @@
+import type { Plan } from '../../coordinator/plan.ts';
 import { StoreError } from '../../errors.ts';
+import type { Level } from '../levels.ts';
+
+/** Like `withSessionErrors`, for a page that needs other regions only because of its session. */
+export function withPageErrors<T>(
+  { level, plan }: { readonly level: Level; readonly plan: Plan },
+  reading: Promise<T>,
+): Promise<T> {
+  const crosses = level.floor !== 'none' && plan.scope === 'each';
+  return crosses ? withSessionErrors(reading) : reading;
+}
 
 /** Converts quorum errors to SESSION_UNSATISFIED, for a read that needs a majority only because of its session. */
 export async function withSessionErrors<T>(reading: Promise<T>): Promise<T> {

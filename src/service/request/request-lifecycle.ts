@@ -16,9 +16,12 @@ import {
   afterUnlistedWrite,
   planSessionTracking,
   type RequestScope,
+  type SessionTracking,
+  type TrackedRequest,
 } from './request-scope.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
-import type { Session } from '../sessions/session.ts';
+import { fitsInToken } from '../sessions/session-size.ts';
+import { markPartial, withStamp, type Session } from '../sessions/session.ts';
 import type { Caller, ConsistencyOptions, Entry, KeyRef, WriteOptions } from '../store.ts';
 
 export interface RequestLifecycleDeps {
@@ -35,6 +38,11 @@ interface RequestStart {
   readonly keys?: readonly string[];
   /** Set if the request's timeout is already running. */
   readonly times?: RequestTimes;
+}
+
+interface OpenSession {
+  readonly session: Session;
+  readonly tracking: SessionTracking;
 }
 
 /**
@@ -65,19 +73,62 @@ export class RequestLifecycle {
     const keyspace =
       directory.getFresh(caller.tenant, name) ??
       (await directory.require(caller.tenant, name, times.deadlineMs));
-    const carriesSession = options.session !== undefined;
-    const request = { path, keys, carriesSession };
-    const tracking = planSessionTracking(
+    const { region } = coordinator;
+    const requested = {
       keyspace,
-      resolveLevel(keyspace, options, { path, times, region: coordinator.region }),
-      request,
-    );
-    const { resolved, isListed, isUnlistedOnQuorum, reserve } = tracking;
-    const openOptions = { plan: resolved.plan, reserve };
-    const opened = this.#sessions.open(caller.tenant, options.session, openOptions);
-    const session = opened instanceof Promise ? await opened : opened;
+      resolved: resolveLevel(keyspace, options, { path, times, region }),
+    };
+    const request = {
+      path,
+      keys,
+      session: this.#sessions.verify(caller.tenant, options.session),
+      carriesSession: options.session !== undefined,
+      isUnlisted: options.isUnlisted,
+    };
+    const opened = this.#openSession(caller, requested, request);
+    const { session, tracking } = opened instanceof Promise ? await opened : opened;
+    const { resolved, isListed, isUnlistedOnQuorum } = tracking;
     coordinator.hybridClock.observe(session.stampUs);
     return { caller, keyspace, resolved, session, isListed, isUnlistedOnQuorum };
+  }
+
+  /** Plans how the request's keys are tracked, and makes room for them in the token. */
+  #openSession(
+    { tenant }: Caller,
+    requested: Pick<RequestScope, 'keyspace' | 'resolved'>,
+    request: TrackedRequest,
+  ): OpenSession | Promise<OpenSession> {
+    const { session } = request;
+    const tracking = planSessionTracking(this.#sessions.quorums, requested, request);
+    const fits =
+      !request.carriesSession ||
+      this.#sessions.excessFloors(session, tracking.reserve).length === 0;
+    return fits ? { session, tracking } : this.#makeRoom(tenant, requested, { request, tracking });
+  }
+
+  async #makeRoom(
+    tenant: string,
+    requested: Pick<RequestScope, 'keyspace' | 'resolved'>,
+    { request, tracking }: { request: TrackedRequest; tracking: SessionTracking },
+  ): Promise<OpenSession> {
+    const sessions = this.#sessions;
+    const options = { plan: tracking.resolved.plan, reserve: tracking.reserve };
+    if (!sessions.quorums.isLocal(requested.keyspace, requested.resolved.plan))
+      return { session: await sessions.fitToken(tenant, request.session, options), tracking };
+    const session = await sessions.fitLocally(tenant, request.session, options);
+    if (sessions.excessFloors(session, tracking.reserve).length === 0) return { session, tracking };
+    if (request.path === 'write') {
+      // The listed versions have not reached this region. An unlisted write need not wait for them.
+      const unlisted = planSessionTracking(sessions.quorums, requested, {
+        ...request,
+        session,
+        isTokenFull: true,
+      });
+      const after = markPartial(session, [], unlisted.resolved.unlistedQuorum);
+      if (fitsInToken(withStamp(after, Number.MAX_SAFE_INTEGER)))
+        return { session, tracking: unlisted };
+    }
+    return { session: await sessions.fitToken(tenant, session, options), tracking };
   }
 
   startWrite(
@@ -96,7 +147,10 @@ export class RequestLifecycle {
   fitSession(scope: RequestScope, session: Session, entry?: Entry): Session | Promise<Session> {
     const clock = this.#deps.coordinator.hybridClock;
     const after = withLatestStamp(scope, session, { clock, entry });
-    return this.#sessions.fitToken(scope.caller.tenant, after, scope.resolved);
+    if (this.#sessions.excessFloors(after).length === 0) return after;
+    const { plan } = scope.resolved;
+    const isLocal = this.#sessions.quorums.isLocal(scope.keyspace, plan);
+    return this.#sessions.fitToken(scope.caller.tenant, after, { plan, isLocal });
   }
 
   afterWrite(

@@ -1,4 +1,5 @@
-import { writeBackPlan, type Plan } from '../../coordinator/plan.ts';
+import type { UnlistedQuorum } from '../../causality/cell.ts';
+import type { Plan } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import { majority } from '../../placement/quorum.ts';
@@ -24,6 +25,8 @@ export interface ResolvedLevel {
   readonly maxStalenessMs?: number;
   /** See `ConsistencyOptions.finishesIntents`. */
   readonly finishesIntents?: true;
+  /** The quorum that holds the request's keys afterward, if its session token does not list them. */
+  readonly unlistedQuorum?: UnlistedQuorum | undefined;
 }
 
 /** Added to the default timeout for each item of a batch write. */
@@ -103,8 +106,7 @@ function resolvePlan(
   const { startMs, deadlineMs } = times;
   const plan = withScope({ startMs, deadlineMs, need, writeBack: level.writeBack }, level);
   if (options.finishesIntents) return { side, name, level, plan, finishesIntents: true };
-  if (!options.isUnlisted || level.floor === 'none') return { side, name, level, plan };
-  return { side, name, level, plan: writeBackPlan(plan, majority(keyspace.replicationFactor)) };
+  return { side, name, level, plan };
 }
 
 function withScope(plan: Plan, { scope }: Level): Plan {

@@ -1,12 +1,12 @@
 import { latestUs, type Sibling } from '../../causality/cell.ts';
-import { writeBackPlan } from '../../coordinator/plan.ts';
+import { reachesMajority, type Plan } from '../../coordinator/plan.ts';
 import type { StoreError } from '../../errors.ts';
 import type { HybridClock } from '../../runtime/hybrid-clock.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { majority } from '../../placement/quorum.ts';
 import type { RequestPath } from '../levels.ts';
 import { policies } from '../policies.ts';
 import type { ResolvedLevel } from './request-plan.ts';
+import type { SessionQuorums } from '../sessions/session-quorums.ts';
 import {
   minWriteReserve,
   noReserve,
@@ -29,6 +29,21 @@ export interface RequestScope {
   readonly isUnlistedOnQuorum: boolean;
 }
 
+export interface TrackedRequest {
+  readonly path: RequestPath;
+  readonly keys: readonly string[];
+  readonly session: Session;
+  readonly carriesSession: boolean;
+  /** See `ConsistencyOptions.isUnlisted`. */
+  readonly isUnlisted?: boolean | undefined;
+  /** True if the token has no room for the keys, however few they are. */
+  readonly isTokenFull?: boolean;
+}
+
+export type SessionTracking = Pick<RequestScope, 'resolved' | 'isListed' | 'isUnlistedOnQuorum'> & {
+  readonly reserve: TokenSpace;
+};
+
 /**
  * Decides how a request's keys are tracked in its session, and how much token space to reserve.
  *
@@ -36,30 +51,40 @@ export interface RequestScope {
  * A request at ONE without a session makes no promise to later requests, and is not tracked.
  */
 export function planSessionTracking(
-  keyspace: Keyspace,
-  resolved: ResolvedLevel,
-  args: {
-    readonly path: RequestPath;
-    readonly keys: readonly string[];
-    readonly carriesSession: boolean;
-  },
-): Pick<RequestScope, 'resolved' | 'isListed' | 'isUnlistedOnQuorum'> & {
-  readonly reserve: TokenSpace;
-} {
-  if (args.keys.length === 0) {
-    return { resolved, isListed: true, isUnlistedOnQuorum: false, reserve: noReserve };
-  }
-  const needed = reserveFor(keyspace, args.keys);
-  const usesSession = args.carriesSession || resolved.level.floor !== 'none';
+  quorums: SessionQuorums,
+  { keyspace, resolved }: Pick<RequestScope, 'keyspace' | 'resolved'>,
+  request: TrackedRequest,
+): SessionTracking {
+  const { path, keys } = request;
+  const needed = keys.length === 0 ? noReserve : reserveFor(keyspace, keys);
+  const isListed = needed !== undefined && !request.isTokenFull;
   // A read can shrink its token afterward. A write reserves space first, because it must not fail once applied.
-  const reserve = args.path === 'write' ? (needed ?? minWriteReserve) : noReserve;
-  if (needed) return { resolved, isListed: true, isUnlistedOnQuorum: false, reserve };
-  const quorum = majority(keyspace.replicationFactor);
-  if (!usesSession) {
-    return { resolved, isListed: false, isUnlistedOnQuorum: resolved.plan.need >= quorum, reserve };
-  }
-  const plan = writeBackPlan(resolved.plan, quorum);
-  return { resolved: { ...resolved, plan }, isListed: false, isUnlistedOnQuorum: true, reserve };
+  const reserve = path === 'write' ? (isListed ? needed : minWriteReserve) : noReserve;
+  if (isListed && path !== 'range' && !request.isUnlisted)
+    return { resolved, isListed, isUnlistedOnQuorum: false, reserve };
+  const plan = unlistedPlan(quorums, { keyspace, resolved, isListed }, request);
+  const unlistedQuorum = quorums.reachedBy(keyspace, plan, request.session);
+  return {
+    resolved: { ...resolved, plan, unlistedQuorum },
+    isListed,
+    isUnlistedOnQuorum: !isListed && unlistedQuorum !== undefined,
+    reserve,
+  };
+}
+
+function unlistedPlan(
+  quorums: SessionQuorums,
+  { keyspace, resolved, isListed }: Pick<RequestScope, 'keyspace' | 'resolved' | 'isListed'>,
+  { path, session, carriesSession }: TrackedRequest,
+): Plan {
+  const { level, plan } = resolved;
+  const isSessionLevel = level.floor !== 'none';
+  if (isSessionLevel && path !== 'write') return quorums.forUnlistedRead(keyspace, plan, session);
+  if (level.route === 'consensus') return plan;
+  const needsQuorum = !isListed && (carriesSession || isSessionLevel);
+  // A plan that has a majority anyway gains no replicas here, but may come to stand for the local quorum.
+  const hasMajority = plan.writeBack && reachesMajority(plan, keyspace.replicationFactor);
+  return needsQuorum || hasMajority ? quorums.forUnlistedKeys(keyspace, plan) : plan;
 }
 
 /** Converts an error into a batch item's result, including the write ID if the outcome is unknown. */
@@ -78,10 +103,11 @@ export function failedItem(
 /** Returns the session after reading too many keys to list. Its existing floors for these keys become partial. */
 export function afterUnlistedReads(scope: RequestScope, entries: readonly Entry[]): Session {
   const { session, isUnlistedOnQuorum, keyspace } = scope;
+  const quorum = scope.resolved.unlistedQuorum;
   const versions = entries.flatMap(({ cell }) => cell.siblings);
   if (!isUnlistedOnQuorum || versions.length === 0) return session;
   const keys = entries.map(({ key }) => ({ storageName: keyspace.storageName, key }));
-  return inheritDependencies(markPartial(session, keys), versions);
+  return inheritDependencies(markPartial(session, keys, quorum), versions);
 }
 
 /** Like `afterUnlistedReads`, for a write. `versions` are the versions in its response. */
@@ -97,7 +123,11 @@ export function afterUnlistedWrite(
   const { key, versions } = written;
   if (!isUnlistedOnQuorum || versions.length === 0) return session;
   return inheritFromSiblings(
-    markPartial(session, [{ storageName: keyspace.storageName, key }]),
+    markPartial(
+      session,
+      [{ storageName: keyspace.storageName, key }],
+      scope.resolved.unlistedQuorum,
+    ),
     written,
   );
 }

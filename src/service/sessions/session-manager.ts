@@ -1,14 +1,12 @@
+import type { UnlistedQuorum } from '../../causality/cell.ts';
 import { merge, emptyVector, type VersionVector } from '../../causality/version-vector.ts';
-import { readCovering } from '../../coordinator/read/read-covering.ts';
-import { agreeOnDocument } from '../../coordinator/find/agreement.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { writeBackPlan, type Plan } from '../../coordinator/plan.ts';
-import type { Receipt } from '../../coordinator/receipt.ts';
+import type { Plan } from '../../coordinator/plan.ts';
+import { isGlobalQuorum, type Receipt } from '../../coordinator/receipt.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Level } from '../levels.ts';
-import { majority } from '../../placement/quorum.ts';
 import { policies } from '../policies.ts';
 import type { Signer } from '../signing/signer.ts';
 import {
@@ -16,12 +14,13 @@ import {
   hasUnlistedDependencies,
   dotsOf,
   floorOf,
-  evictFloors,
   emptySession,
   isPartialOn,
   joinSessions,
   markPartial,
   ownDependencies,
+  quorumOf,
+  quorumOfDependencies,
   recordDots,
   withStamp,
   type Floor,
@@ -33,10 +32,12 @@ import {
   noReserve,
   floorsToEvict,
   inheritFromSiblings,
+  withRegionReserve,
   type TokenSpace,
 } from './session-size.ts';
 import { encodeFloor, verifySession, signSession } from './session-token.ts';
-import { mayNeedAgreement } from '../indexes/index-lookup.ts';
+import { bringToQuorum, evict, evictLocally, type EvictionDeps } from './eviction.ts';
+import { SessionQuorums } from './session-quorums.ts';
 import type { Entry, JoinOptions } from '../store.ts';
 
 export interface SessionManagerDeps {
@@ -46,6 +47,13 @@ export interface SessionManagerDeps {
   readonly signer: Signer;
 }
 
+interface FitOptions {
+  readonly plan: Plan;
+  readonly reserve?: TokenSpace;
+  /** If true, another region is waited for only if nothing else makes room. */
+  readonly isLocal?: boolean;
+}
+
 /**
  * Tracks what a session has seen from one token to the next.
  *
@@ -53,29 +61,20 @@ export interface SessionManagerDeps {
  * partial, so that reads of unlisted keys use a quorum (docs/internals/sessions.md).
  */
 export class SessionManager {
-  readonly #deps: SessionManagerDeps;
+  readonly quorums: SessionQuorums;
+  readonly #deps: SessionManagerDeps & EvictionDeps;
 
   constructor(deps: SessionManagerDeps) {
-    this.#deps = deps;
+    this.quorums = new SessionQuorums(deps.cluster);
+    this.#deps = { ...deps, quorums: this.quorums };
   }
 
-  /**
-   * Verifies a token and reserves space in it. Throws BAD_USER_INPUT for an invalid token, and SESSION_UNSATISFIED if
-   * evicted keys cannot be replicated to a quorum.
-   */
-  open(
-    tenant: string,
-    token: string | undefined,
-    { plan, reserve }: { plan: Plan; reserve: TokenSpace },
-  ): Session | Promise<Session> {
-    if (token === undefined) return emptySession;
-    return this.fitToken(tenant, verifySession(this.#deps.signer, tenant, token), {
-      plan,
-      reserve,
-    });
+  /** Throws BAD_USER_INPUT for an invalid token. */
+  verify(tenant: string, token: string | undefined): Session {
+    return verifySession(this.#deps.signer, tenant, token);
   }
 
-  /** Merges several tokens into one. Throws like `open`. */
+  /** Merges several tokens into one. Throws like `verify` and `fitToken`. */
   async join(
     tenant: string,
     tokens: readonly string[],
@@ -87,7 +86,7 @@ export class SessionManager {
     const plan = { need: 1, writeBack: false, startMs, deadlineMs: startMs + timeoutMs };
     const all = sessions.reduce(joinSessions, emptySession);
     if (unlisted === undefined)
-      return this.sign(tenant, await this.fitToken(tenant, all, { plan }));
+      return this.sign(tenant, await this.fitToken(tenant, all, { plan, isLocal: true }));
     const hidden = verifySession(this.#deps.signer, tenant, unlisted);
     return this.sign(tenant, await this.#coverUnlisted(tenant, all, { hidden, plan }));
   }
@@ -108,9 +107,14 @@ export class SessionManager {
     };
     const evicted = [...hidden.floors.values()].filter((floor) => !isListed(floor));
     try {
-      await Promise.all(evicted.map((floor) => this.#bringToQuorum(tenant, floor, plan)));
-      const partial = withStamp(markPartial(session, session.floors.values()), hidden.stampUs);
-      return await this.fitToken(tenant, partial, { plan });
+      const reached = await Promise.all(
+        evicted.map((floor) => bringToQuorum(this.#deps, floor, { tenant, plan })),
+      );
+      const quorums = [...reached, quorumOf(hidden) ?? reached[0] ?? this.#deps.cluster.region];
+      let partial = withStamp(session, hidden.stampUs);
+      for (const quorum of new Set(quorums))
+        partial = markPartial(partial, session.floors.values(), quorum);
+      return await this.fitToken(tenant, partial, { plan, isLocal: true });
     } catch {
       return joinSessions(session, hidden);
     }
@@ -136,7 +140,7 @@ export class SessionManager {
     return level.floor === 'written' ? floor.written : merge(floor.written, floor.read);
   }
 
-  /** Raises a read to a majority if the session may have seen more of the key than it lists. */
+  /** Raises a read to the session's quorum if the session may have seen more of the key than it lists. */
   planFor(
     session: Session,
     level: Level,
@@ -144,7 +148,29 @@ export class SessionManager {
   ): Plan {
     const { target, plan } = args;
     if (level.floor === 'none' || !isPartialOn(session, storageKeyOf(target))) return plan;
-    return writeBackPlan(plan, majority(target.keyspace.replicationFactor));
+    return this.quorums.raise(target.keyspace, plan, quorumOf(session) ?? true);
+  }
+
+  /** Raises a read so that it sees the unlisted dependencies of the entry's versions. */
+  planForDependencies({ keyspace, cell }: Entry, plan: Plan): Plan {
+    return this.quorums.raise(keyspace, plan, quorumOfDependencies(cell.siblings) ?? true);
+  }
+
+  /** Returns whether the quorum that has the versions' unlisted dependencies responded with these versions. */
+  wasReadWithDependencies({ keyspace, cell }: Entry, plan: Plan, receipt: Receipt): boolean {
+    const quorum = quorumOfDependencies(cell.siblings) ?? true;
+    return receipt.stale === 0 && this.#hasRead(keyspace, { plan, receipt }, quorum);
+  }
+
+  #hasRead(
+    keyspace: Keyspace,
+    { plan, receipt }: { plan: Plan; receipt: Receipt },
+    quorum: UnlistedQuorum,
+  ): boolean {
+    // A result from the cache may predate what the session has seen.
+    if (receipt.answered === 0) return false;
+    if (quorum !== true) return this.quorums.includes(keyspace, plan, quorum);
+    return isGlobalQuorum(receipt, keyspace.replicationFactor);
   }
 
   /**
@@ -188,12 +214,14 @@ export class SessionManager {
   ): Session {
     if (isUntracked(level, plan)) return session;
     const found = reads.filter(({ entry }) => entry.cell.siblings.length > 0);
+    const quorum = quorumOf(session) ?? true;
     const observed = found.map(({ entry, receipt }): ObservedKey => {
       const { siblings: versions } = entry.cell;
       const { reflects } = policies[entry.keyspace.conflicts];
       const isFullyReplicated = (dots: VersionVector): boolean =>
         isOnAllReplicas(level, receipt) && reflects(entry.cell, dots);
-      const wasQuorumRead = receipt.required >= majority(entry.keyspace.replicationFactor);
+      const used = quorum === true ? plan : this.planFor(session, level, { target: entry, plan });
+      const wasQuorumRead = this.#hasRead(entry.keyspace, { plan: used, receipt }, quorum);
       return {
         at: storageKeyOf(entry),
         versions,
@@ -220,41 +248,38 @@ export class SessionManager {
     return isUntracked(level, plan) ? after : inheritFromSiblings(after, { writeId, versions });
   }
 
-  /** Evicts the oldest keys, after replicating them to a quorum, until the session fits in a token. */
-  fitToken(
-    tenant: string,
-    session: Session,
-    { plan, reserve = noReserve }: { plan: Plan; reserve?: TokenSpace },
-  ): Session | Promise<Session> {
-    if (certainlyFits(session, reserve)) return session;
-    const evicted = floorsToEvict(session, reserve);
-    return evicted.length === 0 ? session : this.#evict(tenant, session, { plan, evicted });
+  /**
+   * Evicts the oldest keys, after replicating them to a quorum, until the session fits in a token. Rejects with
+   * SESSION_UNSATISFIED or a quorum error if it cannot.
+   */
+  fitToken(tenant: string, session: Session, options: FitOptions): Session | Promise<Session> {
+    const { plan, isLocal = false } = options;
+    const floors = this.excessFloors(session, options.reserve);
+    if (floors.length === 0) return session;
+    if (!isLocal || this.#deps.cluster.region === undefined)
+      return evict(this.#deps, session, { tenant, plan, floors });
+    return this.fitLocally(tenant, session, options).then((after) =>
+      this.fitToken(tenant, after, { ...options, isLocal: false }),
+    );
   }
 
-  async #evict(
-    tenant: string,
-    session: Session,
-    { plan, evicted }: { plan: Plan; evicted: readonly Floor[] },
-  ): Promise<Session> {
-    await Promise.all(evicted.map((floor) => this.#bringToQuorum(tenant, floor, plan)));
-    return evictFloors(session, evicted);
+  /** Like `fitToken`, but waits for no other region. The result may still have `excessFloors`. */
+  fitLocally(tenant: string, session: Session, { plan, reserve }: FitOptions): Promise<Session> {
+    return evictLocally(this.#deps, session, { tenant, plan, reserve: this.#reserve(reserve) });
   }
 
-  async #bringToQuorum(tenant: string, floor: Floor, plan: Plan): Promise<void> {
-    const { directory, cluster, coordinator } = this.#deps;
-    const keyspace = await directory.findByStorageName(tenant, floor.storageName, plan.deadlineMs);
-    if (!keyspace) return; // The keyspace was dropped.
-    const key = cluster.placeKey(keyspace, floor.key);
-    const seen = merge(floor.written, floor.read);
-    const covers = (cell: Entry['cell']): boolean => key.convergence.reflects(cell, seen);
-    const { cell } = await readCovering(coordinator, key, {
-      plan: writeBackPlan(plan, majority(keyspace.replicationFactor)),
-      covers,
-    });
-    // Once the key is unlisted, `find` relies on the replicas' indexes for it.
-    if (mayNeedAgreement(keyspace, key)) await agreeOnDocument(coordinator, key, { plan, cell });
+  /** Returns the floors to evict to make room for `reserve`. */
+  excessFloors(session: Session, reserve?: TokenSpace): readonly Floor[] {
+    const space = this.#reserve(reserve);
+    return certainlyFits(session, space) ? noFloors : floorsToEvict(session, space);
+  }
+
+  #reserve(reserve: TokenSpace = noReserve): TokenSpace {
+    return this.#deps.cluster.region === undefined ? reserve : withRegionReserve(reserve);
   }
 }
+
+const noFloors: readonly Floor[] = [];
 
 /** A class, because defining a getter on each response would cost more than the rest of the response. */
 class LazyToken {
@@ -283,7 +308,7 @@ function storageKeyOf({ keyspace, key }: { keyspace: Keyspace; key: string }): {
 
 /** Reads from one replica outside the session levels make no promise to later reads. */
 function isUntracked(level: Level, plan: Plan): boolean {
-  return level.floor === 'none' && plan.need === 1;
+  return level.floor === 'none' && plan.need === 1 && !level.scope;
 }
 
 /**

@@ -21,6 +21,9 @@ const frameBytes = 16;
 /** Upper bound for the session's LWW stamp and its JSON key. */
 const stampBytes = 24;
 
+/** Upper bound for a region's name and its JSON key. */
+const regionBytes = 72;
+
 /** An amount of token capacity, in keys and payload bytes. */
 export interface TokenSpace {
   readonly keys: number;
@@ -30,6 +33,13 @@ export interface TokenSpace {
 export const noReserve: TokenSpace = { keys: 0, bytes: 0 };
 /** The space that every write needs, even if its keys are unlisted. */
 export const minWriteReserve: TokenSpace = { keys: 0, bytes: stampBytes };
+
+/**
+ * Adds space for a region's name and a stamp. A write can then leave its keys unlisted even if nothing can be evicted.
+ */
+export function withRegionReserve({ keys, bytes }: TokenSpace): TokenSpace {
+  return { keys, bytes: bytes + regionBytes + stampBytes };
+}
 
 /**
  * A request above these limits does not list its keys. They leave a third of the token for existing floors and other
@@ -59,8 +69,8 @@ export function reserveFor(
 }
 
 /** A cheap, conservative check that avoids encoding the session. False means that it might not fit. */
-export function certainlyFits({ floors }: Session, reserve: TokenSpace): boolean {
-  let bytes = frameBytes + stampBytes + reserve.bytes;
+export function certainlyFits({ floors, heldIn }: Session, reserve: TokenSpace): boolean {
+  let bytes = frameBytes + stampBytes + reserve.bytes + (heldIn === undefined ? 0 : regionBytes);
   for (const { storageName, key, written, read } of floors.values()) {
     bytes += storageName.length + bytesPerChar * key.length + frameBytes;
     bytes += maxEncodedBytes(written) + maxEncodedBytes(read);

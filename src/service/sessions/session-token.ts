@@ -31,6 +31,8 @@ type EncodedFloor = readonly [
 
 interface Payload {
   readonly p: 0 | 1;
+  /** `Session.heldIn`. */
+  readonly r?: string;
   readonly t?: number;
   readonly f: readonly EncodedFloor[];
 }
@@ -77,19 +79,20 @@ export function verifySession(signer: Signer, tenant: string, text: string | und
 
 function verifyToken(signer: Signer, tenant: string, token: string): Session {
   const payload = signer.verify('session', [tenant], token, 'session');
-  const { p: isPartial, t: stampUs = 0, f: floors } = JSON.parse(payload) as Payload;
+  const { p: isPartial, r: heldIn, t: stampUs = 0, f: floors } = JSON.parse(payload) as Payload;
   const decoded = floors.map((floor) => decodeFloor(floor, isPartial === 1));
-  return { isPartial: isPartial === 1, floors: new Map(decoded), stampUs };
+  return { isPartial: isPartial === 1, heldIn, floors: new Map(decoded), stampUs };
 }
 
 /** Returns the unsigned payload. Clients hold tokens across releases, so the format must stay compatible. */
-export function encodeSession({ floors, isPartial, stampUs }: Session): string {
+export function encodeSession({ floors, isPartial, heldIn, stampUs }: Session): string {
   // Concatenation is cheaper than building objects for `JSON.stringify`.
   let wire = '';
   for (const floor of floors.values())
     wire += `${wire === '' ? '' : ','}${encodeFloor(floor, isPartial)}`;
   const stamp = stampUs > 0 ? `"t":${stampUs},` : '';
-  return `{"p":${isPartial ? 1 : 0},${stamp}"f":[${wire}]}`;
+  const region = heldIn === undefined ? '' : `"r":${JSON.stringify(heldIn)},`;
+  return `{"p":${isPartial ? 1 : 0},${region}${stamp}"f":[${wire}]}`;
 }
 
 /**

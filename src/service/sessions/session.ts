@@ -1,4 +1,4 @@
-import type { Dependency, Sibling } from '../../causality/cell.ts';
+import type { Dependency, Sibling, UnlistedQuorum } from '../../causality/cell.ts';
 import { merge, emptyVector, type VersionVector } from '../../causality/version-vector.ts';
 
 /** The minimum that a session must see of one key: the latest dot of each actor that it has read or written. */
@@ -23,6 +23,8 @@ export interface Session {
   readonly floors: ReadonlyMap<string, Floor>;
   /** True if the session has seen something that is unlisted and only known to be on a quorum. */
   readonly isPartial: boolean;
+  /** The region whose majority is that quorum, or `severalRegions`. Undefined for a majority of all replicas. */
+  readonly heldIn?: string | undefined;
   /**
    * The latest LWW stamp seen, in µs since 1970, or 0 for none. The session's next write gets a later stamp, regardless
    * of the gateway's clock.
@@ -31,6 +33,35 @@ export interface Session {
 }
 
 export const emptySession: Session = { floors: new Map(), isPartial: false, stampUs: 0 };
+
+/** The history is spread over several quorums, so a read needs EACH_QUORUM. No region can have this name. */
+export const severalRegions = '*';
+
+/** Returns the quorum that holds the session's unlisted history, or undefined if it has none. */
+export function quorumOf({ isPartial, heldIn }: Session): UnlistedQuorum | undefined {
+  return isPartial ? (heldIn ?? true) : undefined;
+}
+
+/** Returns the quorum that holds the versions' unlisted dependencies, or undefined if they have none. */
+export function quorumOfDependencies(versions: readonly Sibling[]): UnlistedQuorum | undefined {
+  let quorum: UnlistedQuorum | undefined;
+  for (const { dependsOnQuorum } of versions) quorum = joinQuorums(quorum, dependsOnQuorum);
+  return quorum;
+}
+
+function joinQuorums(
+  a: UnlistedQuorum | undefined,
+  b: UnlistedQuorum | undefined,
+): UnlistedQuorum | undefined {
+  return a === undefined || b === undefined || a === b ? (a ?? b) : severalRegions;
+}
+
+function relyingOn(session: Session, added: UnlistedQuorum | undefined): Session {
+  const before = quorumOf(session);
+  const quorum = joinQuorums(before, added);
+  if (quorum === before) return session;
+  return { ...session, isPartial: true, heldIn: quorum === true ? undefined : quorum };
+}
 
 export function floorName(at: StorageKey): string {
   return `${at.storageName}\0${at.key}`;
@@ -91,10 +122,12 @@ export interface ObservedKey {
 
 /** Returns the session after it has read these keys, including their dependencies. */
 export function afterObserving(session: Session, observed: readonly ObservedKey[]): Session {
-  const becomesPartial = observed.some(({ at, versions }) =>
-    hasUnlistedDependencies(session, at, versions),
-  );
-  const before = becomesPartial ? markPartial(session, session.floors.values()) : session;
+  let quorum: UnlistedQuorum | undefined;
+  for (const { at, versions } of observed)
+    if (hasUnlistedDependencies(session, at, versions))
+      quorum = joinQuorums(quorum, quorumOfDependencies(versions));
+  const becomesPartial = quorum !== undefined;
+  const before = becomesPartial ? markPartial(session, session.floors.values(), quorum) : session;
   const floors = new Map(before.floors);
   for (const { versions } of observed) addDependencies(before, floors, versions);
   for (const { at, versions, isOnAllReplicas, wasQuorumRead = false } of observed) {
@@ -155,7 +188,7 @@ export function joinSessions(a: Session, b: Session): Session {
     if (floor.isPartial !== isPartial) floors.set(name, { ...floor, isPartial });
   }
   const stampUs = Math.max(a.stampUs, b.stampUs);
-  return { floors, isPartial: a.isPartial || b.isPartial, stampUs };
+  return relyingOn({ ...a, floors, stampUs }, quorumOf(b));
 }
 
 export function withStamp(session: Session, stampUs: number): Session {
@@ -163,28 +196,35 @@ export function withStamp(session: Session, stampUs: number): Session {
 }
 
 /** Removes the floors of keys that a quorum holds, and marks the session as partial. */
-export function evictFloors(session: Session, keys: readonly StorageKey[]): Session {
+export function evictFloors(
+  session: Session,
+  keys: readonly StorageKey[],
+  quorum: UnlistedQuorum = true,
+): Session {
   const floors = new Map(session.floors);
   for (const at of keys) floors.delete(floorName(at));
-  return { ...session, floors, isPartial: true };
+  return relyingOn({ ...session, floors }, quorum);
 }
 
-/** Marks the session, and its floors for these keys, as partial. A quorum must hold whatever it has seen of them. */
-export function markPartial(session: Session, keys: Iterable<StorageKey>): Session {
+/** Marks the session, and its floors for these keys, as partial. `quorum` must hold whatever it has seen of them. */
+export function markPartial(
+  session: Session,
+  keys: Iterable<StorageKey>,
+  quorum: UnlistedQuorum = true,
+): Session {
   const completeFloors = [...keys]
     .flatMap((at) => floorOf(session, at) ?? [])
     .filter((floor) => !floor.isPartial);
-  if (completeFloors.length === 0)
-    return session.isPartial ? session : { ...session, isPartial: true };
+  if (completeFloors.length === 0) return relyingOn(session, quorum);
   const floors = new Map(session.floors);
   for (const floor of completeFloors) floors.set(floorName(floor), { ...floor, isPartial: true });
-  return { ...session, floors, isPartial: true };
+  return relyingOn({ ...session, floors }, quorum);
 }
 
 /** Adds the versions' dependencies to the session, because a reader must be able to see those too. */
 export function inheritDependencies(session: Session, versions: readonly Sibling[]): Session {
-  const becomesPartial = versions.some(({ dependsOnQuorum }) => dependsOnQuorum);
-  const before = becomesPartial ? markPartial(session, session.floors.values()) : session;
+  const quorum = quorumOfDependencies(versions);
+  const before = quorum ? markPartial(session, session.floors.values(), quorum) : session;
   const floors = new Map(before.floors);
   addDependencies(before, floors, versions);
   return { ...before, floors };

@@ -30,7 +30,8 @@ import {
 import type { Reader } from '../read/reader.ts';
 import { levelNamesWhere, type ResolvedLevel } from '../request/request-plan.ts';
 import type { Signer } from '../signing/signer.ts';
-import { dependenciesOf, floorOf, type Session } from '../sessions/session.ts';
+import { dependenciesOf, floorOf, quorumOf, type Session } from '../sessions/session.ts';
+import { readBeforeWrite } from '../sessions/read-before-write.ts';
 import type {
   CompareAndSetArguments,
   Expectation,
@@ -135,7 +136,7 @@ export function prepareWrite(
     keepExpiry: keepExpiryOf(keyspace, args, isDeletion),
     maxSiblings: keyspace.maxSiblings,
     dependencies: level.storesDependencies ? dependenciesOf(session) : undefined,
-    dependsOnQuorum: level.storesDependencies && session.isPartial ? true : undefined,
+    dependsOnQuorum: level.storesDependencies ? quorumOf(session) : undefined,
     retryable: retry,
   };
   return {
@@ -152,7 +153,7 @@ export function prepareWrite(
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
     readCurrent: async () =>
-      (await reader.read({ keyspace, key }, { level, plan, session })).entry.cell,
+      (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
 }
 

@@ -292,7 +292,7 @@ test('an unlisted write leaves the floors unchanged unless a sibling has depende
       recordDots(emptySession, { storageName: 'carts', key: 'k' }, {}),
     ),
   );
-  const scope = { keyspace, session, isUnlistedOnQuorum: true } as RequestScope;
+  const scope = { keyspace, session, resolved: {}, isUnlistedOnQuorum: true } as RequestScope;
   const [own, plain, other] = [dependent(0, 3), dependent(1, 0), dependent(2, 2)];
   const after = (...versions: Sibling[]): Session =>
     afterUnlistedWrite(scope, { writeId: own.writeId, versions });
