@@ -2,7 +2,15 @@ import { gql, type TypedDocumentNode } from '@apollo/client';
 
 /** A consistency level. See `ConsistencyLevel` in the schema. */
 export type Level =
-  'ONE' | 'QUORUM' | 'ALL' | 'READ_YOUR_WRITES' | 'SESSION' | 'CAUSAL' | 'LINEARIZABLE';
+  | 'ONE'
+  | 'LOCAL_QUORUM'
+  | 'QUORUM'
+  | 'EACH_QUORUM'
+  | 'ALL'
+  | 'READ_YOUR_WRITES'
+  | 'SESSION'
+  | 'CAUSAL'
+  | 'LINEARIZABLE';
 
 /** One version of a key. Concurrent writes produce several versions, called siblings. */
 export interface Version<Value = unknown> {

@@ -1,13 +1,13 @@
 import { hasCode } from '../errors.ts';
-import { entriesQuery, rangeQuery, type EntryNode, type Level } from './documents.ts';
+import { entriesQuery, levelQuery, rangeQuery, type EntryNode, type Level } from './documents.ts';
 import { compareKeys } from './key-order.ts';
 import type { Transport } from './transport.ts';
 
 type LevelVariable = { readonly consistency?: Level };
 
 /**
- * Reads keys at QUORUM, or at the keyspace's default level if it requires more. If the user may not read some of the
- * keys, the result has only those that are readable and exist.
+ * Reads keys at QUORUM, or at the regional level that the application uses, or at the keyspace's default level if it
+ * requires more. If the user may not read some of the keys, the result has only those that are readable and exist.
  */
 export async function readMajority(
   transport: Transport,
@@ -23,7 +23,14 @@ export async function readMajority(
       return scan(transport, { keyspace, ...level }, keys);
     }
   };
-  return read({ consistency: 'QUORUM' })
+  const consistency = transport.regionalLevelOf(keyspace) ?? 'QUORUM';
+  return read({ consistency })
+    .catch(async (error: unknown) => {
+      const isOutage = hasCode(error, 'QUORUM_UNAVAILABLE') || hasCode(error, 'READ_TIMEOUT');
+      if (!isOutage || consistency !== 'QUORUM') throw error;
+      if (!(await defaultsToLocal(transport, keyspace, keys))) throw error;
+      return read({ consistency: 'LOCAL_QUORUM' });
+    })
     .catch((error: unknown) => {
       if (!hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
       return read({});
@@ -32,6 +39,18 @@ export async function readMajority(
       if (!transport.deniesUser(error)) throw error;
       return [];
     });
+}
+
+/** Only a receipt reveals the default level, because another link may add a `quorate-consistency` header. */
+function defaultsToLocal(
+  transport: Transport,
+  keyspace: string,
+  [key = '']: readonly string[],
+): Promise<boolean> {
+  return transport.request(levelQuery, { keyspace, key }).then(
+    ({ get }) => get.receipt.level === 'LOCAL_QUORUM',
+    () => false,
+  );
 }
 
 /** Reads the smallest range that contains all the keys. */

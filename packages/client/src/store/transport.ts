@@ -11,6 +11,8 @@ import { deniesUser } from '../access.ts';
 import { asError } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
 
+type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
+
 /**
  * Sends one user's operations through the client's links. It bypasses `client.query`, which would merge a new read into
  * an older one in flight, and would write late responses to the next user's cache.
@@ -18,6 +20,7 @@ import type { User } from '../identity/identity.ts';
 export class Transport {
   readonly #client: ApolloClient;
   readonly #user: User;
+  readonly #regionalLevels = new Map<string, RegionalLevel>();
 
   constructor(client: ApolloClient, user: User) {
     this.#client = client;
@@ -53,6 +56,11 @@ export class Transport {
     });
   }
 
+  /** Returns the regional level that a request to this keyspace last named, if any. */
+  regionalLevelOf(keyspace: string): RegionalLevel | undefined {
+    return this.#regionalLevels.get(keyspace);
+  }
+
   /** Returns whether an error denies access and this user has the USER role. */
   deniesUser(error: unknown): boolean {
     return deniesUser(error, this.#user);
@@ -63,6 +71,12 @@ export class Transport {
     variables: NoInfer<Variables>,
     context: object = {},
   ): Observable<ApolloLink.Result> {
+    const { keyspace, consistency } = (variables ?? {}) as Record<string, unknown>;
+    if (
+      typeof keyspace === 'string' &&
+      (consistency === 'LOCAL_QUORUM' || consistency === 'EACH_QUORUM')
+    )
+      this.#regionalLevels.set(keyspace, consistency);
     const client = this.#client;
     const { mutate, watchQuery } = client.defaultOptions;
     const defaults = isMutationOperation(document) ? mutate : watchQuery;

@@ -151,7 +151,8 @@ export class Rereads {
       response = await read(requestAt(), { ...options, kind: 'quorum' });
     const failure = failureOf(response);
     if (!failure) return response;
-    if (hasCode(failure, 'QUORUM_UNAVAILABLE')) await read(requestAt(), { kind: 'read' });
+    if (hasCode(failure, 'QUORUM_UNAVAILABLE') || hasCode(failure, 'READ_TIMEOUT'))
+      await read(requestAt(), { kind: 'read' });
     throw failure;
   }
 
