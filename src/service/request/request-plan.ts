@@ -2,7 +2,6 @@ import type { UnlistedQuorum } from '../../causality/cell.ts';
 import type { Plan } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput, StoreError } from '../../errors.ts';
-import { majority } from '../../placement/quorum.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { checkInteger } from './validation.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
