@@ -102,7 +102,9 @@ export function planForKey(key: QuorumSource, plan: Plan): Plan {
   return { ...plan, need: Math.max(...groups.map(({ need }) => need)), extra: 0, groups };
 }
 
-type QuorumSource = Pick<PlacedKey, 'targets' | 'replicationFactor' | 'keyspace' | 'regions'>;
+/** Only the number of targets matters, so a range can pass replica IDs. */
+type QuorumSize = Pick<PlacedKey, 'replicationFactor'> & { readonly targets: readonly unknown[] };
+type QuorumSource = QuorumSize & Pick<PlacedKey, 'keyspace' | 'regions'>;
 
 /**
  * While a key with regions moves, a plan for one response needs one old and one new replica. Counting extra responses
@@ -123,10 +125,7 @@ function withExtraResponses({ targets, replicationFactor }: QuorumSource, plan: 
 }
 
 /** Returns the number of responses that guarantees a majority; during a move, of both the old and the new replicas. */
-export function majorityOf({
-  targets,
-  replicationFactor,
-}: Pick<PlacedKey, 'targets' | 'replicationFactor'>): number {
+export function majorityOf({ targets, replicationFactor }: QuorumSize): number {
   return majority(replicationFactor) + extraResponses(targets.length, replicationFactor);
 }
 

@@ -99,3 +99,11 @@ export function remainingGroups(
     return { region, replicas: others, need: need - (replicas.length - others.length) };
   });
 }
+
+/**
+ * Returns a string that is equal for partitions with the same quorums. During a move, the same replicas can differ in
+ * which of them are old and which are new.
+ */
+export function layoutIdOf({ anyOne }: RegionQuorums): string {
+  return anyOne.map(({ replicas }) => replicas.toSorted().join('\0')).join('\0\0');
+}

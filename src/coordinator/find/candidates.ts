@@ -3,7 +3,9 @@ import { keyAt } from '../../indexing/terms.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import type { Plan } from '../plan.ts';
-import { requiredResponses, type PlacedRange } from '../range/range-report.ts';
+import type { PlacedRange } from '../range/placed-range.ts';
+import type { RangeQuorum } from '../range/range-quorum.ts';
+import { satisfiesGroups } from '../region-quorum.ts';
 import type { RangeSource } from '../range/range-source.ts';
 import { hasPreparedWrite, resolveRows, type ResolveIntent } from '../range/resolve-intents.ts';
 import { readMany } from '../read/read-many.ts';
@@ -22,14 +24,16 @@ export class CandidateReader {
   readonly stale = new Set<string>();
   readonly repaired = new Set<string>();
   readonly #deps: Deps;
+  readonly #quorum: RangeQuorum;
   readonly #placed: PlacedRange;
   readonly #plan: Plan;
   readonly #resolve: ResolveIntent | undefined;
   readonly #sources: readonly RangeSource[];
 
-  constructor(deps: Deps, placed: PlacedRange, { plan, resolve, sources }: CandidateOptions) {
+  constructor(deps: Deps, quorum: RangeQuorum, { plan, resolve, sources }: CandidateOptions) {
     this.#deps = deps;
-    this.#placed = placed;
+    this.#quorum = quorum;
+    this.#placed = quorum.placed;
     this.#plan = plan;
     this.#resolve = resolve;
     this.#sources = sources;
@@ -55,10 +59,10 @@ export class CandidateReader {
       const key = keyAt(position);
       const primaries = this.#placed.primariesOf(key);
       const copies = this.#copiesAt(position, primaries);
-      const [first] = copies;
+      const [first] = copies.values();
       // A replica that no longer owns the key may still list it.
       if (!first) continue;
-      if (this.#isQuorum(copies, primaries)) cells.set(key, first.cell);
+      if (this.#isQuorum(key, copies)) cells.set(key, first.cell);
       else disputed.add(key);
     }
     if (this.#placed.convergence.isLww)
@@ -77,21 +81,20 @@ export class CandidateReader {
     return cells;
   }
 
-  #copiesAt(position: string, primaries: readonly string[]): readonly StoredCell[] {
-    const copies: StoredCell[] = [];
+  #copiesAt(position: string, primaries: readonly string[]): ReadonlyMap<string, StoredCell> {
+    const copies = new Map<string, StoredCell>();
     for (const source of this.#sources) {
       const stored = source.stored(position);
-      if (stored && primaries.includes(source.id)) copies.push(stored);
+      if (stored && primaries.includes(source.id)) copies.set(source.id, stored);
     }
     return copies;
   }
 
-  #isQuorum(copies: readonly StoredCell[], primaries: readonly string[]): boolean {
-    const [first] = copies;
-    const { need, writeBack } = this.#plan;
-    if (!first || copies.length < requiredResponses(this.#placed, primaries, need)) return false;
-    if (copies.some(({ digest }) => digest !== first.digest)) return false;
-    return !writeBack || unresolvedWriteIds(first.cell, []).length === 0;
+  #isQuorum(key: string, copies: ReadonlyMap<string, StoredCell>): boolean {
+    const [first, ...others] = copies.values();
+    if (!first || others.some(({ digest }) => digest !== first.digest)) return false;
+    if (!satisfiesGroups(this.#quorum.conditionsOf(key), (id) => copies.has(id))) return false;
+    return !this.#plan.writeBack || unresolvedWriteIds(first.cell, []).length === 0;
   }
 
   #record({ replicas }: Receipt): void {

@@ -11,10 +11,10 @@ import {
   checkRangeCapacity,
   rangeError,
   rangeReceipt,
-  requiredResponses,
-  type PlacedRange,
   type RangeOptions,
 } from '../range/range-report.ts';
+import type { PlacedRange } from '../range/placed-range.ts';
+import { RangeQuorum } from '../range/range-quorum.ts';
 import { decideBatchSize, shouldEndEarly } from '../range/scan-budget.ts';
 import type { Receipt } from '../receipt.ts';
 import { retryOnStaleTopology } from '../topology-retry.ts';
@@ -60,7 +60,7 @@ export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Pro
   const { plan, index, bounds } = options;
   return traced(deps, { name: 'find', plan }, () =>
     retryOnStaleTopology(deps.clock, { placed, plan }, (current) =>
-      new IndexMerge(deps, { ...current, ...bounds, index }, options).page(),
+      new IndexMerge(deps, new RangeQuorum({ ...current, ...bounds, index }, plan), options).page(),
     ),
   );
 }
@@ -77,7 +77,7 @@ function costOf(cell: Cell): number {
 
 class IndexMerge {
   readonly #deps: Deps;
-  readonly #placed: PlacedRange;
+  readonly #quorum: RangeQuorum;
   readonly #options: FindOptions;
   readonly #order: PageOrder;
   readonly #fetcher: RangeFetcher;
@@ -94,14 +94,14 @@ class IndexMerge {
   /** The cost of the positions that added no row to the page. See `costOf`. */
   #skipped = 0;
 
-  constructor(deps: Deps, placed: PlacedRange, options: FindOptions) {
+  constructor(deps: Deps, quorum: RangeQuorum, options: FindOptions) {
     this.#deps = deps;
-    this.#placed = placed;
+    this.#quorum = quorum;
     this.#options = options;
     this.#order = new PageOrder(options.reverse);
     this.#fill = new PageFill({ limit: options.limit, bytes: deps.pageBytes });
-    this.#fetcher = new RangeFetcher(deps, placed, { ...options, order: this.#order });
-    this.#candidates = new CandidateReader(deps, placed, {
+    this.#fetcher = new RangeFetcher(deps, quorum, { ...options, order: this.#order });
+    this.#candidates = new CandidateReader(deps, quorum, {
       plan: options.plan,
       resolve: options.resolve,
       sources: this.#fetcher.sources,
@@ -111,7 +111,7 @@ class IndexMerge {
   async page(): Promise<FoundPage> {
     const { clock } = this.#deps;
     const { plan, known = [] } = this.#options;
-    checkRangeCapacity(this.#placed, plan.need);
+    checkRangeCapacity(this.#quorum);
     this.#fetcher.fetchNeeded(this.#position);
     for (const [key, cell] of known) this.#evaluate(key, cell);
     for (;;) {
@@ -135,10 +135,7 @@ class IndexMerge {
   }
 
   #frontier(): ScanMark | undefined {
-    const need = (group: readonly string[]): number =>
-      requiredResponses(this.#placed, group, this.#options.plan.need);
-    const { groups } = this.#placed;
-    return frontierOf(this.#fetcher.sources, { groups, need, order: this.#order });
+    return frontierOf(this.#fetcher.sources, this.#quorum.conditions, this.#order);
   }
 
   /** Decides one batch of positions. Returns true if every position up to the frontier is now decided. */
@@ -198,7 +195,7 @@ class IndexMerge {
     return {
       rows,
       more: rows.length < sorted.length || upTo !== undefined,
-      receipt: rangeReceipt(this.#placed, plan, state),
+      receipt: rangeReceipt(this.#quorum, plan, state),
       ...(upTo === undefined ? {} : { upTo }),
     };
   }
@@ -206,6 +203,6 @@ class IndexMerge {
   #error(verdict: 'late' | 'unreachable'): StoreError {
     const { sources } = this.#fetcher;
     this.#deps.metrics.quorums.inc({ kind: 'find', verdict });
-    return rangeError(this.#placed, this.#options.plan, { sources, verdict });
+    return rangeError(this.#quorum, { sources, verdict });
   }
 }

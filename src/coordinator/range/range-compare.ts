@@ -6,9 +6,10 @@ import {
   type StoredCell,
 } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
-import { votersOf, type Target } from '../plan.ts';
+import type { Target } from '../plan.ts';
 import { END, PageOrder, type ScanMark } from './range-order.ts';
-import type { PlacedRange } from './range-report.ts';
+import type { PlacedRange } from './placed-range.ts';
+import { isWorthComparing } from '../read/read.ts';
 import { RangeSource, type FetchOptions } from './range-source.ts';
 import { finishRound } from '../finish-round.ts';
 
@@ -84,7 +85,7 @@ export async function compareUnlistedKeys(
   const keys = unlisted.slice(0, maxComparedKeys);
   const { tenant, storageName, epoch } = placed;
   const copiesByKey = new Map<string, ReplicaCopy[]>(keys.map((key) => [key, []]));
-  const reads = votersOf(placed.targets).map(async ({ replica }) => {
+  const reads = placed.targets.filter(isWorthComparing).map(async ({ replica }) => {
     const ownedKeys = keys.filter((key) => placed.primariesOf(key).includes(replica.id));
     if (ownedKeys.length === 0) return;
     const refs = ownedKeys.map((key) => ({ tenant, storageName, key, epoch }));

@@ -1,32 +1,28 @@
-import { requiredResponses, type PlacedRange } from './range-report.ts';
+import { satisfiesGroups, type GroupQuorum } from '../region-quorum.ts';
+import { isAmong, type RangeQuorum } from './range-quorum.ts';
 import type { FetchOptions, RangeSource } from './range-source.ts';
 
 /** The primaries that have scanned past a key, split by whether they listed it. */
 export interface KeyCoverage {
-  readonly need: number;
+  readonly conditions: readonly GroupQuorum[];
   readonly listing: readonly RangeSource[];
   readonly others: readonly RangeSource[];
 }
 
 export interface MergeState {
-  readonly placed: Pick<PlacedRange, 'primariesOf' | 'replicationFactor'>;
+  readonly quorum: RangeQuorum;
   readonly sources: readonly RangeSource[];
-  /** The level's quorum size, before `requiredResponses` adjusts it for a move. */
-  readonly need: number;
   readonly reverse: boolean;
 }
 
-export function coverageOf(
-  { placed, sources, reverse, need }: MergeState,
-  key: string,
-): KeyCoverage {
-  const primaries = placed.primariesOf(key);
+export function coverageOf({ quorum, sources, reverse }: MergeState, key: string): KeyCoverage {
+  const primaries = quorum.placed.primariesOf(key);
   const covering = sources.filter(
     (source) => primaries.includes(source.id) && source.hasCovered(key, reverse),
   );
   const listing = covering.filter((source) => source.stored(key) !== undefined);
   return {
-    need: requiredResponses(placed, primaries, need),
+    conditions: quorum.conditionsOf(key),
     listing,
     others: covering.filter((source) => !listing.includes(source)),
   };
@@ -34,7 +30,7 @@ export function coverageOf(
 
 /**
  * Reads keys individually from the replicas that did not list them, where they may be either absent or deleted. No read
- * is needed if `need` replicas list the key, or if `need` omit it, since a majority then holds the deletion. Returns
+ * is needed if a quorum lists the key, or if a quorum omits it, since a majority then holds the deletion. Returns
  * true if any replica was called.
  */
 export async function readUnlistedKeys(
@@ -44,8 +40,8 @@ export async function readUnlistedKeys(
 ): Promise<boolean> {
   const keysBySource = new Map<RangeSource, string[]>();
   for (const key of keys) {
-    const { need, listing, others } = coverageOf(merge, key);
-    if (listing.length >= need || others.length >= need) continue;
+    const { conditions, listing, others } = coverageOf(merge, key);
+    if ([listing, others].some((side) => satisfiesGroups(conditions, isAmong(side)))) continue;
     for (const source of others) {
       const names = keysBySource.get(source);
       if (names) names.push(key);

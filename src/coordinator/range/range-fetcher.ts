@@ -6,7 +6,9 @@ import { hedgeLimits, minTimerMs, type Hedge } from '../hedging.ts';
 import type { Plan, Target } from '../plan.ts';
 import { isSameDigest } from './range-compare.ts';
 import type { PageOrder } from './range-order.ts';
-import { requiredResponses, type PlacedRange, type RangeOptions } from './range-report.ts';
+import { satisfiesGroups } from '../region-quorum.ts';
+import { completeQuorum, isAmong, type RangeQuorum } from './range-quorum.ts';
+import type { RangeOptions } from './range-report.ts';
 import { RangeSource, type FetchOptions } from './range-source.ts';
 
 /** The maximum page size, plus one entry to detect whether more follow. */
@@ -33,25 +35,27 @@ export interface ScanPosition {
  * whose digest differs must send its own page, and a slow full page is hedged.
  *
  * Only the required number of replicas is called until one is late. The others also send digests when the read repair
- * budget allows.
+ * budget allows. Without digests, every replica is called, unless one response is enough or some are in other regions.
  */
 export class RangeFetcher {
   readonly sources: readonly RangeSource[];
   readonly #deps: Deps;
-  readonly #placed: PlacedRange;
+  readonly #quorum: RangeQuorum;
   readonly #plan: Plan;
   readonly #limit: number;
   readonly #order: PageOrder;
   readonly #hedge: Hedge;
   readonly #needsOneReplica: boolean;
+  readonly #spansRegions: boolean;
   /** The sources in the order in which they are chosen for the full page. Empty if digests are not used. */
   readonly #rotation: readonly RangeSource[];
   /** Whether to also query replicas beyond the quorum. */
   #queriesAll = true;
 
-  constructor(deps: Deps, placed: PlacedRange, args: RangeOptions & { order: PageOrder }) {
+  constructor(deps: Deps, quorum: RangeQuorum, args: RangeOptions & { order: PageOrder }) {
+    const { placed, conditions, required } = quorum;
     this.#deps = deps;
-    this.#placed = placed;
+    this.#quorum = quorum;
     this.#plan = args.plan;
     this.#limit = Math.min(maxFetchSize, args.limit + 1);
     this.#order = args.order;
@@ -60,22 +64,23 @@ export class RangeFetcher {
     const targets = sortByHealth(placed.targets, 'read');
     this.sources = targets.map((target) => new RangeSource(target, placed, scanOptions));
     const usesDigests =
-      placed.groups.length === 1 && this.#plan.need > 1 && this.#limit >= minDigestPageSize;
-    this.#needsOneReplica =
-      this.#plan.need === 1 &&
-      placed.groups.every((group) => requiredResponses(placed, group, this.#plan.need) === 1);
+      placed.groups.length === 1 && required > 1 && this.#limit >= minDigestPageSize;
+    this.#needsOneReplica = required === 1 && conditions.every(({ need }) => need === 1);
+    this.#spansRegions = targets.some(({ isRemote }) => isRemote);
     this.#rotation = usesDigests ? this.#rotate() : [];
     if (usesDigests) this.#queriesAll = deps.repair.comparisonBudget.tryTake(this.#limit);
+    else if (this.#spansRegions && !this.#needsOneReplica) this.#queriesAll = false;
   }
 
   /**
-   * Fetches from every replica that is needed to advance the frontier. If one response per key is enough, uses only as
-   * many replicas as it takes to cover all groups.
+   * Fetches from every replica that is needed to advance the frontier. If one response per key is enough, or some
+   * replicas are in other regions, uses only as many as it takes to cover all groups.
    */
   fetchNeeded(position: ScanPosition): void {
     if (position.decidedUpTo === undefined && this.#rotation.length > 0)
       return this.#fetchFirstPage(position);
-    const wanted = this.#needsOneReplica ? this.#coveringSources() : this.sources;
+    const isSelective = this.#needsOneReplica || (this.#spansRegions && !this.#queriesAll);
+    const wanted = isSelective ? this.#coveringSources() : this.sources;
     for (const source of wanted) {
       if (source.state === 'FAILED' || source.state === 'IN_FLIGHT' || source.exhausted) continue;
       const consumed =
@@ -98,18 +103,14 @@ export class RangeFetcher {
 
   /** True if every group still has enough usable replicas. */
   get canStillMeet(): boolean {
-    return this.#placed.groups.every((group) => {
-      const usable = this.sources.filter(
-        ({ id, state }) => group.includes(id) && state !== 'FAILED',
-      );
-      return usable.length >= requiredResponses(this.#placed, group, this.#plan.need);
-    });
+    const usable = this.sources.filter(({ state }) => state !== 'FAILED');
+    return satisfiesGroups(this.#quorum.conditions, isAmong(usable));
   }
 
   /** Waits for the next response, and hedges if a single slow replica is blocking the page. */
   async waitForProgress(leftMs: number, position: ScanPosition): Promise<void> {
     const inFlight = this.sources.filter(({ state }) => state === 'IN_FLIGHT');
-    const hasUnqueried = !this.#queriesAll && this.#rotation.some(({ state }) => state === 'IDLE');
+    const hasUnqueried = !this.#queriesAll && this.sources.some(({ state }) => state === 'IDLE');
     const slow = hasUnqueried ? inFlight.at(-1) : this.#blockingSource(inFlight);
     const { delayMs, forceAfterMs } = slow
       ? this.#hedgeDelay(slow)
@@ -148,22 +149,18 @@ export class RangeFetcher {
     const first = hasPage || isPageInFlight ? undefined : this.#rotation.find(canFetch);
     const isContributing = (source: RangeSource): boolean =>
       source === first || !['IDLE', 'FAILED'].includes(source.state);
-    let missing = this.#needed - this.#rotation.filter(isContributing).length;
+    const idle = this.#rotation.filter(({ state }) => state === 'IDLE');
+    const { conditions } = this.#quorum;
+    const needed = completeQuorum(conditions, this.#rotation.filter(isContributing), idle);
     for (const source of this.#rotation) {
       if (source === first) this.#fetch(source, position);
       else if (source.state === 'IDLE') {
-        if (this.#queriesAll || missing > 0) void source.fetchDigest(this.fetchOptions(position));
-        missing -= 1;
+        if (this.#queriesAll || needed.includes(source))
+          void source.fetchDigest(this.fetchOptions(position));
       }
       // Its digest does not match the page that was received.
       else if (source.state === 'DIGEST_ONLY' && hasPage) this.#fetch(source, position);
     }
-  }
-
-  /** The number of responses required when all keys have the same primaries. */
-  get #needed(): number {
-    const [group = []] = this.#placed.groups;
-    return requiredResponses(this.#placed, group, this.#plan.need);
   }
 
   /** Returns the source that the page is blocked on, if another replica could be called instead. */
@@ -199,22 +196,16 @@ export class RangeFetcher {
     return this.fetchOptions({ bytes: this.#deps.pageBytes, decidedUpTo: undefined });
   }
 
-  /** Greedily picks live sources until every group has one. */
+  /** Greedily picks live sources until every group has enough. */
   #coveringSources(): readonly RangeSource[] {
     const chosen = this.sources.filter(({ state }) => state === 'READY' || state === 'IN_FLIGHT');
-    for (const group of this.#placed.groups) {
-      if (chosen.some(({ id }) => group.includes(id))) continue;
-      const next = this.sources.find(
-        ({ id, state, isLive }) => group.includes(id) && state === 'IDLE' && isLive,
-      );
-      if (next) chosen.push(next);
-    }
-    return chosen;
+    const candidates = this.sources.filter((source) => canFetch(source) && source.isLive);
+    return completeQuorum(this.#quorum.conditions, chosen, candidates);
   }
 
   /** Rotates among equally healthy replicas, because a full page costs several times as much as a digest. */
   #rotate(): readonly RangeSource[] {
-    const { targets } = this.#placed;
+    const { targets } = this.#quorum.placed;
     const from = Math.floor(this.#deps.clock.monotonicMs() / rotationMs) % targets.length;
     const rotated = [...targets.slice(from), ...targets.slice(0, from)];
     const sourceOf = (target: Target) => this.sources.filter((source) => source.target === target);

@@ -1,4 +1,5 @@
 import type { ScanPage } from '../../replica/replica.ts';
+import type { GroupQuorum } from '../region-quorum.ts';
 import { END, type PageOrder, type ScanMark } from './range-order.ts';
 import type { RangeSource } from './range-source.ts';
 import { hasPreparedWrite } from './resolve-intents.ts';
@@ -9,21 +10,17 @@ import { hasPreparedWrite } from './resolve-intents.ts';
  */
 export function frontierOf(
   sources: readonly RangeSource[],
-  args: {
-    readonly groups: readonly (readonly string[])[];
-    readonly need: (group: readonly string[]) => number;
-    readonly order: PageOrder;
-  },
+  conditions: readonly GroupQuorum[],
+  order: PageOrder,
 ): ScanMark | undefined {
-  const { groups, need, order } = args;
   let frontier: ScanMark = END;
-  for (const group of groups) {
+  for (const { replicas: group, need } of conditions) {
     const reached = sources
       .filter(({ id, state, exhausted }) => group.includes(id) && (state !== 'FAILED' || exhausted))
       .map(({ exhausted, reached }) => (exhausted ? END : reached))
       .filter((position) => position !== undefined)
       .sort((a, b) => order.compareMarks(b, a));
-    const position = reached[need(group) - 1];
+    const position = reached[need - 1];
     if (position === undefined) return undefined;
     if (order.compareMarks(position, frontier) < 0) frontier = position;
   }

@@ -5,6 +5,7 @@ import type { Replica, StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { atLeast } from '../at-least.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
+import type { GroupQuorum } from '../region-quorum.ts';
 import { unresolvedWriteIds, read } from '../read/read.ts';
 
 /** A key in a page on which the replicas differ. */
@@ -14,8 +15,8 @@ export interface KeyRepair {
   /** The join of their responses. */
   readonly cell: Cell;
   readonly behind: readonly { readonly replica: Replica; readonly stored: StoredCell }[];
-  /** The number of lagging replicas that must be repaired to reach the quorum. */
-  readonly needed: number;
+  /** The conditions that repairs must still meet to reach the quorum. */
+  readonly needed: readonly GroupQuorum[];
 }
 
 /**
@@ -43,7 +44,12 @@ export async function repairKey(
         repairedCells.push(outcome.cell);
         return true;
       });
-  const isRepaired = needed <= 0 || (await atLeast(joins, needed));
+  let isRepaired = true;
+  for (const { replicas, need } of needed) {
+    const isInGroup = (_: unknown, index: number): boolean =>
+      replicas.includes(behind[index]?.replica.id ?? '');
+    if (need > 0) isRepaired &&= joins.length > 0 && (await atLeast(joins.filter(isInGroup), need));
+  }
   if (isRepaired && unresolvedWriteIds(cell, repairedCells).length === 0) return { cell, repaired };
   // Reread only if a round intervened, or the repair revealed a write that is being resolved.
   if (!isOvertaken && !isRepaired) return undefined;

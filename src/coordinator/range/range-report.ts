@@ -1,47 +1,13 @@
-import type { Convergence } from '../../causality/convergence.ts';
 import { StoreError } from '../../errors.ts';
-import { extraResponses } from '../../placement/joint-placement.ts';
 import { IndexNotReadyError, StaleTopologyError } from '../../replica/replica.ts';
-import { overloaded } from '../errors.ts';
-import type { KeyBounds } from '../../placement/key-bounds.ts';
-import { votersOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { overloaded, regionDetail } from '../errors.ts';
+import { votersOf, type Plan } from '../plan.ts';
+import { inRegion, unmetGroup } from '../region-quorum.ts';
+import { isAmong, type RangeQuorum } from './range-quorum.ts';
 import type { RangeSource } from './range-source.ts';
 import type { ResolveIntent } from './resolve-intents.ts';
 import type { Receipt } from '../receipt.ts';
-import { roundedMs } from '../attempt.ts';
-
-/** A key range of one keyspace, together with its replicas. */
-export interface PlacedRange extends KeyBounds {
-  readonly tenant: string;
-  /** The keyspace's name, for messages. */
-  readonly keyspace: string;
-  readonly storageName: string;
-  /** The ID of the index to scan instead of the keys. The bounds are then positions. */
-  readonly index?: string;
-  readonly convergence: Convergence;
-  readonly epoch: number;
-  readonly replicationFactor: number;
-  /** Every replica that owns part of the range. */
-  readonly targets: readonly Target[];
-  /** The distinct sets of primaries in the range, as replica IDs. */
-  readonly groups: readonly (readonly string[])[];
-  readonly primariesOf: (key: string) => readonly string[];
-  /** Places one key under the same topology as the range. */
-  readonly placeKey: (key: string) => PlacedKey;
-  relocate(): Promise<PlacedRange>;
-}
-
-/**
- * Returns the number of responses needed from a group of primaries. During a move it exceeds `need`, so that the old
- * and new replicas each supply `need`.
- */
-export function requiredResponses(
-  { replicationFactor }: Pick<PlacedRange, 'replicationFactor'>,
-  group: readonly string[],
-  need: number,
-): number {
-  return Math.min(need + extraResponses(group.length, replicationFactor), group.length);
-}
+import { createAttempt, outcomeOf, roundedMs } from '../attempt.ts';
 
 export interface RangeOptions {
   readonly plan: Plan;
@@ -56,20 +22,11 @@ export interface RangeOptions {
  * Throws OVERLOADED before anything is sent if some group has too few replicas with capacity for this tenant.
  * Unavailable replicas are detected later, from the responses.
  */
-export function checkRangeCapacity(
-  {
-    tenant,
-    keyspace,
-    targets,
-    groups,
-    replicationFactor,
-  }: Pick<PlacedRange, 'tenant' | 'keyspace' | 'targets' | 'groups' | 'replicationFactor'>,
-  baseNeed: number,
-): void {
+export function checkRangeCapacity({ placed, conditions }: RangeQuorum): void {
+  const { tenant, keyspace, targets } = placed;
   const voters = votersOf(targets);
-  for (const group of groups) {
-    const need = requiredResponses({ replicationFactor }, group, baseNeed);
-    const primaries = voters.filter(({ replica }) => group.includes(replica.id));
+  for (const { replicas, need } of conditions) {
+    const primaries = voters.filter(({ replica }) => replicas.includes(replica.id));
     const available = primaries.filter(({ replica }) => !replica.isFullFor(tenant));
     if (available.length < need && primaries.length >= need)
       throw overloaded({ verb: 'read', keyspace });
@@ -79,19 +36,17 @@ export function checkRangeCapacity(
 const digestOnlyReason = 'sent only the digest of its page';
 
 export function rangeError(
-  placed: PlacedRange,
-  plan: Plan,
+  quorum: RangeQuorum,
   args: { sources: readonly RangeSource[]; verdict: 'late' | 'unreachable' },
 ): StoreError {
-  const error = classifyRangeError(placed, plan, args);
+  const error = classifyRangeError(quorum, args);
   const rejected = args.sources.find(({ error }) => error instanceof StaleTopologyError);
   if (rejected) error.cause = rejected.error;
   return error;
 }
 
 function classifyRangeError(
-  { keyspace }: PlacedRange,
-  { need: required }: Plan,
+  quorum: RangeQuorum,
   { sources, verdict }: { sources: readonly RangeSource[]; verdict: 'late' | 'unreachable' },
 ): StoreError {
   const perReplica = sources.map((source) => {
@@ -99,7 +54,9 @@ function classifyRangeError(
     return source.hasDigestOnly ? { reason: digestOnlyReason, ...outcome } : outcome;
   });
   const hasNoTimeout = perReplica.every(({ status }) => status !== 'TIMEOUT');
-  const alive = sources.filter(({ state }) => state !== 'FAILED').length;
+  const { keyspace } = quorum.placed;
+  const { region, required, alive, received } = shortageOf(quorum, sources);
+  const details = { required, perReplica, ...regionDetail(region) };
   // A later page hit this gateway's own in-flight limit.
   if (verdict === 'unreachable' && sources.some(({ wasOverloaded }) => wasOverloaded))
     return overloaded({ verb: 'read', keyspace });
@@ -108,20 +65,31 @@ function classifyRangeError(
     sources.some(({ error }) => error instanceof IndexNotReadyError)
   ) {
     const message = `Cannot query the index of keyspace "${keyspace}": too few replicas have finished building it (${required} required). Retry, or wait until its state is READY.`;
-    return new StoreError('INDEX_BUILDING', message, { keyspace, required, alive, perReplica });
+    return new StoreError('INDEX_BUILDING', message, { keyspace, ...details, alive });
   }
   if (verdict === 'unreachable' && hasNoTimeout) {
-    const message = `Cannot read a range from keyspace "${keyspace}": not enough replicas are reachable for some keys (${required} required).`;
-    return new StoreError('QUORUM_UNAVAILABLE', message, { required, alive, perReplica });
+    const message = `Cannot read a range from keyspace "${keyspace}": not enough replicas are reachable${inRegion(region)} for some keys (${required} required).`;
+    return new StoreError('QUORUM_UNAVAILABLE', message, { ...details, alive });
   }
-  const received = sources.filter(({ state }) => state === 'READY').length;
-  const message = `Range read from keyspace "${keyspace}" timed out: not enough replicas responded for some keys (${required} required).`;
-  return new StoreError('READ_TIMEOUT', message, { required, received, perReplica });
+  const message = `Range read from keyspace "${keyspace}" timed out: not enough replicas responded${inRegion(region)} for some keys (${required} required).`;
+  return new StoreError('READ_TIMEOUT', message, { ...details, received });
+}
+
+/** Returns the counts of the region that lacks its majority, if there is one, and otherwise those of all replicas. */
+function shortageOf({ conditions, required }: RangeQuorum, sources: readonly RangeSource[]) {
+  const alive = sources.filter(({ state }) => state !== 'FAILED');
+  const ready = sources.filter(({ state }) => state === 'READY');
+  const regional = conditions.filter(({ region }) => region !== undefined);
+  const short = unmetGroup(regional, isAmong(alive)) ?? unmetGroup(regional, isAmong(ready));
+  const count = (among: readonly RangeSource[]): number =>
+    (short?.replicas.filter(isAmong(among)) ?? among).length;
+  const counts = { alive: count(alive), received: count(ready) };
+  return { region: short?.region, required: short?.need ?? required, ...counts };
 }
 
 export function rangeReceipt(
-  { replicationFactor, groups, epoch }: PlacedRange,
-  { need, startMs }: Plan,
+  { placed: { replicationFactor, epoch }, holders, required, isLocal, excluded }: RangeQuorum,
+  { startMs }: Plan,
   state: {
     sources: readonly RangeSource[];
     stale: ReadonlySet<string>;
@@ -137,16 +105,19 @@ export function rangeReceipt(
   // A replica whose first-page digest differed counts only if its data was compared afterward.
   const isCounted = (source: RangeSource): boolean =>
     source.hasResponded && (!source.hasDigestOnly || statusOf(source) !== undefined);
-  const maxHolders = Math.max(0, ...groups.map(({ length }) => length));
   return {
     replicationFactor,
-    ...(maxHolders > replicationFactor ? { holders: maxHolders } : {}),
-    required: need,
+    ...(holders > replicationFactor ? { holders } : {}),
+    required,
+    isLocal,
     answered: sources.filter(isCounted).length,
     stale: stale.size,
     repaired: repaired.size,
     hinted: 0,
-    replicas: sources.map((source) => source.outcome('PENDING', statusOf(source))),
+    replicas: [
+      ...sources.map((source) => source.outcome('PENDING', statusOf(source))),
+      ...excluded.map((target) => outcomeOf(createAttempt(target))),
+    ],
     epoch,
     elapsedMs: roundedMs(nowMs - startMs),
   };

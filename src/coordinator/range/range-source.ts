@@ -257,6 +257,7 @@ export class RangeSource {
     const { replica, role } = this.target;
     return {
       replica: replica.id,
+      ...(replica.region === undefined ? {} : { region: replica.region }),
       ...(replica.zone === undefined ? {} : { zone: replica.zone }),
       role: role === 'primary' ? 'PRIMARY' : 'FALLBACK',
       status: override ?? this.#status(pendingStatus),

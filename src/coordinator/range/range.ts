@@ -9,14 +9,10 @@ import type { Plan } from '../plan.ts';
 import { repairKey, type KeyRepair } from './range-repair.ts';
 import { unresolvedWriteIds, observeStamp } from '../read/read.ts';
 import type { Receipt } from '../receipt.ts';
-import {
-  requiredResponses,
-  rangeError,
-  rangeReceipt,
-  checkRangeCapacity,
-  type PlacedRange,
-  type RangeOptions,
-} from './range-report.ts';
+import { rangeError, rangeReceipt, checkRangeCapacity, type RangeOptions } from './range-report.ts';
+import type { PlacedRange } from './placed-range.ts';
+import { isAmong, RangeQuorum } from './range-quorum.ts';
+import { remainingGroups, satisfiesGroups } from '../region-quorum.ts';
 import { traced } from '../traced.ts';
 import { retryOnStaleTopology } from '../topology-retry.ts';
 import { compareUnlistedKeys, differingKeys, differingTargets } from './range-compare.ts';
@@ -56,13 +52,14 @@ type Row = RangePage['rows'][number];
 export function range(deps: Deps, placed: PlacedRange, args: RangeOptions): Promise<RangePage> {
   return traced(deps, { name: 'range', plan: args.plan }, () =>
     retryOnStaleTopology(deps.clock, { placed, plan: args.plan }, (current) =>
-      new RangeMerge(deps, current, args).page(),
+      new RangeMerge(deps, new RangeQuorum(current, args.plan), args).page(),
     ),
   );
 }
 
 class RangeMerge {
   readonly #deps: Deps;
+  readonly #quorum: RangeQuorum;
   readonly #placed: PlacedRange;
   readonly #plan: Plan;
   readonly #resolve: ResolveIntent | undefined;
@@ -81,25 +78,26 @@ class RangeMerge {
   /** The first page and the replicas that hold it, if it was accepted without a per-key merge. */
   #agreed: { returned: Required<ScanPage>; holders: readonly RangeSource[] } | undefined;
 
-  constructor(deps: Deps, placed: PlacedRange, args: RangeOptions) {
+  constructor(deps: Deps, quorum: RangeQuorum, args: RangeOptions) {
     this.#deps = deps;
-    this.#placed = placed;
+    this.#quorum = quorum;
+    this.#placed = quorum.placed;
     this.#plan = args.plan;
     this.#resolve = args.resolve;
     this.#fill = new PageFill({ limit: args.limit, bytes: deps.pageBytes });
     this.#order = new PageOrder(args.reverse);
-    this.#fetcher = new RangeFetcher(deps, placed, { ...args, order: this.#order });
+    this.#fetcher = new RangeFetcher(deps, quorum, { ...args, order: this.#order });
     this.#sources = this.#fetcher.sources;
   }
 
   async page(): Promise<RangePage> {
     const { clock } = this.#deps;
-    checkRangeCapacity(this.#placed, this.#plan.need);
+    checkRangeCapacity(this.#quorum);
     this.#fetcher.fetchNeeded(this.#position);
     let isTruncated = false;
     for (;;) {
       this.#fetcher.adoptMatchingPages(this.#position);
-      const frontier = this.#frontier();
+      const frontier = frontierOf(this.#sources, this.#quorum.conditions, this.#order);
       const isCaughtUp = frontier === undefined || (await this.#decideUpTo(frontier));
       this.#dropExpired();
       if (this.#fill.hasOverflowed || (isCaughtUp && frontier === END)) break;
@@ -127,19 +125,11 @@ class RangeMerge {
   }
 
   get #merge(): MergeState {
-    const { need } = this.#plan;
-    return { placed: this.#placed, sources: this.#sources, need, reverse: this.#order.reverse };
+    return { quorum: this.#quorum, sources: this.#sources, reverse: this.#order.reverse };
   }
 
   get #position(): ScanPosition {
     return { decidedUpTo: this.#decidedUpTo, bytes: this.#fill.bytesLeft };
-  }
-
-  #frontier(): ScanMark | undefined {
-    const { groups } = this.#placed;
-    const need = (group: readonly string[]): number =>
-      requiredResponses(this.#placed, group, this.#plan.need);
-    return frontierOf(this.#sources, { groups, need, order: this.#order });
   }
 
   /** Returns true if every key up to the frontier is now decided. */
@@ -240,27 +230,25 @@ class RangeMerge {
    * result. If too few listed the key, a majority holds its deletion, and the cell is empty.
    */
   #decide(key: string): { cell: Cell; repaired?: Promise<Cell> } {
-    const { need, listing, others } = coverageOf(this.#merge, key);
+    const { conditions, listing, others } = coverageOf(this.#merge, key);
     if (others.length > 0) this.#unlisted.push(key);
-    if (listing.length < need) return { cell: emptyCell };
+    if (!satisfiesGroups(conditions, isAmong(listing))) return { cell: emptyCell };
     const copies = listing.map((source) => ({
       store: source.target.replica,
       stored: source.stored(key) ?? absentCell,
     }));
     const { cell, behind } = converge(copies, this.#placed.convergence);
     for (const { store } of behind) this.#stale.add(store.id);
-    const { writeBack } = this.#plan;
-    const holders = copies.length - behind.length;
-    if (writeBack && (holders < need || unresolvedWriteIds(cell, []).length > 0)) {
+    const holds = (id: string): boolean => !behind.some(({ store }) => store.id === id);
+    const needed = remainingGroups(conditions, listing.map(({ id }) => id).filter(holds)) ?? [];
+    const isOnQuorum = needed.every(({ need }) => need <= 0);
+    if (this.#plan.writeBack && (!isOnQuorum || unresolvedWriteIds(cell, []).length > 0)) {
       const storedById = new Map(behind.map(({ store, stored }) => [store.id, stored]));
       const lagging = listing.flatMap(({ id, target: { replica } }) => {
         const stored = storedById.get(id);
         return stored ? [{ replica, stored }] : [];
       });
-      return {
-        cell,
-        repaired: this.#repair(key, { cell, behind: lagging, needed: need - holders }),
-      };
+      return { cell, repaired: this.#repair(key, { cell, behind: lagging, needed }) };
     }
     if (behind.length > 0) {
       const { tenant, storageName, epoch } = this.#placed;
@@ -293,12 +281,12 @@ class RangeMerge {
 
   #error(verdict: 'late' | 'unreachable'): StoreError {
     this.#deps.metrics.quorums.inc({ kind: 'range', verdict });
-    return rangeError(this.#placed, this.#plan, { sources: this.#sources, verdict });
+    return rangeError(this.#quorum, { sources: this.#sources, verdict });
   }
 
   #receipt(): Receipt {
     const { clock } = this.#deps;
     const state = { sources: this.#sources, stale: this.#stale, repaired: this.#repaired };
-    return rangeReceipt(this.#placed, this.#plan, { ...state, nowMs: clock.monotonicMs() });
+    return rangeReceipt(this.#quorum, this.#plan, { ...state, nowMs: clock.monotonicMs() });
   }
 }

@@ -14,6 +14,7 @@ import {
   type ReadResult,
   type QuorumReadOptions,
 } from './read.ts';
+import { layoutIdOf } from '../region-quorum.ts';
 import { readReceipt } from './read-receipt.ts';
 import type { Receipt } from '../receipt.ts';
 import type { Attempt } from '../attempt.ts';
@@ -91,9 +92,7 @@ function groupIdOf({ targets, regions }: PlacedKey): string {
   const cached = groupIds.get(targets);
   if (cached !== undefined) return cached;
   const ids = targets.map(({ replica }) => replica.id);
-  // During a move, keys with the same replicas can differ in which of them are old and which are new.
-  const layouts = regions?.anyOne.map(({ replicas }) => replicas) ?? [ids];
-  const name = layouts.map((replicas) => replicas.toSorted().join('\0')).join('\0\0');
+  const name = regions ? layoutIdOf(regions) : ids.toSorted().join('\0');
   groupIds.set(targets, name);
   return name;
 }

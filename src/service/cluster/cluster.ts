@@ -1,8 +1,12 @@
 import type { ClaimQuorum } from '../../coordinator/consensus/ballots.ts';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import type { PlacedKey, Target } from '../../coordinator/plan.ts';
-import type { PlacedRange } from '../../coordinator/range/range-report.ts';
-import { regionQuorumsOf } from '../../coordinator/region-quorum.ts';
+import type { PlacedRange } from '../../coordinator/range/placed-range.ts';
+import {
+  layoutIdOf,
+  regionQuorumsOf,
+  type RegionQuorums,
+} from '../../coordinator/region-quorum.ts';
 import { StoreError } from '../../errors.ts';
 import { allMembers, type Member, type Topology } from '../../placement/membership.ts';
 import { extraResponses } from '../../placement/joint-placement.ts';
@@ -275,13 +279,19 @@ export class Cluster {
     if (cached) return cached;
     const groups = new Map<string, readonly string[]>();
     const targets = new Map<string, Target>();
+    const regions = new Map<string, RegionQuorums>();
     for (const partition of partitions) {
       const { preferred, primaries } = this.#replicasOfPartition(placement, partition);
       for (const target of preferred.targets) targets.set(target.replica.id, target);
       const ids = primaries.toSorted();
       groups.set(ids.join('\0'), ids);
+      if (preferred.regions) regions.set(layoutIdOf(preferred.regions), preferred.regions);
     }
-    const owners = { targets: [...targets.values()], groups: [...groups.values()] };
+    const owners = {
+      targets: [...targets.values()],
+      groups: [...groups.values()],
+      regions: [...regions.values()],
+    };
     this.#ownersCache.set(partitions, owners);
     return owners;
   }
@@ -347,4 +357,4 @@ interface PlacedPartition {
   readonly primaries: readonly string[];
 }
 
-type Owners = Pick<PlacedRange, 'targets' | 'groups'>;
+type Owners = Pick<PlacedRange, 'targets' | 'groups' | 'regions'>;

@@ -1,7 +1,8 @@
 import { ordinaryPart } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { agreeOnStoredDocuments } from '../../coordinator/find/agreement.ts';
-import { requiredResponses } from '../../coordinator/range/range-report.ts';
+import { satisfiesGroups } from '../../coordinator/region-quorum.ts';
+import { requiredResponses } from '../../coordinator/range/range-quorum.ts';
 import type { IndexCatalog } from '../../indexing/definition.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
@@ -297,7 +298,7 @@ export class KeyspaceBuild {
     }
   }
 
-  /** Requires every working member, and a majority of every group of primaries. */
+  /** Requires every working member, and a majority of every group of primaries; with MERGE, in each region. */
   #isReadyOnEnough(index: string): boolean {
     const { cluster } = this.#deps;
     const isReadyOn = (replica: GuardedReplica | undefined): boolean =>
@@ -306,6 +307,9 @@ export class KeyspaceBuild {
       replica.state === 'DOWN' || this.#buildOn(replica).failures >= maxFailures;
     if (!cluster.members.every((replica) => isReadyOn(replica) || isExcused(replica))) return false;
     const placed = cluster.placeScan(this.#keyspace);
+    // A document that was written at LOCAL_QUORUM may be known only to the backfills of its region.
+    const regional = this.catalog.merges ? placed.regions?.flatMap(({ each }) => each) : undefined;
+    if (!satisfiesGroups(regional, (id) => isReadyOn(cluster.replica(id)))) return false;
     const need = majority(placed.replicationFactor);
     return placed.groups.every(
       (group) =>

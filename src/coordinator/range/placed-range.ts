@@ -1,0 +1,27 @@
+import type { Convergence } from '../../causality/convergence.ts';
+import type { KeyBounds } from '../../placement/key-bounds.ts';
+import type { PlacedKey, Target } from '../plan.ts';
+import type { RegionQuorums } from '../region-quorum.ts';
+
+/** A key range of one keyspace, together with its replicas. */
+export interface PlacedRange extends KeyBounds {
+  readonly tenant: string;
+  /** The keyspace's name, for messages. */
+  readonly keyspace: string;
+  readonly storageName: string;
+  /** The ID of the index to scan instead of the keys. The bounds are then positions. */
+  readonly index?: string;
+  readonly convergence: Convergence;
+  readonly epoch: number;
+  readonly replicationFactor: number;
+  /** Every replica that owns part of the range. */
+  readonly targets: readonly Target[];
+  /** The distinct sets of primaries in the range, as replica IDs. */
+  readonly groups: readonly (readonly string[])[];
+  /** The distinct regional quorums in the range. Empty or absent if the keyspace has no regions. */
+  readonly regions?: readonly RegionQuorums[] | undefined;
+  readonly primariesOf: (key: string) => readonly string[];
+  /** Places one key under the same topology as the range. */
+  readonly placeKey: (key: string) => PlacedKey;
+  relocate(): Promise<PlacedRange>;
+}
