@@ -29,6 +29,7 @@ import { ownership } from './workloads/ownership/ownership.ts';
 import { quorum } from './workloads/quorum.ts';
 import { range } from './workloads/range.ts';
 import { regions } from './workloads/regions/regions.ts';
+import { regionsMoving } from './workloads/regions/regions-moving.ts';
 import { repair } from './workloads/repair.ts';
 import { resolve, resolveLinearizable, resolveNewest } from './workloads/resolve.ts';
 import { retried } from './workloads/retried.ts';
@@ -112,6 +113,7 @@ export const scenarios: readonly Scenario[] = [
   moving(indexes, { slowness: 2 }),
   singleMoving,
   stallsMoving,
+  regionsMoving,
   bank,
   listAppend,
   uniqueNames,

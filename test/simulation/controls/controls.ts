@@ -67,6 +67,7 @@ import { attemptControls } from './attempts.ts';
 import { indexControls } from './indexes.ts';
 import { lossControls } from './losses.ts';
 import { leaderControls } from './leaders.ts';
+import { regionControls } from './regions.ts';
 import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 import { transactionControls } from './transactions.ts';
 
@@ -517,6 +518,7 @@ export const controls: readonly Control[] = [
   ...accessControls,
   ...indexControls,
   ...transactionControls,
+  ...regionControls,
 ];
 
 function ruleAOff(): Defects {

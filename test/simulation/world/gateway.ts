@@ -29,6 +29,7 @@ const metrics = createMetrics();
 function movingParts(
   { servers, gateways, options }: World,
   initialMembers: number,
+  gateway: string,
 ): Partial<StoreOptions> {
   const isFirst = gateways.length < options.gateways;
   const ids = servers.slice(0, initialMembers).map(({ id }) => id);
@@ -37,6 +38,8 @@ function movingParts(
       share: 1,
       moverTiming: { everyMs: 150, adoptMs: options.adoptMs, leaseMs: 1_000 },
       elections: { everyMs: 100, maxMissedChecks: 3, returnMs: 1_200 },
+      // A name enables the operator API, which only the scenarios with regions use.
+      ...(options.regions && { gateway }),
       ...(isFirst ? { initialMembers: ids } : {}),
     },
     hints: { claimMs: 1_500, pollIntervalMs: 300 },
@@ -84,7 +87,7 @@ export class Gateway {
       identity,
       // Small pages let writes and faults interleave with a backfill.
       indexes: { pageRows: 3 },
-      ...(initialMembers === undefined ? {} : movingParts(world, initialMembers)),
+      ...(initialMembers === undefined ? {} : movingParts(world, initialMembers, this.name)),
       ...(world.options.withoutHints ? { hints: { enabled: false } } : {}),
       ...defects.parts,
       transactions: {

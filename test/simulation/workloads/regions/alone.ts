@@ -14,10 +14,11 @@ export const aloneKey = (space: Space, region: string): string => `alone/${space
  * local levels. The first requests run before any gateway has noticed the partition.
  */
 export async function serveAlone(world: World, space: Space): Promise<readonly Operation[]> {
-  const { regions = [] } = world.keyspaces.find(({ name }) => name === space)!;
-  const heal = regions.map(({ region }) => world.network.cutRegion(region, 'both'));
+  const keyspace = world.keyspaces.find(({ name }) => name === space)!;
+  const regions = world.place(keyspace, 'any').regions!.each.flatMap(({ region }) => region ?? []);
+  const heal = regions.map((region) => world.network.cutRegion(region, 'both'));
   world.note('all regions are cut off');
-  const operations = await Promise.all(regions.map(({ region }) => work(world, space, region)));
+  const operations = await Promise.all(regions.map((region) => work(world, space, region)));
   for (const undo of heal) undo();
   return operations.flat();
 }

@@ -26,15 +26,18 @@ const steps = 14;
 
 /** A client that uses the gateways of one region, and moves to a random region on some attempts. */
 class Traveler extends Client {
+  /** Keeps the client working after its last step. */
+  readonly continues: () => boolean;
   #region: string | undefined;
 
-  constructor(world: World, keyspace: Space, options: Partial<ClientOptions>) {
+  constructor(world: World, keyspace: Space, options: Partial<ClientOptions>, continues: () => boolean) {
     super(world, {
       ...{ keyspace, index, read: 'LOCAL_QUORUM', write: 'LOCAL_QUORUM', pages: true },
       // A region that is being added or removed has no local quorum.
       alsoExpects: world.options.initialMembers === undefined ? [] : ['LEVEL_NOT_ALLOWED'],
       ...options,
     });
+    this.continues = continues;
   }
 
   override gateway(): Gateway {
@@ -52,8 +55,8 @@ class Traveler extends Client {
 }
 
 /** Starts the clients of one keyspace. */
-export function clientsOf(world: World, space: Space): readonly Promise<void>[] {
-  const client = (options: Partial<ClientOptions>) => new Traveler(world, space, options);
+export function clientsOf(world: World, space: Space, continues = () => false): readonly Promise<void>[] {
+  const client = (options: Partial<ClientOptions>) => new Traveler(world, space, options, continues);
   switch (space) {
     case 'siblings':
     case 'merge':
@@ -74,7 +77,7 @@ export function clientsOf(world: World, space: Space): readonly Promise<void>[] 
 
 async function edit(client: Traveler, space: Space): Promise<void> {
   const { world } = client;
-  for (let step = 0; step < steps; step += 1) {
+  for (let step = 0; step < steps || client.continues(); step += 1) {
     await client.think(40);
     const key = client.pick<string>(keysOf[space]);
     const roll = client.random.next();
@@ -90,7 +93,7 @@ async function edit(client: Traveler, space: Space): Promise<void> {
 async function overwrite(client: Traveler): Promise<void> {
   const { world } = client;
   const [key] = keysOf.lww;
-  for (let step = 0; step < steps; step += 1) {
+  for (let step = 0; step < steps || client.continues(); step += 1) {
     await client.think(40);
     const roll = client.random.next();
     const level = client.pick(writeLevels);
@@ -105,14 +108,14 @@ async function overwrite(client: Traveler): Promise<void> {
 }
 
 async function watch(client: Traveler): Promise<void> {
-  for (let step = 0; step < steps; step += 1) {
+  for (let step = 0; step < steps || client.continues(); step += 1) {
     await client.think(80);
     await client.read(keysOf.lww[0], client.readLevel());
   }
 }
 
 async function converse(client: Traveler): Promise<void> {
-  for (let step = 0; step < steps; step += 1) {
+  for (let step = 0; step < steps || client.continues(); step += 1) {
     await client.think(40);
     const key = client.pick(keysOf.threads);
     const roll = client.random.next();

@@ -60,24 +60,14 @@ export const regions: Scenario = {
     ...{ gatewayCrash: 1, everyMs: 300, lastMs: 900 },
   },
   repairEveryMs: 100,
-  async setup(world) {
-    const spaces = pairs[world.options.seed % pairs.length]!;
-    runs.set(world, { spaces, audience: createAudience(), alone: [] });
-    for (const name of spaces)
-      await createIndexedKeyspace(world, name, {
-        ...initialCopies(world),
-        conflicts: conflicts[name],
-      });
-  },
+  setup: (world) => setUpKeyspaces(world, pairs[world.options.seed % pairs.length]!),
   clients(world) {
-    const { spaces, audience } = runs.get(world)!;
-    if (spaces.includes('siblings'))
-      void listen(world, audience, { keyspace: 'siblings', consistency: 'LOCAL_QUORUM' });
-    return Promise.all(spaces.flatMap((space) => clientsOf(world, space)));
+    subscribe(world);
+    return Promise.all(runs.get(world)!.spaces.flatMap((space) => clientsOf(world, space)));
   },
   async afterwards(world) {
     const { spaces, audience, alone } = runs.get(world)!;
-    await Promise.all([dismiss(world, audience), reloadKeyspaces(world, spaces)]);
+    await Promise.all([dismiss(world, audience), reconnect(world, spaces[0]!)]);
     const space = spaces[Math.floor(world.randomFor('alone').next() * spaces.length)]!;
     alone.push(...(await serveAlone(world, space)));
     await readEverything(world, space, new Set(alone.map(({ key }) => key)));
@@ -91,6 +81,19 @@ export const regions: Scenario = {
     ];
   },
 };
+
+export async function setUpKeyspaces(world: World, spaces: readonly Space[]): Promise<void> {
+  runs.set(world, { spaces, audience: createAudience(), alone: [] });
+  for (const name of spaces)
+    await createIndexedKeyspace(world, name, { ...initialCopies(world), conflicts: conflicts[name] });
+}
+
+/** Starts a subscriber that resumes in any region, if the run has the SIBLINGS keyspace. */
+export function subscribe(world: World): void {
+  const { spaces, audience } = runs.get(world)!;
+  if (spaces.includes('siblings'))
+    void listen(world, audience, { keyspace: 'siblings', consistency: 'LOCAL_QUORUM' });
+}
 
 /** Creates a keyspace with an index that contains every key, and waits until all gateways can query it. */
 export async function createIndexedKeyspace(
@@ -106,15 +109,11 @@ export async function createIndexedKeyspace(
   }
 }
 
-/** Loads the final settings, and replaces the connections that the faults broke. */
-async function reloadKeyspaces(world: World, spaces: readonly Space[]): Promise<void> {
-  for (const keyspace of spaces) {
-    for (const { name } of world.gateways) {
-      const client = new Client(world, { keyspace, read: 'ALL', write: 'ALL', gateways: [name] });
-      await client.insist(() => client.read(keysOf[keyspace][0]));
-    }
-    const position = world.keyspaces.findIndex(({ name }) => name === keyspace);
-    world.keyspaces[position] = (await world.gateways[0]!.store.keyspace(caller, keyspace))!;
+/** Replaces the connections that the faults broke. */
+async function reconnect(world: World, keyspace: Space): Promise<void> {
+  for (const { name } of world.gateways) {
+    const client = new Client(world, { keyspace, read: 'ALL', write: 'ALL', gateways: [name] });
+    await client.insist(() => client.read(keysOf[keyspace][0]));
   }
 }
 
@@ -132,7 +131,8 @@ function checkKeyspace(world: World, space: Space): readonly string[] {
   const keys: readonly string[] = keysOf[space];
   const shared = world.history.operations.filter(({ key }) => keys.includes(key));
   const alone = world.history.operations.filter(({ key }) => key.startsWith(`alone/${space}/`));
-  const final = finalState(world, keyspace);
+  const { length: replicationFactor } = world.owners(keyspace, keysOf[space][0]);
+  const final = finalState(world, { ...keyspace, replicationFactor });
   const [state = new Map()] = final.values();
   const held = new Map(keys.map((key) => [key, state.get(key)?.values ?? []]));
   const { subscribers } = runs.get(world)!.audience;
