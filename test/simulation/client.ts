@@ -22,7 +22,7 @@ export interface ClientOptions {
   readonly read: LevelName;
   readonly write: LevelName;
   readonly timeoutMs?: number;
-  /** Applies to read-only clients. */
+  /** Applies to reads. */
   readonly maxStalenessMs?: number | undefined;
   /** Whether the client passes its session token from request to request. */
   readonly session?: boolean;
@@ -307,7 +307,7 @@ export class Client {
     );
     const options = {
       level: line.level,
-      maxStalenessMs: habits.maxStalenessMs,
+      maxStalenessMs: line.op === 'read' ? habits.maxStalenessMs : undefined,
       timeoutMs,
       session: habits.session ? this.token : undefined,
     };
@@ -367,7 +367,8 @@ export class Client {
     const values = shownValues(answer.entry);
     if (operation.op === 'read') operation.value = toReadValue(values);
     const { maxStalenessMs: maxMs } = this.options;
-    if (maxMs !== undefined) operation.staleness = { maxMs, toldMs: answer.receipt.stalenessMs };
+    if (maxMs !== undefined && operation.op === 'read')
+      operation.staleness = { maxMs, toldMs: answer.receipt.stalenessMs };
     if ('applied' in answer) operation.applied = answer.applied;
     this.#seen.set(key, { values, context: gateway.store.contextOf(answer.entry, this.caller) });
     if (operation.op !== 'read')

@@ -4,7 +4,7 @@ import { checkRegionalQuorums, checkServedLocally } from './regions.ts';
 import { checkBoundedReads, checkBounds, checkExpiry } from './staleness.ts';
 
 const ms = 1e6;
-const base = { process: 1, key: 'k', status: 'ok' } as const;
+const base = { process: 1, key: 'k', level: 'QUORUM', status: 'ok' } as const;
 const write: Operation = { ...base, op: 'write', value: 1, gateway: 'g1', start: 0, end: 10 * ms };
 const read: Operation = { ...write, op: 'read', value: null, start: 110 * ms, end: 120 * ms };
 

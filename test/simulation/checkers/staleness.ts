@@ -20,14 +20,15 @@ export function checkStaleness(operations: readonly Operation[]): string[] {
 }
 
 /**
- * Checks bounded reads of keys with any number of writers, all at QUORUM or above. A read reflects each write that was
- * acknowledged before the staleness in its receipt, and each write that its own gateway acknowledged.
+ * Checks bounded reads of keys with any number of writers. A read reflects each QUORUM write that was acknowledged
+ * before the staleness in its receipt, and each one that its own gateway acknowledged.
  */
 export function checkBoundedReads(operations: readonly Operation[]): readonly string[] {
+  const counts = ({ op, level }: Operation): boolean => op !== 'read' && level === 'QUORUM';
   const isDue: MustSee = (write, read) =>
-    write.op !== 'read' && write.end! < read.start - (read.staleness?.toldMs ?? 0) * 1e6;
+    counts(write) && write.end! < read.start - (read.staleness?.toldMs ?? 0) * 1e6;
   const isOwn: MustSee = (write, read) =>
-    write.op !== 'read' && write.gateway === read.gateway && endedBefore(write, read);
+    counts(write) && write.gateway === read.gateway && endedBefore(write, read);
   return [
     ...checkQuorum(operations, isDue).map((message) => `STALE: ${message}`),
     ...checkQuorum(operations, isOwn).map((message) => `OWN WRITE: ${message}`),

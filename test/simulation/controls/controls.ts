@@ -69,6 +69,7 @@ import { lossControls } from './losses.ts';
 import { leaderControls } from './leaders.ts';
 import { regionControls } from './regions.ts';
 import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
+import { stalenessControls } from './staleness.ts';
 import { transactionControls } from './transactions.ts';
 
 /** A deliberate defect and the scenario whose checker must catch it. */
@@ -519,6 +520,7 @@ export const controls: readonly Control[] = [
   ...indexControls,
   ...transactionControls,
   ...regionControls,
+  ...stalenessControls,
 ];
 
 function ruleAOff(): Defects {

@@ -24,7 +24,11 @@ function withQuorums(change: (quorums: RegionQuorums) => Partial<RegionQuorums>)
 function forgettingRegions({ store, signer, cluster }: AssembledStore): Store {
   const moved = (tenant: string, session: string | undefined): string => {
     const token = verifySession(signer, tenant, session);
-    return signSession(signer, tenant, token.isPartial ? { ...token, heldIn: cluster.region } : token);
+    return signSession(
+      signer,
+      tenant,
+      token.isPartial ? { ...token, heldIn: cluster.region } : token,
+    );
   };
   return withOverrides(store, {
     get: (caller, args, options) =>
@@ -42,7 +46,9 @@ export const regionControls: readonly Control[] = [
     violation: /^LOCAL_QUORUM: /,
     defects: withQuorums(({ local, each, home }) => {
       const far = each.flatMap(({ region, replicas }) => (region === home ? [] : replicas));
-      return { local: local?.map((group) => ({ ...group, replicas: [...group.replicas, ...far] })) };
+      return {
+        local: local?.map((group) => ({ ...group, replicas: [...group.replicas, ...far] })),
+      };
     }),
   },
   {

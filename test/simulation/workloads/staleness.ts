@@ -1,3 +1,4 @@
+import { checkSessions } from '../checkers/regions.ts';
 import { checkBoundedReads, checkBounds, checkExpiry } from '../checkers/staleness.ts';
 import { Client } from '../client.ts';
 import type { Scenario } from '../scenario.ts';
@@ -19,7 +20,7 @@ export const staleness: Scenario = {
   name: 'staleness',
   guarantee: 'maxStalenessMs in leaderless keyspaces',
   checker:
-    "a read reflects every write older than its receipt's staleness and its gateway's own writes, within the bound; nothing expired",
+    "a read reflects every write older than its receipt's staleness and its gateway's own writes, within the bound; sessions hold; nothing expired",
   setting: {
     readsClocks: true,
     skewMaxMs: 30_000,
@@ -34,7 +35,13 @@ export const staleness: Scenario = {
       conflicts: world.options.seed % 3 === 0 ? 'MERGE' : 'SIBLINGS',
     }),
   async clients(world) {
-    const writers = Promise.all([write(world), write(world), write(world), writeExpiring(world)]);
+    const writers = Promise.all([
+      write(world),
+      write(world),
+      write(world),
+      visit(world),
+      writeExpiring(world),
+    ]);
     const state = { isWriting: true };
     const readers = boundsMs.map((boundMs) => read(world, boundMs, state));
     await writers;
@@ -42,9 +49,11 @@ export const staleness: Scenario = {
     await Promise.all(readers);
   },
   check({ history: { operations } }) {
+    const lasting = operations.filter(({ key }) => keys.includes(key));
     return [
       ...checkBounds(operations),
-      ...checkBoundedReads(operations.filter(({ key }) => keys.includes(key))),
+      ...checkBoundedReads(lasting),
+      ...checkSessions(lasting, false),
       ...checkExpiry(
         operations.filter(({ key }) => key === expiringKey),
         ttlSeconds * 1_000 + clockErrorMs,
@@ -63,6 +72,18 @@ async function write(world: World): Promise<void> {
   }
 }
 
+/** A session whose history is often newer than the cached results that its bound would allow. */
+async function visit(world: World): Promise<void> {
+  const habits = { read: 'SESSION', write: 'SESSION', session: true, pages: true } as const;
+  const client = new Client(world, { keyspace, index, maxStalenessMs: 2_000, ...habits });
+  for (let step = 0; step < 16; step += 1) {
+    await client.think(50);
+    const key = client.pick(keys);
+    if (client.random.next() < 0.7) await client.read(key);
+    else await client.write(key, world.newValue());
+  }
+}
+
 /** Writes through one gateway, so that the others keep the value in their caches until it has expired. */
 async function writeExpiring(world: World): Promise<void> {
   const levels = { read: 'QUORUM', write: 'QUORUM' } as const;
@@ -78,6 +99,7 @@ async function read(world: World, maxStalenessMs: number, state: { isWriting: bo
   const client = new Client(world, { keyspace, index, maxStalenessMs, pages: true, ...levels });
   while (state.isWriting) {
     await client.think(50);
-    if (!(await client.read(client.pick([...keys, expiringKey])))) return;
+    const level = client.pick(['ONE', 'QUORUM'] as const);
+    if (!(await client.read(client.pick([...keys, expiringKey]), level))) return;
   }
 }

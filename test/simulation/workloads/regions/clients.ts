@@ -30,7 +30,12 @@ class Traveler extends Client {
   readonly continues: () => boolean;
   #region: string | undefined;
 
-  constructor(world: World, keyspace: Space, options: Partial<ClientOptions>, continues: () => boolean) {
+  constructor(
+    world: World,
+    keyspace: Space,
+    options: Partial<ClientOptions>,
+    continues: () => boolean,
+  ) {
     super(world, {
       ...{ keyspace, index, read: 'LOCAL_QUORUM', write: 'LOCAL_QUORUM', pages: true },
       // A region that is being added or removed has no local quorum.
@@ -55,8 +60,13 @@ class Traveler extends Client {
 }
 
 /** Starts the clients of one keyspace. */
-export function clientsOf(world: World, space: Space, continues = () => false): readonly Promise<void>[] {
-  const client = (options: Partial<ClientOptions>) => new Traveler(world, space, options, continues);
+export function clientsOf(
+  world: World,
+  space: Space,
+  continues = () => false,
+): readonly Promise<void>[] {
+  const client = (options: Partial<ClientOptions>) =>
+    new Traveler(world, space, options, continues);
   switch (space) {
     case 'siblings':
     case 'merge':

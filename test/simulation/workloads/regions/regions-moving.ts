@@ -19,7 +19,11 @@ const scripts: readonly Script[] = [
       for (let change = 0; change < 2; change += 1) await operator.setCopies(['eu', 'us'], true);
     },
   },
-  { sizes: { eu: 3, us: 3 }, initialMembers: 3, run: (operator) => operator.addRegion('us', ['eu']) },
+  {
+    sizes: { eu: 3, us: 3 },
+    initialMembers: 3,
+    run: (operator) => operator.addRegion('us', ['eu']),
+  },
   {
     sizes: { eu: 3, us: 1, ap: 2 },
     initialMembers: 6,

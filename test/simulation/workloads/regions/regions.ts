@@ -85,7 +85,10 @@ export const regions: Scenario = {
 export async function setUpKeyspaces(world: World, spaces: readonly Space[]): Promise<void> {
   runs.set(world, { spaces, audience: createAudience(), alone: [] });
   for (const name of spaces)
-    await createIndexedKeyspace(world, name, { ...initialCopies(world), conflicts: conflicts[name] });
+    await createIndexedKeyspace(world, name, {
+      ...initialCopies(world),
+      conflicts: conflicts[name],
+    });
 }
 
 /** Starts a subscriber that resumes in any region, if the run has the SIBLINGS keyspace. */
