@@ -44,6 +44,8 @@ export async function repairKey(
         repairedCells.push(outcome.cell);
         return true;
       });
+  // A failed repair does not count. Handle it now, because a later group is awaited late or never.
+  for (const join of joins) join.catch(() => undefined);
   let isRepaired = true;
   for (const { replicas, need } of needed) {
     const isInGroup = (_: unknown, index: number): boolean =>
