@@ -33,6 +33,7 @@ export class ReplicaFollower {
   /** The last logged values, kept to avoid repeating a log line. */
   #lastRequiredIds = '';
   #lastMovedIds = '';
+  #lastRelabeledIds = '';
   #lastError = '';
   #loop: Loop | undefined;
 
@@ -81,7 +82,7 @@ export class ReplicaFollower {
     }
   }
 
-  /** Reconnects to replicas whose URL or zone changed, unless they hold data. */
+  /** Reconnects to replicas whose URL, region or zone changed, unless they hold data. */
   async #reconnectChanged(): Promise<void> {
     const { assembled, log, onChanged } = this.#deps;
     const members = new Set(assembled.cluster.members.map(({ id }) => id));
@@ -90,7 +91,13 @@ export class ReplicaFollower {
     const rezoned = this.#configured.filter(
       ({ id, zone }) => this.#connected.get(id)?.zone !== zone,
     );
-    for (const replica of new Set([...moved, ...rezoned])) {
+    const relabeled = this.#configured.filter(
+      ({ id, region }) => this.#connected.get(id)?.region !== region,
+    );
+    this.#warnRegionChanged(
+      relabeled.flatMap(({ id }) => (members.has(id) ? [id] : [])).join(', '),
+    );
+    for (const replica of new Set([...moved, ...rezoned, ...relabeled])) {
       if (members.has(replica.id)) continue;
       await this.#disconnect(replica.id);
       this.#connect(replica);
@@ -139,6 +146,15 @@ export class ReplicaFollower {
         'URL changed for a replica that holds data; restart the gateway to use the new URL',
       );
     this.#lastMovedIds = ids;
+  }
+
+  #warnRegionChanged(ids: string): void {
+    if (ids !== '' && ids !== this.#lastRelabeledIds)
+      this.#deps.log.warn(
+        { replicas: ids },
+        'region changed for a replica that holds data; restart the gateway to use the new region',
+      );
+    this.#lastRelabeledIds = ids;
   }
 
   #warnStillRequired(ids: string): void {

@@ -23,8 +23,18 @@ export const initialLeadership: Leadership = { elections: 0, away: [], relieved:
  *
  * A partition stays with its home as long as the home can lead, whatever happens to other replicas. If all replicas
  * hold all partitions and no replacement is named, the loads of eligible replicas differ by at most one partition.
+ *
+ * With a preferred `region`, only its replicas lead a partition while any of them can.
  */
-export function leadersOf(placement: Placement, { away, relieved }: Leadership): readonly string[] {
+export function leadersOf(
+  placement: Placement,
+  { away, relieved }: Leadership,
+  region?: ReadonlySet<string>,
+): readonly string[] {
+  const preferred = (ids: readonly string[]): readonly string[] => {
+    const inRegion = ids.filter((id) => region?.has(id));
+    return inRegion.length > 0 ? inRegion : ids;
+  };
   const leaderCounts = new Map<string, number>();
   const countOf = (id: string): number => leaderCounts.get(id) ?? 0;
   const elect = (ids: readonly string[]): string => {
@@ -35,14 +45,19 @@ export function leadersOf(placement: Placement, { away, relieved }: Leadership):
   const partitions = Array.from({ length: placement.partitions }, (_, partition) => {
     // During a move, these are the old primaries, which already have the data.
     const primaries = placement.preferenceList(partition).slice(0, placement.replicationFactor);
-    const ids = primaries.map(({ replica }) => replica);
-    return { ids, home: elect(ids) };
+    const [old] = placement.regionLayouts?.(partition) ?? [];
+    const listed = new Set(placement.preferenceList(partition).map(({ replica }) => replica));
+    // While copies are being removed, `replicationFactor` is less than the number of old primaries.
+    const ids =
+      old?.flatMap(({ replicas }) => replicas.filter((id) => listed.has(id))) ??
+      primaries.map(({ replica }) => replica);
+    return { ids, home: elect(preferred(ids)) };
   });
   const reliefOf = (id: string) => relieved.find(({ replica }) => replica === id);
   return partitions.map(({ ids, home }) => {
     const available = ids.filter((id) => !away.includes(id));
     const unrelieved = available.filter((id) => !reliefOf(id));
-    const eligible = unrelieved.length > 0 ? unrelieved : available;
+    const eligible = preferred(unrelieved.length > 0 ? unrelieved : available);
     if (eligible.length === 0 || eligible.includes(home)) return home;
     const named = eligible.filter((id) => id === reliefOf(home)?.to);
     return elect(named.length > 0 ? named : eligible);

@@ -4,7 +4,7 @@ import type { CopyCounts } from './regions.ts';
 
 export interface Member {
   readonly id: string;
-  /** Affects only the placement of keyspaces that have regions. */
+  /** Affects the placement of system keyspaces and of keyspaces that have regions. */
   readonly region?: string | undefined;
   /** The failure domain, such as a rack or availability zone. A member without one counts as its own zone. */
   readonly zone?: string | undefined;
@@ -37,6 +37,8 @@ export interface Move {
   readonly copies?: Copies | undefined;
   readonly ranges?: Ranges | undefined;
   readonly stage: MoveStage;
+  /** The departing members that are permanently lost. Absent if there are none. */
+  readonly lost?: readonly string[] | undefined;
 }
 
 /** An immutable snapshot of the cluster's membership. Gateways at the same epoch place every key identically. */

@@ -3,7 +3,14 @@ import { rangesOfSplitKeys } from './key-range.ts';
 import type { Copies, Member, Topology } from './membership.ts';
 import { partitioners, type PartitionerName } from './partitioner.ts';
 import type { Placement, PreferenceEntry } from './placement.ts';
-import { totalCopies, type CopyCounts, type RegionCopies, type RegionLayout } from './regions.ts';
+import { majority } from './quorum.ts';
+import {
+  regionSizes,
+  totalCopies,
+  type CopyCounts,
+  type RegionCopies,
+  type RegionLayout,
+} from './regions.ts';
 
 export type { Placement, PreferenceEntry };
 
@@ -15,7 +22,7 @@ export interface PlacementRules {
   readonly replicationFactor: number;
   /** If set, it determines the primaries instead of `replicationFactor`. */
   readonly regions?: readonly RegionCopies[] | undefined;
-  /** Caps the replication factor at the number of members instead of throwing. */
+  /** Marks a system keyspace. Its factor is capped at the number of members, and its copies span the regions. */
   readonly allowsFewerReplicas?: true | undefined;
   /** RANGE only: the initial split keys, in any order. */
   readonly splitKeys?: readonly string[] | undefined;
@@ -83,9 +90,9 @@ function placementOn(topology: Topology, rules: PlacementRules): Placement {
   const ranges = topology.ranges?.[rules.id ?? ''] ?? rangesOfSplitKeys(rules.splitKeys ?? []);
   const layout = partitioners[rules.partitioner](topology, ranges);
   const regions = typeof counts === 'number' ? undefined : counts;
-  const lists = layout.orders.map((order) =>
-    regions ? regionalListOf(order, regions) : preferenceListOf(order, replicationFactor),
-  );
+  const spansRegions = rules.allowsFewerReplicas && replicationFactor < memberCount;
+  const listOf = spansRegions ? spanningListOf : listWithCopies;
+  const lists = layout.orders.map((order) => listOf(order, regions ?? replicationFactor));
   return {
     epoch: topology.epoch,
     partitions: lists.length,
@@ -101,6 +108,35 @@ function placementOn(topology: Topology, rules: PlacementRules): Placement {
       return list;
     },
   };
+}
+
+/** Picks the primaries that `counts` asks for from `order`, and lists the other members as fallbacks. */
+export function listWithCopies(
+  order: readonly Member[],
+  counts: CopyCounts,
+): readonly PreferenceEntry[] {
+  return typeof counts === 'number'
+    ? preferenceListOf(order, counts)
+    : regionalListOf(order, counts);
+}
+
+/**
+ * Picks primaries so that a majority of them survives the loss of any region that a majority of the members survives.
+ * Of two regions, the larger one holds a majority. More regions take turns, as zones do.
+ */
+function spanningListOf(order: readonly Member[], counts: CopyCounts): readonly PreferenceEntry[] {
+  const count = totalCopies(counts);
+  const [larger, smaller, third] = [...regionSizes(order)].sort((a, b) => b[1] - a[1]);
+  if (!larger || !smaller) return preferenceListOf(order, count);
+  if (third)
+    return preferenceListOf(
+      order.map((member) => ({ ...member, zone: member.region })),
+      count,
+    );
+  return regionalListOf(order, [
+    { region: larger[0], copies: majority(count) },
+    { region: smaller[0], copies: count - majority(count) },
+  ]);
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Member } from './membership.ts';
-import { preferenceListOf } from './preference-list.ts';
+import { listWithCopies } from './preference-list.ts';
+import { totalCopies, type CopyCounts } from './regions.ts';
 import { createRing, membersClockwise } from './ring.ts';
 import type { Token } from './token.ts';
 
@@ -11,8 +12,8 @@ export interface RingPosition {
   readonly point: Token;
 }
 
-/** Positions by replication factor. They are needed for every busy range, and are slow to compute with 64 members. */
-const positionCache = new WeakMap<readonly Member[], Map<number, readonly RingPosition[]>>();
+/** Positions by copy counts. They are needed for every busy range, and are slow to compute with 64 members. */
+const positionCache = new WeakMap<readonly Member[], Map<string, readonly RingPosition[]>>();
 
 /**
  * Returns the ring position whose primaries `rate` scores highest. `rate` returns undefined to exclude a position; the
@@ -20,11 +21,11 @@ const positionCache = new WeakMap<readonly Member[], Map<number, readonly RingPo
  */
 export function bestPoint(
   members: readonly Member[],
-  replicationFactor: number,
+  copies: CopyCounts,
   rate: (primaries: readonly string[]) => number | undefined,
 ): Token | undefined {
   let best: { readonly rating: number; readonly point: Token } | undefined;
-  for (const { primaries, point } of ringPositions(members, replicationFactor)) {
+  for (const { primaries, point } of ringPositions(members, copies)) {
     const rating = rate(primaries);
     if (rating !== undefined && (!best || rating > best.rating)) best = { rating, point };
   }
@@ -34,26 +35,24 @@ export function bestPoint(
 /** Returns one ring position for each distinct, ordered list of primaries. */
 export function ringPositions(
   members: readonly Member[],
-  replicationFactor: number,
+  copies: CopyCounts,
 ): readonly RingPosition[] {
-  const cache = positionCache.get(members) ?? new Map<number, readonly RingPosition[]>();
+  const cache = positionCache.get(members) ?? new Map<string, readonly RingPosition[]>();
   positionCache.set(members, cache);
-  const positions = cache.get(replicationFactor) ?? computePositions(members, replicationFactor);
-  cache.set(replicationFactor, positions);
+  const name = JSON.stringify(copies);
+  const positions = cache.get(name) ?? computePositions(members, copies);
+  cache.set(name, positions);
   return positions;
 }
 
-function computePositions(
-  members: readonly Member[],
-  replicationFactor: number,
-): readonly RingPosition[] {
+function computePositions(members: readonly Member[], copies: CopyCounts): readonly RingPosition[] {
   const ring = createRing(members);
   const stride = Math.ceil(ring.vnodes.length / maxPoints);
   const positions = new Map<string, RingPosition>();
   for (let index = 0; index < ring.vnodes.length; index += stride) {
     const point = ring.vnodes[index]?.token ?? 0;
-    const primaries = preferenceListOf(membersClockwise(ring, point), replicationFactor)
-      .slice(0, replicationFactor)
+    const primaries = listWithCopies(membersClockwise(ring, point), copies)
+      .slice(0, totalCopies(copies))
       .map(({ replica }) => replica);
     const name = primaries.join('\0');
     if (!positions.has(name)) positions.set(name, { primaries, point });

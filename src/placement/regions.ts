@@ -23,6 +23,16 @@ export function regionSizes(
   return sizes;
 }
 
+/** Reports whether there are enough members for the copies, in each region if they name any. */
+export function fitsOn(
+  members: readonly { readonly region?: string | undefined }[],
+  counts: CopyCounts,
+): boolean {
+  if (typeof counts === 'number') return counts <= members.length;
+  const sizes = regionSizes(members);
+  return counts.every(({ region, copies }) => copies <= (sizes.get(region) ?? 0));
+}
+
 /** The primaries of one partition in one region. */
 export interface RegionGroup {
   /** Undefined if the keyspace has no regions. The group then has all primaries, and is local to every gateway. */

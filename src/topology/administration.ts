@@ -14,16 +14,9 @@ import { changeCopies, targetCopiesOf, type CopiesRequest } from './copy-changes
 import type { GatewayRegistry } from './gateway-registry.ts';
 import { estimateKeyspaceSizes, countLeftoverKeys } from './keyspace-sizes.ts';
 import { LeaderAdministration } from './leaders/leader-administration.ts';
-import {
-  joiningReplicas,
-  lostReplicas,
-  membersAfter,
-  planIdOf,
-  validateRequest,
-  type Candidate,
-  type ClusterState,
-  type TopologyRequest,
-} from './plan.ts';
+import { joiningReplicas, planIdOf, plannedMembers, validateRequest } from './plan.ts';
+import { abandonedRegions, plannedCopies } from './plan-regions.ts';
+import type { Candidate, ClusterState, TopologyRequest } from './plan-request.ts';
 import { estimatePlan, type PlanEstimate } from './plan-estimate.ts';
 import { startChange, cancelChange, setPaused, type TopologyRecord } from './record.ts';
 import type { TopologyManager } from './topology-manager.ts';
@@ -75,14 +68,17 @@ export class TopologyAdministration {
    */
   async plan(request: TopologyRequest): Promise<TopologyPlan> {
     const { clock, cluster, directory, plans, progress, share } = this.#deps;
-    const { record, candidates } = await this.#validate(request);
+    const state = await this.#validate(request);
+    const { record } = state;
     const keyspaces = await directory.all();
     const sizes = await estimateKeyspaceSizes({ clock, cluster }, keyspaces);
     const { keysPerMinute } = (await progress.find(progressKey).catch(() => undefined)) ?? {};
     const before = createTopology(record);
-    const members = membersAfter(record.members, request, zonesOf(candidates));
+    const planned = plannedMembers(request, state);
+    const { members, lost } = planned;
+    const copies = plannedCopies({ record, keyspaces }, planned).after;
     const estimate = estimatePlan(before, members, {
-      ...{ sizes, share, keysPerMinute },
+      ...{ sizes, share, keysPerMinute, copies },
       factor: defaultReplicationFactor,
     });
     const id = planIdOf(record.epoch, request);
@@ -100,13 +96,13 @@ export class TopologyAdministration {
       },
       createdAtMs,
     }));
-    const lost = lostReplicas(request, candidates);
     return {
       ...estimate,
       notes: [
         ...estimate.notes,
         ...uncountedNotes(keyspaces.length - sizes.length),
         ...lost.map(lossNote),
+        ...abandonedRegions(state, planned).map(abandonedNote),
       ],
       ...{ id, epoch: record.epoch, expiresAtMs: createdAtMs + planTtlMs, lost },
     };
@@ -127,17 +123,15 @@ export class TopologyAdministration {
     if (!current.change && !matchesPlan(current))
       throw stalePlanError(`The replicas have changed since plan "${id}" was created`);
     const { request } = plan;
-    const { candidates } = await this.#validate(request);
-    const lost = lostReplicas(request, candidates);
-    const record = await manager.change((latest) =>
-      matchesPlan(latest)
-        ? startChange(latest, {
-            plan: id,
-            to: membersAfter(latest.members, request, zonesOf(candidates)),
-            lost,
-          })
-        : undefined,
-    );
+    const state = await this.#validate(request);
+    const record = await manager.change((latest) => {
+      if (!matchesPlan(latest)) return undefined;
+      const latestState = { ...state, record: latest };
+      const planned = plannedMembers(request, latestState);
+      const { before, after } = plannedCopies(latestState, planned);
+      const change = { plan: id, to: planned.members, lost: planned.lost, copies: after };
+      return startChange({ ...latest, copies: before }, change);
+    });
     if (record.change?.plan === id) return this.#view(record);
     throw stalePlanError(`The replicas have changed since plan "${id}" was created`);
   }
@@ -206,7 +200,7 @@ export class TopologyAdministration {
     const joining = joiningReplicas(request);
     const keyspaces = await directory.all();
     const inspect = async (replica: GuardedReplica): Promise<Candidate> => {
-      const { id, zone } = replica;
+      const { id, region, zone } = replica;
       await replica.ping(deadlineIn(clock, pingTimeoutMs)).catch(() => undefined);
       const isNew = joining.includes(id) && !record.members.some((member) => member.id === id);
       const shouldCount = isNew && replica.state === 'UP';
@@ -216,7 +210,7 @@ export class TopologyAdministration {
       // Treat a replica whose count failed as unavailable, even if it responds to other calls.
       const state = leftover === undefined && replica.state === 'UP' ? 'SUSPECT' : replica.state;
       const reason = replica.reason === '' ? undefined : replica.reason;
-      return { id, zone, state, reason, leftoverKeys: leftover ?? 0 };
+      return { id, region, zone, state, reason, leftoverKeys: leftover ?? 0 };
     };
     const [gateways, candidates] = await Promise.all([
       registry.list(),
@@ -267,10 +261,6 @@ export class TopologyAdministration {
 /** The public methods, so that tests can substitute a fake. */
 export type TopologyAdmin = Pick<TopologyAdministration, keyof TopologyAdministration>;
 
-function zonesOf(candidates: readonly Candidate[]): (id: string) => string | undefined {
-  return (id) => candidates.find((candidate) => candidate.id === id)?.zone;
-}
-
 function uncountedNotes(keyspaces: number): readonly string[] {
   return keyspaces === 0
     ? []
@@ -281,6 +271,10 @@ function uncountedNotes(keyspaces: number): readonly string[] {
 
 function lossNote(id: string): string {
   return `Data stored only on "${id}" will be lost permanently`;
+}
+
+function abandonedNote(region: string): string {
+  return `Region "${region}" will be removed from every keyspace. LOCAL_QUORUM writes that never left it will be lost permanently`;
 }
 
 /** Compares members rather than epochs, so that automatic range changes do not invalidate a plan. */

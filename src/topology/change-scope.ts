@@ -3,6 +3,7 @@ import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import type { KeyRange } from '../placement/key-range.ts';
 import { partitionByKeys } from '../placement/key-range.ts';
 import { compareKeys } from '../placement/key-order.ts';
+import type { Member } from '../placement/membership.ts';
 import type { TopologyRecord } from './record.ts';
 
 /**
@@ -14,8 +15,11 @@ export function affectedKeyspaces(
   record: TopologyRecord | undefined,
 ): readonly RepairKeyspace[] {
   const change = record?.change;
-  if (!change || JSON.stringify(record.members) !== JSON.stringify(change.members))
-    return keyspaces;
+  if (!change) return keyspaces;
+  if (JSON.stringify(record.members) !== JSON.stringify(change.members))
+    return onlyAddsRegions(record.members, change.members)
+      ? keyspaces.filter(({ tenant }) => tenant === '$system')
+      : keyspaces;
   return keyspaces.flatMap((keyspace) => {
     const id = `${keyspace.tenant}/${keyspace.storageName}`;
     if (!isDeepStrictEqual(record.copies?.[id], change.copies?.[id])) return [keyspace];
@@ -23,6 +27,13 @@ export function affectedKeyspaces(
     const within = old && next && movedKeyRange(old, next);
     return within ? [{ ...keyspace, within }] : [];
   });
+}
+
+function onlyAddsRegions(before: readonly Member[], after: readonly Member[]): boolean {
+  return isDeepStrictEqual(
+    before,
+    after.map(({ region: _region, ...member }) => member),
+  );
 }
 
 /** Removes abandoned members from the keyspace's primaries, so that nothing queries or waits for them. */

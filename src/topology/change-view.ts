@@ -4,7 +4,7 @@ import {
   type Member,
   type MoveStage,
 } from '../placement/membership.ts';
-import { createPlacement } from '../placement/preference-list.ts';
+import { defaultPlacement } from '../placement/default-placement.ts';
 import { describeMissingReplicas, type RegisteredGateway } from './gateway-registry.ts';
 import { progressOf } from './move-progress.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
@@ -118,11 +118,7 @@ function countMovingPartitions(
 ): number {
   const [ownersBefore = [], ownersAfter = []] = [members, next].map((memberSet) => {
     const topology = createTopology({ epoch, partitions, members: memberSet });
-    const replicationFactor = Math.min(factor, memberSet.length);
-    const placement = createPlacement(topology, {
-      partitioner: 'CONSISTENT_HASH',
-      replicationFactor,
-    });
+    const placement = defaultPlacement(topology, factor);
     return Array.from({ length: partitions }, (_, partition) =>
       placement
         .preferenceList(partition)

@@ -57,6 +57,7 @@ export async function estimateKeyspaceSize(
   keyspace: Keyspace,
 ): Promise<KeyspaceSize> {
   const { tenant, name, partitioner, splitKeys, replicationFactor, allowsFewerReplicas } = keyspace;
+  const { regions } = keyspace;
   const view = cluster.repairView(keyspace);
   const holders = cluster.members.filter(({ state }) => state === 'UP');
   const count = async (divisor: number): Promise<readonly number[]> => {
@@ -66,7 +67,9 @@ export async function estimateKeyspaceSize(
     );
     // The expected number of copies of each key on the members that are UP.
     const factor = Math.min(replicationFactor, cluster.members.length);
-    const copies = (factor * holders.length) / cluster.members.length;
+    const copies = regions
+      ? Math.max(1, copiesOn(holders, view))
+      : (factor * holders.length) / cluster.members.length;
     return (perReplica[0] ?? []).map((_, index) => {
       const counts = perReplica.map((replicaCounts) => replicaCounts[index] ?? 0);
       // Each of a range's replicas holds all of it, so take the maximum.
@@ -77,7 +80,7 @@ export async function estimateKeyspaceSize(
   const sample = await count(sampleDivisor);
   const isEnough = sum(sample) >= sampleDivisor * minSampleKeys;
   const id = keyspaceId(keyspace);
-  const rules = { id, partitioner, splitKeys, replicationFactor, allowsFewerReplicas };
+  const rules = { id, partitioner, splitKeys, replicationFactor, regions, allowsFewerReplicas };
   const keys = isEnough ? sample : await count(1);
   return {
     tenant,
@@ -86,6 +89,16 @@ export async function estimateKeyspaceSize(
     keys,
     bytesPerKey: await estimateBytesPerKey({ clock, cluster }, view),
   };
+}
+
+/** Returns the mean number of copies that `holders` have of each key. */
+function copiesOn(holders: readonly Replica[], keyspace: RepairKeyspace): number {
+  const held = Array.from(
+    { length: keyspace.partitions },
+    (_, partition) =>
+      keyspace.primariesOf(partition).filter((replica) => holders.includes(replica)).length,
+  );
+  return sum(held) / keyspace.partitions;
 }
 
 /** Returns one count per range, or a single count for a hash-partitioned keyspace. */

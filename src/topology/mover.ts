@@ -17,6 +17,7 @@ import { repeat, type Loop } from '../runtime/loop.ts';
 import { withoutLost } from './change-scope.ts';
 import { changedCopies, recordRegionalCopies } from './copy-changes.ts';
 import type { MoveThrottle } from './move-throttle.ts';
+import { keyspaceId } from './range-edits.ts';
 import { advanceChange, type TopologyRecord } from './record.ts';
 import { adoptedWithinMs, type TopologyManager } from './topology-manager.ts';
 
@@ -158,7 +159,7 @@ export class Mover {
     const { epoch } = record;
     const work = {
       FILL: () => this.#fill(epoch, lost),
-      JOINT: () => this.#compare(epoch, lost),
+      JOINT: () => this.#compare(record, lost),
       NEW: () => this.#clear(epoch, members),
     };
     const unfenced = await this.#fenceMembers(epoch, members);
@@ -223,8 +224,13 @@ export class Mover {
     return '';
   }
 
-  /** Runs anti-entropy on the moving partitions, across all old and new replicas. */
-  async #compare(epoch: number, lost: readonly string[]): Promise<string> {
+  /**
+   * Runs anti-entropy on the moving partitions, across all old and new replicas. If a keyspace's copies change, that is
+   * every partition: even on the same replicas, a regional majority and a global one need not intersect.
+   */
+  async #compare(record: TopologyRecord, lost: readonly string[]): Promise<string> {
+    const { epoch } = record;
+    const recounted = new Set(changedCopies(record).map(({ id }) => id));
     const blockers = new Set<string>();
     for await (const [keyspace, { clock, throttle, onProgress }] of this.#keyspaces(epoch)) {
       let startMs = clock.monotonicMs();
@@ -234,7 +240,8 @@ export class Mover {
         startMs = clock.monotonicMs();
         return true;
       };
-      const options = { onlyMoving: true, segmentRows: compareSegmentRows, onSegment } as const;
+      const onlyMoving = recounted.has(keyspaceId(keyspace)) ? undefined : true;
+      const options = { onlyMoving, segmentRows: compareSegmentRows, onSegment } as const;
       const result = await this.#deps.antiEntropy.pass(withoutLost(keyspace, lost), options);
       for (const [replica, reason] of result.errors) blockers.add(`${replica}: ${reason}`);
       if (result.failed + result.refused > 0)

@@ -1,7 +1,9 @@
 import { StoreError, type ErrorCode } from '../errors.ts';
+import { regionSizes } from '../placement/regions.ts';
 
 export interface MemberState {
   readonly id: string;
+  readonly region?: string | undefined;
   readonly state: string;
 }
 
@@ -23,7 +25,16 @@ export function recoveryAdvice(members: readonly MemberState[]): string {
   const admit = 'run "quorate admit --accept-loss --config FILE"';
   return missing.every(({ state }) => state === 'REPAIRING')
     ? `${problem}. If a disk still holds their data, bring it back. If they stay REPAIRING, ${admit}`
-    : `${problem}. Bring them back. If their data is permanently lost, give each an empty database under the same id in every configuration, restart the gateways, and ${admit}`;
+    : `${problem}. Bring them back. If their data is permanently lost, give each an empty database under the same id in every configuration, restart the gateways, and ${admit}${regionAdvice(members)}`;
+}
+
+/** Completes the advice if a whole region is unavailable. */
+function regionAdvice(members: readonly MemberState[]): string {
+  const survivors = regionSizes(members.filter(({ state }) => state === 'UP'));
+  const regions = [...regionSizes(members).keys()].filter((region) => !survivors.has(region));
+  if (regions.length === 0 || survivors.size === 0) return '';
+  const names = regions.map((region) => `"${region}"`).join(' and ');
+  return `. All of region ${names} is unavailable, and the other regions still serve LOCAL_QUORUM. The empty databases may run anywhere but must keep their "region". Once they are UP, you can remove the region from each keyspace and then from the cluster`;
 }
 
 /** Adds the recovery advice to an error caused by unavailable members. Returns other errors unchanged. */

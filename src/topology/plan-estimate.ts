@@ -1,4 +1,10 @@
-import { createTopology, type Member, type Topology } from '../placement/membership.ts';
+import { defaultPlacement } from '../placement/default-placement.ts';
+import {
+  createTopology,
+  type Copies,
+  type Member,
+  type Topology,
+} from '../placement/membership.ts';
 import {
   createPlacement,
   ownedPartitions,
@@ -6,6 +12,7 @@ import {
   type PlacementRules,
 } from '../placement/preference-list.ts';
 import { jointPlacement } from '../placement/joint-placement.ts';
+import { totalCopies } from '../placement/regions.ts';
 
 /** The logical size of a keyspace, counting each key once. */
 export interface KeyspaceSize {
@@ -60,17 +67,21 @@ export function estimatePlan(
     readonly sizes: readonly KeyspaceSize[];
     readonly share: number;
     readonly factor: number;
+    /** The copies after the change. Default: unchanged. */
+    readonly copies?: Copies | undefined;
     /** The measured rate of the last change, which already includes throttling. */
     readonly keysPerMinute?: number | undefined;
   },
 ): PlanEstimate {
   const { sizes, share, factor } = inputs;
-  const after = createTopology({ ...before, members });
+  const after = createTopology({ ...before, members, copies: inputs.copies ?? before.copies });
   const tallies = new Tallies();
-  const idealShare = idealMovingShare(before.members, after.members);
+  let keysMovingIdeal = 0;
   const notes: string[] = [];
   for (const size of sizes) {
     const [copies, moving] = tallies.add(size, before, after);
+    const idealShare = idealShareOf(size.rules, before, after);
+    keysMovingIdeal += copies * idealShare;
     if (size.rules.partitioner !== 'MODULO_HASH' || moving === 0) continue;
     const [percent, ideal] = [moving / copies, idealShare].map(
       (fraction) => `${Math.round(100 * fraction)}%`,
@@ -79,17 +90,18 @@ export function estimatePlan(
       `Keyspace "${size.tenant}/${size.name}" uses MODULO_HASH, so ${percent} of it will move instead of the minimum of ${ideal}`,
     );
   }
-  const partitions = [before, after].map((topology) => partitionsOf(topology, factor));
-  const ids = new Map(
-    [...before.members, ...after.members].map((member) => [member.id, member.zone]),
+  const partitions = [before, after].map((topology) =>
+    ownedPartitions(defaultPlacement(topology, factor)),
   );
+  const ids = new Map([...before.members, ...after.members].map((member) => [member.id, member]));
   const { keys, keysMoving, bytesMoving } = tallies;
   const assumed = Math.max(keysMoving / keysPerMinute, bytesMoving / bytesPerMinute) / share;
   const work = inputs.keysPerMinute ? keysMoving / inputs.keysPerMinute : assumed;
   const margin = inputs.keysPerMinute ? uncertainty.measured : uncertainty.assumed;
   return {
-    replicas: [...ids].map(([id, zone]) => ({
+    replicas: [...ids].map(([id, { region, zone }]) => ({
       id,
+      region,
       zone,
       partitionsBefore: partitions[0]?.get(id) ?? 0,
       partitionsAfter: partitions[1]?.get(id) ?? 0,
@@ -97,7 +109,7 @@ export function estimatePlan(
     })),
     keys: Math.round(keys),
     keysMoving: Math.round(keysMoving),
-    keysMovingIdeal: Math.round(keys * idealShare),
+    keysMovingIdeal: Math.round(keysMovingIdeal),
     bytesMoving: Math.round(bytesMoving),
     minutes: overheadMinutes + work,
     minutesMost: margin * (overheadMinutes + work),
@@ -115,11 +127,21 @@ function idealMovingShare(before: readonly Member[], after: readonly Member[]): 
   );
 }
 
-/** Counts each member's partitions in a hash-partitioned keyspace with this replication factor. */
-function partitionsOf(topology: Topology, factor: number): ReadonlyMap<string, number> {
-  const replicationFactor = Math.min(factor, topology.members.length);
-  const rules = { partitioner: 'CONSISTENT_HASH', replicationFactor } as const;
-  return ownedPartitions(createPlacement(topology, rules));
+/** Like `idealMovingShare`, for a keyspace whose copies stay in their regions. */
+function idealShareOf(
+  { id = '', regions }: PlacementRules,
+  before: Topology,
+  after: Topology,
+): number {
+  const [old, next] = [before, after].map(({ copies }) => copies?.[id] ?? regions);
+  if (typeof old !== 'object' || typeof next !== 'object')
+    return idealMovingShare(before.members, after.members);
+  const moving = next.map(({ region, copies }) => {
+    const membersOf = ({ members }: Topology) =>
+      members.filter((member) => member.region === region);
+    return copies * idealMovingShare(membersOf(before), membersOf(after));
+  });
+  return moving.reduce((sum, copies) => sum + copies, 0) / totalCopies(old);
 }
 
 interface Amount {

@@ -1,54 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { ErrorCode } from '../errors.ts';
 import { seatOf, sortedMembers, type Copies, type Member } from '../placement/membership.ts';
 import { plural } from '../runtime/plural.ts';
-import { describeMissingReplicas, type RegisteredGateway } from './gateway-registry.ts';
+import { describeMissingReplicas } from './gateway-registry.ts';
+import {
+  checkJoiningRegions,
+  checkRegionSizes,
+  regionsOf,
+  type PlannedMembers,
+} from './plan-regions.ts';
+import type { Candidate, ClusterState, PlanRejection, TopologyRequest } from './plan-request.ts';
 import type { TopologyRecord } from './record.ts';
-
-/** A requested membership change. Replicas are identified by their ids in the configuration. */
-export interface TopologyRequest {
-  readonly add: readonly string[];
-  readonly remove: readonly string[];
-  readonly replace: readonly Replacement[];
-  /** Treats departing replicas that are not UP as permanently lost, abandoning data that only they hold. */
-  readonly acceptLoss: boolean;
-}
-
-/** The new replica takes the old one's seat on the ring, so no other data moves. */
-export interface Replacement {
-  readonly old: string;
-  readonly new: string;
-}
-
-/** A configured replica, as seen by this gateway. */
-export interface Candidate {
-  readonly id: string;
-  readonly zone?: string | undefined;
-  readonly state: string;
-  /** The reason it is not UP. */
-  readonly reason?: string | undefined;
-  /** Keys that a joining replica already holds; 0 for other replicas. */
-  readonly leftoverKeys: number;
-}
-
-export interface SizedKeyspace {
-  readonly tenant: string;
-  readonly name: string;
-  readonly replicationFactor: number;
-  readonly allowsFewerReplicas?: true | undefined;
-}
-
-export interface PlanRejection {
-  readonly code: ErrorCode;
-  readonly message: string;
-}
-
-export interface ClusterState {
-  readonly record: TopologyRecord;
-  readonly candidates: readonly Candidate[];
-  readonly keyspaces: readonly SizedKeyspace[];
-  readonly gateways: readonly RegisteredGateway[];
-}
 
 /** Derives a plan id from the request and the epoch, so that every gateway computes the same id. */
 export function planIdOf(
@@ -72,28 +33,42 @@ export function changeInProgressMessage(change: TopologyRecord['change']): strin
     : `${message}. Wait for it to finish or cancel it`;
 }
 
+type Location = Pick<Member, 'region' | 'zone'>;
+
 /** Returns the members after the change. The request must have passed `validateRequest`. */
 export function membersAfter(
   members: readonly Member[],
   { add, remove, replace }: TopologyRequest,
-  zoneOf: (id: string) => string | undefined,
+  locationOf: (id: string) => Location | undefined,
 ): readonly Member[] {
   const next = members.flatMap((member) => {
     if (remove.includes(member.id)) return [];
     const replacement = replace.find((pair) => pair.old === member.id);
-    return replacement ? [createMember(replacement.new, seatOf(member), zoneOf)] : [member];
+    return replacement
+      ? [createMember(replacement.new, seatOf(member), locationOf(replacement.new))]
+      : [member];
   });
-  for (const id of add) next.push(createMember(id, freeSeat(id, next), zoneOf));
+  for (const id of add) next.push(createMember(id, freeSeat(id, next), locationOf(id)));
   return sortedMembers(next);
 }
 
-function createMember(
-  id: string,
-  seat: string,
-  zoneOf: (id: string) => string | undefined,
-): Member {
-  const zone = zoneOf(id);
-  return { id, ...(zone === undefined ? {} : { zone }), ...(seat === id ? {} : { seat }) };
+function createMember(id: string, seat: string, { region, zone }: Location = {}): Member {
+  return {
+    id,
+    ...(region === undefined ? {} : { region }),
+    ...(zone === undefined ? {} : { zone }),
+    ...(seat === id ? {} : { seat }),
+  };
+}
+
+/** Returns the outcome of a request whose names are valid. */
+export function plannedMembers(
+  request: TopologyRequest,
+  { record, candidates }: Pick<ClusterState, 'record' | 'candidates'>,
+): PlannedMembers {
+  const locationOf = (id: string) => candidates.find((candidate) => candidate.id === id);
+  const members = membersAfter(record.members, request, locationOf);
+  return { members, lost: lostReplicas(request, candidates) };
 }
 
 /** Returns the replica's own id as its seat, with a suffix if an earlier replacement still occupies that seat. */
@@ -132,9 +107,11 @@ export function validateRequest(
     return [{ code: 'CONTENDED', message: changeInProgressMessage(change) }];
   }
   const nameErrors = checkNames(request, clusterState);
-  if (nameErrors.length > 0)
-    return nameErrors.map((message) => ({ code: 'BAD_USER_INPUT', message }));
+  if (nameErrors.length > 0) return nameErrors.map(badInput);
+  const regionErrors = checkJoiningRegions(request, clusterState);
+  if (regionErrors.length > 0) return regionErrors.map(badInput);
   return [
+    ...checkRegionSizes(clusterState, plannedMembers(request, clusterState)).map(badInput),
     ...checkReplicationFactors(request, clusterState).map(badInput),
     ...checkLeftoverKeys(request, clusterState).map(badInput),
     ...checkReplicaStates(request, clusterState).map(unavailable),
@@ -178,8 +155,10 @@ function checkReplicationFactors(
   const count = record.members.length + request.add.length - request.remove.length;
   if (count < 1) return ['Cannot remove every replica'];
   const tooMany = keyspaces.filter(
-    ({ replicationFactor, allowsFewerReplicas }) =>
-      !allowsFewerReplicas && replicationFactor > count,
+    (keyspace) =>
+      !keyspace.allowsFewerReplicas &&
+      !regionsOf(record, keyspace) &&
+      keyspace.replicationFactor > count,
   );
   if (tooMany.length === 0) return [];
   const listed = tooMany.slice(0, maxListedKeyspaces).map((keyspace) => {

@@ -1,15 +1,18 @@
-import { totalCopies } from '../placement/regions.ts';
 import { checkKey } from '../service/request/validation.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import { badInput, StoreError } from '../errors.ts';
 import type { KeyRange } from '../placement/key-range.ts';
+import type { Member } from '../placement/membership.ts';
 import { bestPoint } from '../placement/range-points.ts';
+import { regionSizes, totalCopies, type CopyCounts } from '../placement/regions.ts';
 import type { Token } from '../placement/token.ts';
 import type { GuardedReplica } from '../replica/guard/guarded-replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { deadlineIn } from '../runtime/deadline.ts';
+import { plural } from '../runtime/plural.ts';
+import { copiesOf } from './copy-changes.ts';
 import { groupByRange, loadOf } from './load/balancing-policy.ts';
 import type { LoadReports } from './load/load-reports.ts';
 import type { RangeSizes } from './load/range-sizes.ts';
@@ -125,11 +128,12 @@ export class RangeAdministration {
   ): Token {
     const { keyspace, record, from } = target;
     const { members } = record;
-    const factor = copiesOf(record, keyspace);
-    checkReplicas(to, { members: members.map(({ id }) => id), factor });
+    const copies = copiesOf(record, keyspace);
+    checkReplicas(to, { members: members.map(({ id }) => id), factor: totalCopies(copies) });
+    checkRegions(to, members, copies);
     const { cluster } = this.#deps;
     const view = rangeViews(cluster.topology, keyspace).find((range) => range.from === from);
-    const point = bestPoint(members, factor, (primaries) =>
+    const point = bestPoint(members, copies, (primaries) =>
       to.every((id) => primaries.includes(id))
         ? primaries.filter((id) => view?.replicas.includes(id)).length
         : undefined,
@@ -204,8 +208,14 @@ export function isUnavailable({ state }: Pick<GuardedReplica, 'state'>): boolean
 /** The public methods, so that tests can substitute a fake. */
 export type RangeAdmin = Pick<RangeAdministration, keyof RangeAdministration>;
 
-function copiesOf(record: TopologyRecord, keyspace: Keyspace): number {
-  return totalCopies(record.copies?.[keyspaceId(keyspace)] ?? keyspace.replicationFactor);
+function checkRegions(to: readonly string[], members: readonly Member[], counts: CopyCounts): void {
+  if (typeof counts === 'number') return;
+  for (const [region, size] of regionSizes(members.filter(({ id }) => to.includes(id)))) {
+    const copies = counts.find((entry) => entry.region === region)?.copies ?? 0;
+    if (size <= copies) continue;
+    const message = `Too many replicas in region "${region}": got ${size}, but the keyspace has ${plural(copies, 'copy', 'copies')} there.`;
+    throw badInput(message, 'to', { value: to });
+  }
 }
 
 function checkReplicas(

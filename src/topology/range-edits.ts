@@ -15,7 +15,7 @@ const maxRangeListBytes = 1_048_576;
 
 export type RangedKeyspace = Pick<
   Keyspace,
-  'tenant' | 'storageName' | 'name' | 'partitioner' | 'splitKeys' | 'replicationFactor'
+  'tenant' | 'storageName' | 'name' | 'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions'
 >;
 
 /** Returns the id under which the topology record stores a keyspace. */

@@ -43,7 +43,8 @@ export interface TopologyRecord {
 }
 
 export function topologyOf({ change, ...layout }: TopologyRecord): Topology {
-  const move = change && { ...layoutOf(change), stage: change.stage };
+  const lost = change?.lost.length ? { lost: change.lost } : {};
+  const move = change && { ...layoutOf(change), stage: change.stage, ...lost };
   return createTopology({ ...layout, move });
 }
 
@@ -56,7 +57,7 @@ export function startChange(
   options: {
     plan: string;
     to?: readonly Member[];
-    copies?: Copies;
+    copies?: Copies | undefined;
     ranges?: Ranges;
     lost: readonly string[];
   },

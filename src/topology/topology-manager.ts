@@ -14,7 +14,7 @@ import type { CellRef } from '../replica/replica.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
 import { noElections, type LeaderRecord } from './leaders/election.ts';
 import { decodeRecord } from './record-codec.ts';
-import { fenceForMembers } from './region-labels.ts';
+import { fenceForMembers, RegionLabels } from './region-labels.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 
 /** Every connected gateway adopts a new topology within this time. */
@@ -63,9 +63,11 @@ export class TopologyManager {
 
   start(): Loop {
     const { clock, log } = this.#deps;
-    return repeat({ clock, log, name: 'topology', everyMs: adoptedWithinMs / 2 }, () =>
-      this.initialize(),
-    );
+    const labels = new RegionLabels({ clock, log, cluster: this.#cluster, manager: this });
+    return repeat({ clock, log, name: 'topology', everyMs: adoptedWithinMs / 2 }, () => {
+      labels.check();
+      return this.initialize();
+    });
   }
 
   /**

@@ -1,4 +1,5 @@
 import { plural } from '../../runtime/plural.ts';
+import { newField } from '../client/graphql-client.ts';
 import { formatBar } from '../output/progress.ts';
 import { alignRight, formatDuration, formatTable } from '../output/table.ts';
 
@@ -13,6 +14,7 @@ export interface PlanData {
   readonly notes: readonly string[];
   readonly replicas: readonly {
     readonly id: string;
+    readonly region?: string | null;
     readonly zone: string | null;
     readonly partitionsBefore: number;
     readonly partitionsAfter: number;
@@ -41,7 +43,7 @@ export interface ChangeData {
 }
 
 export const planFields = `id epoch expiresAt keys keysMoving keysMovingIdeal bytesMoving minutes minutesMost lost notes replicas {
-  id zone partitionsBefore partitionsAfter keysBefore keysAfter bytesBefore bytesAfter }`;
+  id ${newField('region')} zone partitionsBefore partitionsAfter keysBefore keysAfter bytesBefore bytesAfter }`;
 export const changeFields =
   'plan epoch stage paused cancelled members joining leaving lost partitionsMoving done minutesLeft keysCopied waitsFor gateway toldAt notes';
 
@@ -56,8 +58,10 @@ export interface RangeData {
 }
 
 export function formatPlan(plan: PlanData): string {
+  const hasRegions = plan.replicas.some(({ region }) => region);
   const columns = [
     'REPLICA',
+    ...(hasRegions ? ['REGION'] : []),
     'ZONE',
     alignRight('PARTITIONS'),
     alignRight('KEYS'),
@@ -65,6 +69,7 @@ export function formatPlan(plan: PlanData): string {
   ];
   const rows = plan.replicas.map((replica) => [
     replica.id,
+    ...(hasRegions ? [replica.region ?? '-'] : []),
     replica.zone ?? '-',
     `${replica.partitionsBefore} → ${replica.partitionsAfter}`,
     `${formatCompact(replica.keysBefore)} → ${formatCompact(replica.keysAfter)}`,

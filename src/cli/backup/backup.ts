@@ -4,6 +4,7 @@ import type { Topology } from '../../placement/membership.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { usesRegionFeatures, withCopies } from '../../service/keyspaces/keyspace-regions.ts';
 import {
   toSettings,
   type Keyspace,
@@ -20,6 +21,7 @@ import { checkOutputFile } from '../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
 import { indexesOf, usesIndexes } from './backup-indexes.ts';
+import { usesRegions } from './backup-regions.ts';
 import { schemaRecords } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
 import { computeCoverage, scanCells, type Coverage } from './cell-scan.ts';
@@ -184,6 +186,11 @@ export async function* backupRecords(
   const withModels = new Set(keyspaces.flatMap(({ tenant, model }) => (model ? [tenant] : [])));
   records.push(...(await schemaRecords(assembled, withModels)));
   yield createHeader(startedAt, {
+    hasRegions:
+      records.some(usesRegions) ||
+      keyspaces.some((keyspace) =>
+        usesRegionFeatures(currentSettings(keyspace, assembled.cluster.topology)),
+      ),
     hasModels: withModels.size > 0,
     hasUserFeatures: records.some(usesUserFeatures) || keyspaces.some(hasRules),
     hasIndexes: records.some(usesIndexes) || keyspaces.flatMap(indexesOf).length > 0,
@@ -241,7 +248,9 @@ async function* keyspaceRecords(
  * grown would be restored as a few oversized ranges.
  */
 function currentSettings(keyspace: Keyspace, topology: Topology): KeyspaceSettings {
-  const settings = toSettings(keyspace);
+  const stored = toSettings(keyspace);
+  // While a move lowers the total, the stored factor is less than the sum of the regions.
+  const settings = stored.regions ? withCopies(stored, stored.regions) : stored;
   if (settings.partitioner !== 'RANGE') return settings;
   return { ...settings, splitKeys: rangesIn(topology, keyspace).flatMap(({ from }) => from || []) };
 }

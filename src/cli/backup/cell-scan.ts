@@ -17,7 +17,7 @@ export interface Coverage {
   /** Replicas of the keyspace that could not be read. */
   readonly unavailable: readonly string[];
   readonly partitions: number;
-  /** Partitions that may be missing writes that a majority acknowledged. */
+  /** Partitions that may be missing writes that a majority acknowledged, globally or in one region. */
   readonly incompletePartitions: number;
 }
 
@@ -68,7 +68,14 @@ export function computeCoverage(
     // A write is lost only if an entire majority is missing: with 2 copies, either one has it. A new copy that is still
     // being filled does not count toward that majority.
     const copies = primaries.length - keyspace.joiningReplicasOf(partition).length;
-    if (missing.length >= majority(copies) || unresolved.has(partition)) incompletePartitions += 1;
+    // A LOCAL_QUORUM write may be on a majority of one region only. During a move, the old replicas have every write.
+    const [old] = keyspace.regionLayouts?.(partition) ?? [];
+    const lacksMajority = old
+      ? old.some(
+          ({ replicas: ids }) => ids.filter((id) => !read.has(id)).length >= majority(ids.length),
+        )
+      : missing.length >= majority(copies);
+    if (lacksMajority || unresolved.has(partition)) incompletePartitions += 1;
   }
   return { unavailable: [...unavailable].sort(), partitions, incompletePartitions };
 }

@@ -7,7 +7,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import type { Coverage, KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 5;
+export const format = 6;
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
@@ -44,13 +44,21 @@ export type BackupRecord =
       readonly sha256?: string;
     };
 
+/** The contents that each format from 2 upward has added. */
+const formatContents = [
+  'hasUserFeatures',
+  'hasIndexes',
+  'hasUniqueIndexes',
+  'hasModels',
+  'hasRegions',
+] as const;
+
 /** A backup gets the lowest format that covers its contents, so that it can still be restored after a rollback. */
 export function createHeader(
   startedAt: string,
-  { hasUserFeatures = false, hasIndexes = false, hasUniqueIndexes = false, hasModels = false } = {},
+  contents: Partial<Record<(typeof formatContents)[number], boolean>> = {},
 ): BackupRecord {
-  const lowest =
-    [true, hasUserFeatures, hasIndexes, hasUniqueIndexes, hasModels].lastIndexOf(true) + 1;
+  const lowest = formatContents.findLastIndex((name) => contents[name]) + 2;
   return { backup: { format: lowest, begunAt: startedAt, checksum: 'sha256' } };
 }
 

@@ -2,6 +2,7 @@ import { fenceOlderGateways } from '../../service/keyspaces/older-gateways.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { isSelected, type Deployment, type Selection } from './backup.ts';
 import { usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
+import { usesRegions } from './backup-regions.ts';
 import { usesModels } from './backup-schemas.ts';
 import type { BackupRecord } from './records.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
@@ -45,6 +46,13 @@ export async function prepareCluster(
   await tenants.check([...names]);
   const { deps, cluster } = deployment.assembled;
   // The highest level goes first, so that a refusal leaves no gateway locked out.
+  if (selected.some(usesRegions))
+    await fenceOlderGateways(
+      deps,
+      cluster,
+      'restore regions, their levels or staleness bounds',
+      'regions',
+    );
   if (selected.some(usesModels))
     await fenceOlderGateways(deps, cluster, 'restore typed models', 'models');
   if (selected.some(usesUniqueIndexes))

@@ -3,6 +3,7 @@ import { visibleVersions, type Cell } from '../../causality/cell.ts';
 import { toEntry } from '../../service/entry.ts';
 import type { Keyspace, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
 import { printable, truncate } from '../output/printable.ts';
+import { regionsText } from './backup-regions.ts';
 import { keyCount, keyspaceLabel } from './verify.ts';
 
 /**
@@ -25,7 +26,7 @@ export interface JoinResult {
   readonly wrote: boolean;
 }
 
-const comparedSeparately = ['rules', 'model', 'modelIndexes'];
+const comparedSeparately = ['rules', 'model', 'modelIndexes', 'regions'];
 const maxExamples = 3;
 
 export class RestoreReport {
@@ -61,6 +62,9 @@ export class RestoreReport {
       const [now, then] = [actual, expected] as (string | number | boolean)[];
       return `${name} is ${String(now)} (backup: ${String(then)})`;
     });
+    const [regionsNow, regionsThen] = [regionsText(keyspace.regions), regionsText(backup.regions)];
+    if (regionsNow !== regionsThen)
+      differences.push(`regions are ${regionsNow} (backup: ${regionsThen})`);
     if (rulesText(keyspace) !== rulesText(backup))
       differences.push('the current access rules were kept');
     if (!isDeepStrictEqual(keyspace.model, backup.model))

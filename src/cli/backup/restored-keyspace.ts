@@ -1,4 +1,5 @@
 import type { Keyspace, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
+import { fitToCluster } from './backup-regions.ts';
 import type { Deployment } from './backup.ts';
 import type { BackupRecord } from './records.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
@@ -11,8 +12,8 @@ interface KeyspaceHeader {
 }
 
 /**
- * Returns the keyspace to restore into, creating it if necessary with at most as many copies as the cluster has
- * members. An existing keyspace must have the backup's conflict policy.
+ * Returns the keyspace to restore into, creating it if necessary with copies that fit the cluster (`fitToCluster`).
+ * An existing keyspace must have the backup's conflict policy.
  *
  * A new keyspace rejects clients until it is fully restored, unless `staysOpen` is set. A keyspace that is already open
  * stays open, because clients may have written to it already.
@@ -29,8 +30,7 @@ export async function ensureKeyspace(
       `Keyspace ${tenant}/${name} already exists with conflict policy ${existing.conflicts}, but the backup has ${settings.conflicts}. Use --replace to drop it first.`,
     );
   if (existing) return existing;
-  const replicationFactor = Math.min(settings.replicationFactor, cluster.topology.members.length);
-  const adjusted = { ...settings, replicationFactor };
+  const adjusted = fitToCluster(settings, cluster.topology);
   return directory.create(tenant, name, adjusted, { isRestored: !staysOpen });
 }
 

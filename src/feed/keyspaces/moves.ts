@@ -1,8 +1,9 @@
-import { totalCopies } from '../../placement/regions.ts';
+import { isDeepStrictEqual } from 'node:util';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { jointPlacement } from '../../placement/joint-placement.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { createPlacement, type Placement } from '../../placement/preference-list.ts';
+import { fitsOn } from '../../placement/regions.ts';
 import { listedKeys, type Selector } from '../selector.ts';
 
 /** The keys that one subscription follows. */
@@ -46,11 +47,11 @@ export class MoveStep {
     const [first, ...others] = this.#layouts ?? [];
     if (cached || !first) return cached;
     const id = `${keyspace.tenant}/${keyspace.storageName}`;
-    // The keyspace record may already have the new replication factor, so compare the topologies' values.
+    // The keyspace record may already have the new copies, so compare the topologies' values.
     const copies = first.copies?.[id];
-    if (others.some((layout) => layout.copies?.[id] !== copies)) return undefined;
-    const factor = totalCopies(copies ?? keyspace.replicationFactor);
-    if ([first, ...others].some(({ members }) => members.length < factor)) return undefined;
+    if (others.some((layout) => !isDeepStrictEqual(layout.copies?.[id], copies))) return undefined;
+    const counts = copies ?? keyspace.regions ?? keyspace.replicationFactor;
+    if ([first, ...others].some(({ members }) => !fitsOn(members, counts))) return undefined;
     const place = (layout: Topology): Placement => createPlacement(layout, { ...keyspace, id });
     const source = place(first);
     const joints = others.map((layout) => jointPlacement(source, place(layout)));

@@ -1,6 +1,6 @@
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { withRecoveryAdvice } from '../../topology/no-majority.ts';
-import type { TopologyRequest } from '../../topology/plan.ts';
+import type { TopologyRequest } from '../../topology/plan-request.ts';
 import type { KeyspaceName } from '../../topology/range-administration.ts';
 import type { RequestContext } from '../request-context.ts';
 import { orUndefined } from './arguments.ts';

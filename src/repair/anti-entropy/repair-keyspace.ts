@@ -1,5 +1,6 @@
 import type { Convergence } from '../../causality/convergence.ts';
 import type { PartitionerName } from '../../placement/partitioner.ts';
+import type { Placement } from '../../placement/placement.ts';
 import { majority } from '../../placement/quorum.ts';
 import {
   tokensOfArcs,
@@ -28,6 +29,7 @@ export interface RepairKeyspace {
   primariesOf(partition: number): readonly Replica[];
   /** Returns the primaries that the partition is moving to; empty if it is not moving. */
   joiningReplicasOf(partition: number): readonly Replica[];
+  readonly regionLayouts?: Placement['regionLayouts'];
   partitionOf(key: string): number;
   /** Runs a consensus round on the key with a ballot greater than `above`; see `AbandonedPromises`. */
   settle?(key: string, above: number): Promise<unknown>;

@@ -27,8 +27,13 @@ async function copyChunk(
   { partition, slice, rows }: Chunk,
   { clock, throttle, onCopied }: CopyOptions,
 ): Promise<void> {
-  const joining = keyspace.joiningReplicasOf(partition);
-  const source = keyspace.primariesOf(partition).find((replica) => !joining.includes(replica));
+  // A lost member is not among the primaries, and must not be filled.
+  const primaries = keyspace.primariesOf(partition);
+  const joining = keyspace
+    .joiningReplicasOf(partition)
+    .filter((replica) => primaries.includes(replica));
+  const sources = primaries.filter((replica) => !joining.includes(replica));
+  const source = sources.find(({ region }) => region === joining[0]?.region) ?? sources[0];
   if (!source) return;
   // Skip replicas that an earlier attempt already filled.
   const incomplete = joining.filter(

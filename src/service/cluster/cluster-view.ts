@@ -1,11 +1,13 @@
+import { defaultPlacement } from '../../placement/default-placement.ts';
 import { allMembers, type Topology } from '../../placement/membership.ts';
-import { createPlacement, partitionsByMember } from '../../placement/preference-list.ts';
+import { partitionsByMember } from '../../placement/preference-list.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { ClockSkews } from '../../runtime/cluster-clock.ts';
 import type { ClusterView, ReplicaView } from './cluster-status.ts';
 
 /**
- * Builds the operator's view of the cluster. Partition counts assume a hashed keyspace with `replicationFactor`.
+ * Builds the operator's view of the cluster. Partition counts assume a hashed keyspace with `replicationFactor`,
+ * in every region if there are any.
  * Latencies cover about 30 seconds before `atMs`.
  */
 export function buildClusterView(
@@ -17,10 +19,8 @@ export function buildClusterView(
     clockSkews,
   }: ViewSources & { replicationFactor: number; atMs: number },
 ): ClusterView {
-  const owned = partitionsByMember(
-    createPlacement(topology, { partitioner: 'CONSISTENT_HASH', replicationFactor }),
-  );
-  const members = new Set(allMembers(topology).map(({ id }) => id));
+  const owned = partitionsByMember(defaultPlacement(topology, replicationFactor));
+  const members = new Map(allMembers(topology).map((member) => [member.id, member]));
   const skews = clockSkews?.();
   return {
     epoch: topology.epoch,
@@ -28,7 +28,7 @@ export function buildClusterView(
     partitions: topology.partitions,
     replicas: replicas.map((replica) => ({
       id: replica.id,
-      region: replica.region,
+      region: (members.get(replica.id) ?? replica).region,
       zone: replica.zone,
       state: replica.state,
       incarnation: replica.incarnation ?? '',

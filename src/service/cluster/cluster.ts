@@ -9,11 +9,10 @@ import {
 } from '../../coordinator/region-quorum.ts';
 import { StoreError } from '../../errors.ts';
 import { allMembers, type Member, type Topology } from '../../placement/membership.ts';
-import { extraResponses } from '../../placement/joint-placement.ts';
 import type { Placement } from '../../placement/placement.ts';
-import { majority } from '../../placement/quorum.ts';
 import type { RepairKeyspace } from '../../repair/anti-entropy/repair-keyspace.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
+import { claimQuorumOf } from './claim-quorum.ts';
 import { buildClusterView, type ViewSources } from './cluster-view.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { LeaderTable } from './leader-table.ts';
@@ -46,7 +45,7 @@ export class Cluster {
     { region, zone, ...viewSources }: ViewSources & Pick<Member, 'region' | 'zone'> = {},
   ) {
     this.region = region;
-    this.leaderTable = new LeaderTable(zone);
+    this.leaderTable = new LeaderTable(zone, () => this.#topology);
     this.#topology = topology;
     this.#placements = placementsOf(topology);
     this.#viewSources = viewSources;
@@ -131,22 +130,9 @@ export class Cluster {
     return allMembers(this.#topology).flatMap(({ id }) => this.#replicas.get(id) ?? []);
   }
 
-  /**
-   * The replicas that record proposer numbers. During a move, `needed` covers a majority of both the old and the new
-   * members.
-   */
+  /** The replicas that record proposer numbers. */
   get claimQuorum(): ClaimQuorum {
-    const { epoch, members, move } = this.#topology;
-    if (this.#claimQuorum?.epoch === epoch) return this.#claimQuorum;
-    const replicas = this.members;
-    const smallestSize = Math.min(members.length, move?.members.length ?? Infinity);
-    const all = allMembers(this.#topology).length;
-    this.#claimQuorum = {
-      epoch,
-      replicas,
-      needed: majority(smallestSize) + extraResponses(all, smallestSize),
-    };
-    return this.#claimQuorum;
+    return (this.#claimQuorum ??= claimQuorumOf(this.#topology, this.members));
   }
 
   /** `effectiveReplicationFactor` explains `maxFactor`, here and in `placeRange`. */
@@ -185,7 +171,7 @@ export class Cluster {
       settingsVersion: keyspace.version,
       lead:
         keyspace.replication === 'LEADER'
-          ? this.leaderTable.leadFor(placement, partition, targets)
+          ? this.leaderTable.leadFor(placement, partition, targets, keyspace.leaderRegion)
           : undefined,
       relocate: async () => {
         if (epoch === this.#topology.epoch) await this.#refresh();
@@ -246,6 +232,7 @@ export class Cluster {
       partitions: placement.partitions,
       epoch: this.#topology.epoch,
       partitionOf: (key) => placement.partitionOf(key),
+      regionLayouts: placement.regionLayouts,
       primariesOf: (partition) =>
         this.#replicasOfPartition(placement, partition).preferred.targets.map(
           ({ replica }) => replica,
@@ -262,7 +249,7 @@ export class Cluster {
   }
 
   leadersOf(keyspace: Keyspace): readonly string[] {
-    return this.leaderTable.leadersOf(this.#placementOf(keyspace));
+    return this.leaderTable.leadersOf(this.#placementOf(keyspace), keyspace.leaderRegion);
   }
 
   /** Throws QUORUM_UNAVAILABLE until this gateway has loaded the topology. */

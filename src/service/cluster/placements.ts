@@ -1,5 +1,8 @@
+import { StoreError } from '../../errors.ts';
+import { createSurvivingPlacement } from '../../placement/lost-members.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { createPlacement, type Placement } from '../../placement/preference-list.ts';
+import { fitsOn } from '../../placement/regions.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 
 export interface Placements {
@@ -11,22 +14,39 @@ export interface Placements {
 
 export function placementsOf(topology: Topology): Placements {
   const holding = memoizePlacement(topology);
-  const isFilling = topology.move?.stage === 'FILL';
-  return {
-    holding,
-    serving: isFilling ? memoizePlacement({ ...topology, move: undefined }) : holding,
-  };
+  const { move } = topology;
+  if (move?.stage === 'FILL')
+    return { holding, serving: memoizePlacement({ ...topology, move: undefined }) };
+  const serving = move?.lost ? memoizePlacement(topology, createSurvivingPlacement) : holding;
+  return { holding, serving };
 }
 
 /** `Keyspace` objects are immutable, so a placement can be memoized by object identity. */
-function memoizePlacement(topology: Topology): (keyspace: Keyspace) => Placement {
+function memoizePlacement(
+  topology: Topology,
+  create = createPlacement,
+): (keyspace: Keyspace) => Placement {
   const placements = new WeakMap<Keyspace, Placement>();
   return (keyspace) => {
     const cached = placements.get(keyspace);
     if (cached) return cached;
     const id = `${keyspace.tenant}/${keyspace.storageName}`;
-    const placement = createPlacement(topology, { ...keyspace, id });
+    checkRegionsKnown(topology, keyspace, id);
+    const placement = create(topology, { ...keyspace, id });
     placements.set(keyspace, placement);
     return placement;
   };
+}
+
+/** A keyspace record can reach a gateway before the topology that added its regions does. */
+function checkRegionsKnown(topology: Topology, { name, regions }: Keyspace, id: string): void {
+  if (!regions) return;
+  const { move } = topology;
+  const layouts = move?.stage === 'NEW' ? [move] : [topology, move ?? topology];
+  if (layouts.every(({ members, copies }) => fitsOn(members, copies?.[id] ?? regions))) return;
+  throw new StoreError(
+    'QUORUM_UNAVAILABLE',
+    `The topology that this gateway knows (epoch ${topology.epoch}) has too few replicas for the regions of keyspace "${name}". Retry in a moment.`,
+    { keyspace: name },
+  );
 }

@@ -7,6 +7,7 @@ import { jobLease, type Lease } from '../../replica/lease.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Log } from '../../runtime/log.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
+import { copiesOf } from '../copy-changes.ts';
 import { keyspaceId, rangesIn } from '../range-edits.ts';
 import { isUnavailable, type RangeAdministration } from '../range-administration.ts';
 import { rangeViews } from '../range-view.ts';
@@ -98,12 +99,17 @@ export class RangeBalancer {
     this.#peaks.evictBefore(this.#deps.clock.monotonicMs() - peakTtlMs);
     const replicaLoads = this.#replicaLoads([...stats.values()].flat());
     const splitBytes = settings.splitMegabytes * 1_048_576;
-    const replicaSetsOf = (copies: number) =>
-      ringPositions(cluster.topology.members, copies).map(({ primaries }) => primaries);
     const splitPerSecond = settings.splitRequestsPerSecond;
-    const limits = { splitBytes, splitPerSecond, replicaLoads, replicaSetsOf };
+    const limitsOf = (keyspace: Keyspace) => {
+      const { topology } = cluster;
+      const replicaSetsOf = () =>
+        ringPositions(topology.members, copiesOf(topology, keyspace)).map(
+          ({ primaries }) => primaries,
+        );
+      return { splitBytes, splitPerSecond, replicaLoads, replicaSetsOf };
+    };
     for (const [keyspace, ranges] of stats)
-      for (const action of planRangeActions(ranges, limits)) {
+      for (const action of planRangeActions(ranges, limitsOf(keyspace))) {
         if (!(await this.#apply(keyspace, action))) return;
       }
   }
