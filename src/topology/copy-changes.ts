@@ -17,9 +17,11 @@ import type { TopologyManager } from './topology-manager.ts';
  * The copies that a keyspace should have. An empty `regions` returns to a plain replication factor. `leaderRegion` and
  * `replication` are only validated, because the same request may change them.
  */
-export type CopiesRequest = Partial<
-  Pick<KeyspaceSettings, 'regions' | 'replicationFactor' | 'leaderRegion' | 'replication'>
->;
+export interface CopiesRequest extends Partial<
+  Pick<KeyspaceSettings, 'regions' | 'leaderRegion' | 'replication'>
+> {
+  readonly replicationFactor?: number | undefined;
+}
 
 interface CopyChangeDeps {
   readonly directory: Pick<Directory, 'setCopies' | 'setReplicationFactor'>;

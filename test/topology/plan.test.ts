@@ -107,10 +107,12 @@ describe('membersAfter', () => {
   });
 
   test('takes zones from the configuration', () => {
-    expect(membersAfter(members('a'), asked({ add: ['d'] }), () => 'z')).toContainEqual({
-      id: 'd',
-      zone: 'z',
-    });
+    expect(membersAfter(members('a'), asked({ add: ['d'] }), () => ({ zone: 'z' }))).toContainEqual(
+      {
+        id: 'd',
+        zone: 'z',
+      },
+    );
   });
 });
 

@@ -69,7 +69,10 @@ export function withCopies(settings: KeyspaceSettings, copies: CopyCounts): Keys
 /** Throws BAD_USER_INPUT unless the cluster can hold these copies and they add up to `replicationFactor`. */
 export function checkRegions(
   name: string,
-  { regions = [], replicationFactor }: Pick<Settings, 'regions' | 'replicationFactor'>,
+  {
+    regions = [],
+    replicationFactor,
+  }: Pick<Settings, 'regions'> & { readonly replicationFactor?: number | undefined },
   topology: Topology,
 ): void {
   if (regions.length === 0) return;
