@@ -1,5 +1,6 @@
 import { AuditLog } from '../audit/audit-log.ts';
 import { auditedAuthenticator } from '../audit/audited-authenticator.ts';
+import type { Mirrorable } from './mirrors.ts';
 import { openSchemas } from './schemas.ts';
 import type { AssembledStore } from './store.ts';
 import type { Config } from '../config/config.ts';
@@ -15,6 +16,8 @@ export interface Tenancy {
   readonly tenants: TenantAdministration;
   readonly authenticator: Authenticator;
   readonly audit: AuditLog;
+  /** The records that authentication reads. */
+  readonly records: readonly Mirrorable[];
   close(): Promise<void>;
 }
 
@@ -72,6 +75,7 @@ export function openTenancy(options: {
     tenants,
     authenticator: auditedAuthenticator(authenticator, audit),
     audit,
+    records: Object.values(records),
     async close() {
       sweeping.stop();
       await recording.stop();

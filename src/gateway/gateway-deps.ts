@@ -1,3 +1,4 @@
+import type { ReadinessDetails } from './health.ts';
 import type { DocumentPolicy } from '../graphql/documents/document-admission.ts';
 import type { EngineLimits } from '../graphql/engine.ts';
 import type { LoadedExtensions } from '../graphql/extensions/extensions.ts';
@@ -18,6 +19,7 @@ export interface GatewayDeps extends Services {
   readonly metricsToken?: string | undefined;
   readonly hasMetricsPort?: boolean | undefined;
   readonly ready: () => boolean | Promise<boolean>;
+  readonly readinessDetails?: (() => ReadinessDetails) | undefined;
   /**
    * How long a draining gateway keeps accepting connections while it reports not ready, so that load balancers can
    * react. Default: 0.

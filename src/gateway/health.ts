@@ -2,9 +2,17 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Log } from '../runtime/log.ts';
 import { serveMetrics, type MetricsEndpointOptions } from './metrics-endpoint.ts';
 
+/** The fields of `/readyz` besides `ready`. The path may be public, so they name no host. */
+export interface ReadinessDetails {
+  readonly reason?: string;
+  /** The regions in which no majority of the replicas is reachable. */
+  readonly unreachableRegions?: readonly string[];
+}
+
 interface Deps extends MetricsEndpointOptions {
   /** Whether a majority of the replicas is reachable. */
   readonly ready: () => boolean | Promise<boolean>;
+  readonly readinessDetails?: (() => ReadinessDetails) | undefined;
   readonly isDraining: () => boolean;
   readonly hasMetricsPort?: boolean | undefined;
   readonly log: Log;
@@ -39,7 +47,7 @@ export function createHealthHandler(deps: Deps) {
         return true;
       case '/readyz': {
         const isOk = await isReady();
-        sendJson(response, isOk ? 200 : 503, { ready: isOk });
+        sendJson(response, isOk ? 200 : 503, { ready: isOk, ...deps.readinessDetails?.() });
         return true;
       }
       case '/metrics':

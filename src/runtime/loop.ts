@@ -10,6 +10,8 @@ export interface LoopOptions {
   readonly log: Log;
   readonly name: string;
   readonly everyMs: number;
+  /** Keeps the interval while the gateway is idle. */
+  readonly isSteady?: true;
 }
 
 /** Minimum time between log lines for the same error. */
@@ -20,7 +22,7 @@ const logIntervalMs = 60_000;
  * gateway runs it less often; see `IdleScheduler`.
  */
 export function repeat(
-  { clock, log, name, everyMs }: LoopOptions,
+  { clock, log, name, everyMs, isSteady }: LoopOptions,
   task: () => Promise<void>,
 ): Loop {
   let stopped = false;
@@ -35,7 +37,8 @@ export function repeat(
   const schedule = (): void => {
     if (stopped) return;
     const next = (): void => void run();
-    cancel = clock.afterBackground?.(everyMs, next) ?? clock.after(everyMs, next);
+    const background = isSteady ? undefined : clock.afterBackground?.(everyMs, next);
+    cancel = background ?? clock.after(everyMs, next);
   };
   const run = async (): Promise<void> => {
     try {

@@ -89,7 +89,7 @@ export type IssuerRecord = z.output<typeof issuerSchema>;
 
 /**
  * With this policy, changes reach every gateway within 2 s, or 3 s if replicas are slow. A gateway that cannot reach a
- * majority uses its cached records for 5 minutes.
+ * majority uses its cached records for 5 minutes, or for `maxCutOffMinutes` if the cluster has several regions.
  */
 const cachePolicy: CachePolicy = {
   freshMs: 1_000,
@@ -118,6 +118,7 @@ export const apiKeyRecords: RecordKind<ApiKeyRecord> = {
 export const issuerRecords: RecordKind<IssuerRecord> = {
   name: 'issuers',
   decode: decoder(issuerSchema),
+  unlisted: { reservations: [] },
   isVisible: () => true,
   cache: cachePolicy,
 };

@@ -83,7 +83,7 @@ const topologyQuery = `
   where tenant = '$system' and keyspace = 'topology' and key = 'current' and version ->> 'value' <> ''`;
 
 const anyKeyQuery = `
-  select 1 from cells where digest <> 0 and (tenant, keyspace) <> ('$system', 'topology') limit 1`;
+  select 1 from cells where digest <> 0 and (tenant, keyspace) not in (('$system', 'topology'), ('$system', 'snapshots')) limit 1`;
 
 const serverTimeQuery =
   'select extract(epoch from clock_timestamp())::float8 * 1000 as ms from replica';

@@ -4,6 +4,8 @@ import { StoreError } from '../../errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { SystemRecords } from '../system/system-records.ts';
+import type { RecordMirror } from '../system/record-mirror.ts';
+import { PreloadedSchemas } from './preloaded-schemas.ts';
 import { PushLease } from './push-lease.ts';
 import {
   bodyKey,
@@ -44,6 +46,10 @@ export class SchemaDirectory implements SchemaLookup {
   readonly #heads: SystemRecords<SchemaHead>;
   readonly #bodies: SystemRecords<SchemaBody>;
   readonly #cache: LRUCache<string, PushedSchema>;
+  readonly preloaded = new PreloadedSchemas({
+    heads: () => this.#heads.mirror,
+    find: (tenant) => this.find(tenant),
+  });
 
   constructor(
     deps: Deps,
@@ -58,6 +64,10 @@ export class SchemaDirectory implements SchemaLookup {
       maxSize: cacheSize,
       sizeCalculation: (schema) => JSON.stringify(schema).length,
     });
+  }
+
+  openMirror(maxCutOffMs: number): RecordMirror<SchemaHead> {
+    return this.#heads.openMirror(maxCutOffMs);
   }
 
   getFresh(tenant: string): PushedSchema | null | undefined {
@@ -128,6 +138,8 @@ export class SchemaDirectory implements SchemaLookup {
     if (!head) return null;
     const cached = this.#cached(tenant, head);
     if (cached !== undefined) return cached;
+    const preloaded = this.preloaded.get(tenant, head.version);
+    if (preloaded) return this.#remember(tenant, unpackSchema(preloaded));
     const body = await this.#bodies.reload(bodyKey(tenant, head.version));
     if (body?.version !== head.version) return undefined;
     const schema = unpackSchema(body);

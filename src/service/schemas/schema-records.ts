@@ -58,6 +58,7 @@ export const headRecords: RecordKind<SchemaHead> = {
   decode: (cell) => decodeHead(cell) ?? emptyHead,
   isVisible: () => true,
   cache: headPolicy,
+  unlisted: emptyHead,
 };
 
 export const bodyRecords: RecordKind<SchemaBody> = {

@@ -18,6 +18,17 @@ export interface CachePolicy {
   readonly maxEntries: number;
 }
 
+/** What a `RecordMirror` knows about all records of a cache. */
+export interface MirrorState {
+  /** Every cached record counts as read at this time, unless it was read later. */
+  readonly confirmedMs: number;
+  /** While true, callers do not wait for a reload. */
+  readonly isCutOff: boolean;
+  /** Replaces a finite `maxAgeMs`. */
+  readonly maxCutOffMs: number;
+  has(key: string): boolean;
+}
+
 interface CacheEntry<R> {
   readonly record: R;
   readonly readMs: number;
@@ -47,6 +58,9 @@ export class RecordCache<R extends object> {
   readonly #entries: LRUCache<string, CacheEntry<R>>;
   readonly #absentUntilMs: LRUCache<string, number>;
   readonly #loading = new Map<string, PendingLoad<R>>();
+  #mirror: MirrorState | undefined;
+  /** The start of the last complete listing. Results of earlier reads are outdated. */
+  #filledMs = -Infinity;
 
   /** Once a transient record is no longer fresh, callers wait for the new read, up to their deadline. */
   constructor(
@@ -63,6 +77,34 @@ export class RecordCache<R extends object> {
     this.#absentUntilMs = new LRUCache<string, number>(limit);
   }
 
+  follow(mirror: MirrorState): void {
+    this.#mirror = mirror;
+  }
+
+  /** Caches the records of a listing that started at `readMs`. A complete listing also removes those that it lacks. */
+  fill(
+    listing: { rows: Iterable<readonly [string, R]>; readMs: number; isComplete: boolean },
+    isListed: (key: string) => boolean,
+  ): void {
+    const times = { readMs: listing.readMs, validAtMs: listing.readMs };
+    if (listing.isComplete) {
+      for (const key of [...this.#entries.keys()])
+        if (!isListed(key)) this.#store(key, undefined, times);
+      this.#filledMs = listing.readMs;
+    }
+    for (const [key, record] of listing.rows) this.#store(key, record, times);
+  }
+
+  /** Reports whether a mirror shows that the record does not exist, as recently as a cached record would have to. */
+  isUnlisted(key: string): boolean {
+    const mirror = this.#mirror;
+    if (!mirror || mirror.has(key) || this.#entries.has(key)) return false;
+    const ageMs = this.#clock.monotonicMs() - mirror.confirmedMs;
+    const { freshMs, staleWhileRevalidateMs } = this.#policy;
+    if (!mirror.isCutOff) return ageMs <= freshMs + staleWhileRevalidateMs;
+    return ageMs < this.#maxAgeMs(this.#policy);
+  }
+
   has(key: string): boolean {
     return this.#entries.has(key);
   }
@@ -75,8 +117,7 @@ export class RecordCache<R extends object> {
   getFresh(key: string, { freshMs } = this.#policy): R | undefined {
     const entry = this.#entries.peek(key);
     if (!entry) return undefined;
-    const ageMs = this.#clock.monotonicMs() - entry.readMs;
-    return ageMs <= freshMs ? entry.record : undefined;
+    return this.#ageMs(entry) <= freshMs ? entry.record : undefined;
   }
 
   isKnown(key: string): boolean {
@@ -99,14 +140,14 @@ export class RecordCache<R extends object> {
     if (!entry)
       return this.#isAbsent(key) ? Promise.resolve(undefined) : this.#load(key, load).result;
     const nowMs = this.#clock.monotonicMs();
-    const staleMs = nowMs - entry.readMs - policy.freshMs;
-    const isUsable = nowMs - entry.readMs <= policy.maxAgeMs;
+    const staleMs = this.#ageMs(entry) - policy.freshMs;
+    const isUsable = this.#ageMs(entry) <= this.#maxAgeMs(policy);
     if (nowMs <= entry.retryAtMs && isUsable) return Promise.resolve(entry.record);
     const { readMs, result } = this.#load(key, load);
     const loading = result.catch((error: unknown) => this.#useStale(entry, error, policy));
     if (!isUsable) return loading;
     const isTransient = this.#isTransient(entry.record);
-    if (entry.lastLoadFailed || (staleMs <= policy.staleWhileRevalidateMs && !isTransient)) {
+    if (this.#isUnreachable(entry) || (staleMs <= policy.staleWhileRevalidateMs && !isTransient)) {
       // No caller waits for this reload, so its error is ignored.
       loading.catch(() => undefined);
       return Promise.resolve(entry.record);
@@ -140,6 +181,7 @@ export class RecordCache<R extends object> {
   ): R | undefined {
     const before = this.#entries.peek(key);
     if (before && before.validAtMs > validAtMs) return before.record;
+    if (validAtMs < this.#filledMs) return before?.record;
     this.#absentUntilMs.delete(key);
     if (record === undefined) {
       this.#entries.delete(key);
@@ -176,8 +218,20 @@ export class RecordCache<R extends object> {
     const nowMs = this.#clock.monotonicMs();
     entry.retryAtMs = nowMs + policy.freshMs;
     entry.lastLoadFailed = true;
-    if (nowMs - entry.readMs > policy.maxAgeMs) throw error;
+    if (this.#ageMs(entry) > this.#maxAgeMs(policy)) throw error;
     return entry.record;
+  }
+
+  #ageMs({ readMs }: CacheEntry<R>): number {
+    return this.#clock.monotonicMs() - Math.max(readMs, this.#mirror?.confirmedMs ?? readMs);
+  }
+
+  #maxAgeMs({ maxAgeMs }: CachePolicy): number {
+    return maxAgeMs === Infinity ? maxAgeMs : (this.#mirror?.maxCutOffMs ?? maxAgeMs);
+  }
+
+  #isUnreachable({ lastLoadFailed }: CacheEntry<R>): boolean {
+    return lastLoadFailed || this.#mirror?.isCutOff === true;
   }
 
   #isAbsent(key: string): boolean {

@@ -11,6 +11,8 @@ import { withTimeout } from '../../runtime/deadline.ts';
 import { checkKey } from '../request/validation.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { fingerprintKeyspace } from './keyspace-fingerprint.ts';
+import { RecordMirror } from './record-mirror.ts';
 import { RecordCache, type CachePolicy } from './record-cache.ts';
 import { systemPlan, registerSystemKeyspace } from './system-keyspace.ts';
 
@@ -25,6 +27,8 @@ export interface RecordKind<R extends object> {
   /** Whether the record is about to change, so that a stale copy of it should not be used. Default: false. */
   readonly isTransient?: (record: R) => boolean;
   readonly cache: CachePolicy;
+  /** Stands for a record that a mirror has not listed. Without it, such a record is looked up on the replicas. */
+  readonly unlisted?: R;
   /** How long after its last change a record expires. Default: never. */
   readonly ttlMs?: number;
 }
@@ -79,6 +83,7 @@ export class SystemRecords<R extends object> implements Records<R> {
   readonly #kind: RecordKind<R>;
   readonly #keyspace: Keyspace;
   readonly #cache: RecordCache<R>;
+  #mirror: RecordMirror<R> | undefined;
 
   constructor(deps: Deps, cluster: Cluster, kind: RecordKind<R>) {
     this.#deps = deps;
@@ -88,7 +93,30 @@ export class SystemRecords<R extends object> implements Records<R> {
     this.#keyspace = registerSystemKeyspace(cluster, kind.name);
   }
 
+  /** Undefined until `openMirror` is called. */
+  get mirror(): RecordMirror<R> | undefined {
+    return this.#mirror;
+  }
+
+  /** Returns the mirror that loads these records ahead of use. The caller must poll it. */
+  openMirror(maxCutOffMs: number): RecordMirror<R> {
+    const { clock, log } = this.#deps;
+    return (this.#mirror ??= new RecordMirror<R>({
+      ...{ clock, log, name: this.#kind.name, cache: this.#cache, maxCutOffMs },
+      source: {
+        list: async (limit) => {
+          const rows = await this.#list('', { limit, accepts: this.#kind.isVisible });
+          return rows.map(({ key, record }) => [key, record] as const);
+        },
+        fingerprint: (onQuorum) =>
+          fingerprintKeyspace({ clock, cluster: this.#cluster }, this.#keyspace, onQuorum),
+      },
+    }));
+  }
+
   find(key: string, deadlineMs?: number): Promise<R | undefined> {
+    const unlisted = this.#unlisted(key);
+    if (unlisted) return Promise.resolve(unlisted);
     const found = this.#cache.find(key, () => this.#load(key), deadlineMs);
     // The cache already limits the wait for a record that it holds.
     if (deadlineMs === undefined || this.#cache.has(key)) return found;
@@ -96,11 +124,11 @@ export class SystemRecords<R extends object> implements Records<R> {
   }
 
   isKnown(key: string): boolean {
-    return this.#cache.isKnown(key);
+    return this.#cache.isKnown(key) || this.#unlisted(key) !== undefined;
   }
 
   getFresh(key: string, policy?: CachePolicy): R | undefined {
-    return this.#cache.getFresh(key, policy);
+    return this.#cache.getFresh(key, policy) ?? this.#unlisted(key);
   }
 
   /** Like `find`, under a stricter policy than the kind's. */
@@ -145,10 +173,19 @@ export class SystemRecords<R extends object> implements Records<R> {
     return record;
   }
 
-  async list(
+  list(
     prefix: string,
     planOverrides: PlanOverrides = {},
   ): Promise<readonly { key: string; record: R }[]> {
+    return this.#list(prefix, { planOverrides });
+  }
+
+  /** Stops after the page that exceeds `limit`. */
+  async #list(
+    prefix: string,
+    options: { planOverrides?: PlanOverrides; limit?: number; accepts?: (record: R) => boolean },
+  ): Promise<readonly { key: string; record: R }[]> {
+    const { planOverrides, limit = Infinity, accepts = () => true } = options;
     const found: { key: string; record: R }[] = [];
     let bounds = prefixBounds(prefix);
     for (;;) {
@@ -158,10 +195,10 @@ export class SystemRecords<R extends object> implements Records<R> {
       const page = await range(this.#deps, placed, request);
       for (const { key, cell } of page.rows) {
         const record = this.#kind.decode(cell);
-        if (record) found.push({ key, record });
+        if (record && accepts(record)) found.push({ key, record });
       }
       const last = page.rows.at(-1);
-      if (!page.more || !last) return found;
+      if (!page.more || !last || found.length > limit) return found;
       bounds = { ...bounds, from: keyAfter(last.key) };
     }
   }
@@ -211,6 +248,11 @@ export class SystemRecords<R extends object> implements Records<R> {
     const plan = { ...systemPlan(this.#deps.clock, placed), ...planOverrides };
     const { cell } = await read(this.#deps, placed, plan);
     return this.#kind.decode(cell);
+  }
+
+  #unlisted(key: string): R | undefined {
+    const { unlisted } = this.#kind;
+    return unlisted && this.#cache.isUnlisted(key) ? unlisted : undefined;
   }
 
   #ifVisible(record: R | undefined): R | undefined {
