@@ -55,6 +55,7 @@ timeouts:
 pool: # maximum connections from one gateway to each replica
   readConnections: 4
   writeConnections: 4
+  remoteConnections: 8 # replaces both limits for a replica in another region
 
 shutdown: # on SIGTERM, SIGINT or SIGHUP
   notReadyMs: 0 # how long /readyz returns 503 before the gateway stops accepting connections
@@ -74,6 +75,9 @@ repair:
 
 # Change log retention. A subscriber that resumes from an older cursor receives a FeedGap.
 changeLogHours: 24
+
+# How long a gateway that is cut off from the other regions trusts the credentials and access rules it knows.
+maxCutOffMinutes: 4320
 
 # Audit log retention.
 auditDays: 30

@@ -12,7 +12,7 @@ import type { Metrics } from '../runtime/metrics.ts';
 import type { TenantWeights } from './quotas.ts';
 
 export interface ConnectionsOptions {
-  readonly config: Pick<Config, 'timeouts' | 'pool'>;
+  readonly config: Pick<Config, 'timeouts' | 'pool' | 'region'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -50,14 +50,23 @@ export class Connections {
   open({ id, region, zone, url }: ReplicaConfig): Replica {
     const { config, clock, log, metrics, weights } = this.#options;
     const { connectMs, requestMs } = config.timeouts;
+    const isRemote = config.region !== undefined && (region ?? config.region) !== config.region;
+    const { remoteConnections } = config.pool;
     this.#clients.set(id, {
       source: postgresChangeSource({ id, url, clock, connectMs, queryTimeoutMs: requestMs }),
-      gossipTable: postgresGossipTable({ id, url, clock, metrics, connectMs }),
+      gossipTable: Object.assign(postgresGossipTable({ id, url, clock, metrics, connectMs }), {
+        region,
+      }),
     });
     this.#sortGossipTables();
     return new PostgresReplica({
       ...{ id, region, zone, url, clock, log, metrics, connectMs },
       ...config.pool,
+      ...(isRemote && {
+        isRemote,
+        readConnections: remoteConnections,
+        writeConnections: remoteConnections,
+      }),
       weightOf: (tenant) => weights.of(tenant),
       migrate: async () => {
         await migrate(url, { replica: id, log, timeoutMs: migrationTimeoutMs });

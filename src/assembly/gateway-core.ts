@@ -7,6 +7,8 @@ import { assembleAccess } from './access.ts';
 import { assembleSchemas } from './schemas.ts';
 import { bootstrap, type Bootstrap } from './bootstrap.ts';
 import { Connections } from './connections.ts';
+import { Mirrors } from './mirrors.ts';
+import { readinessDetails, whyNotReady } from './readiness.ts';
 import { ReplicaFollower, type ReadReplicas } from './follow-replicas.ts';
 import { inFlightLimitsFor } from '../replica/guard/traffic.ts';
 import { byteLimitsFor } from '../quotas/gateway-budget.ts';
@@ -83,10 +85,12 @@ export async function openCore(
   const scheduler = new IdleScheduler(systemClock, options.idle);
   const { clock } = scheduler;
   const components = openComponents({ ...options, metrics, tracing }, scheduler);
-  const { assembled, services, follower } = components;
+  const { assembled, services, follower, mirrors } = components;
   let bootstrapping: Bootstrap | undefined;
   // Callers that wait for readiness expect the configured keyspaces to exist.
-  const ready = (): boolean => bootstrapping?.isComplete() === true && hasMajority(assembled);
+  const isBootstrapped = (): boolean => bootstrapping?.isComplete() === true;
+  const readiness = { cluster: assembled.cluster, mirrors, isBootstrapped };
+  const ready = (): boolean => whyNotReady(readiness) === undefined;
   const { cors, fastLane, httpShortcut } = config;
   const limits = { ...config.limits, ...byteLimitsFor(heapLimitBytes(), config.limits) };
   return {
@@ -94,12 +98,14 @@ export async function openCore(
       ...services,
       ...{ log, metrics, tracing, clock, random, mode, ready, documents, extensions },
       ...{ limits, corsOrigins: cors.origins, fastLane, httpShortcut },
+      readinessDetails: () => readinessDetails(readiness),
     },
     async start() {
       await follower.start();
       await connectReplicas(assembled);
       // If the topology cannot be read yet, it is retried in the background and requests fail until then.
       await assembled.topology?.manager.initialize().catch(() => undefined);
+      await mirrors.start();
       bootstrapping = await bootstrap(assembled, services.tenants, config);
     },
     unavailableReplicas: () => unavailableReplicas(assembled),
@@ -143,9 +149,10 @@ function openComponents(
   const followerDeps = { clock, log, read, connections, assembled, onChanged };
   const follower = new ReplicaFollower(followerDeps, config.replicas);
   const topology = requireAdministration(assembled);
+  const maxCutOffMs = config.maxCutOffMinutes * 60_000;
+  const mirrors = new Mirrors(assembled, { credentials: tenancy.records, maxCutOffMs });
   return {
-    assembled,
-    follower,
+    ...{ assembled, follower, mirrors },
     services: {
       ...{
         tenants,
@@ -160,6 +167,7 @@ function openComponents(
     async close() {
       outages.stop();
       follower.stop();
+      mirrors.stop();
       quotas.close();
       await tenancy.close();
       await changes.close();
@@ -247,15 +255,6 @@ async function connectReplicas({ cluster }: AssembledStore): Promise<void> {
 
 function unavailableReplicas({ cluster }: AssembledStore): UnavailableReplica[] {
   return cluster.replicas.filter(isUnavailable).map(({ id, reason }) => ({ replica: id, reason }));
-}
-
-function hasMajority({ cluster }: AssembledStore): boolean {
-  const { members, topology } = cluster;
-  if (topology.epoch === 0) return false;
-  const available = members.filter(
-    ({ votes, acceptsWrites, incarnation }) => votes && acceptsWrites && incarnation !== undefined,
-  );
-  return available.length > members.length / 2;
 }
 
 function hasBackgroundWork({ cluster, handoff }: AssembledStore): boolean {

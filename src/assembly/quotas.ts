@@ -1,6 +1,7 @@
 import type { AssembledStore } from './store.ts';
 import type { Config } from '../config/config.ts';
 import { delegate } from '../service/delegate.ts';
+import { mirroredKeyspaces } from '../service/keyspaces/mirrored-keyspaces.ts';
 import { withSignedWriteIds } from '../service/signing/signed-write-ids.ts';
 import type { Store } from '../service/store.ts';
 import { Gossip } from '../gossip/gossip.ts';
@@ -64,7 +65,12 @@ export function openQuotas(deps: {
   const exchange = new DemandExchange({ clock, log, admission, gossip });
   const store = withSignedWriteIds(assembled.store, assembled.signer);
   const sizes = new StorageUsage({
-    ...{ clock, log, store },
+    ...{ clock, log, region: assembled.cluster.region },
+    store: {
+      keyspaces: async (caller) =>
+        mirroredKeyspaces(assembled.directory, caller.tenant) ?? store.keyspaces(caller),
+    },
+    isCutOff: () => assembled.directory.mirror?.isCutOff === true,
     get gossipTables() {
       return gossipTables();
     },

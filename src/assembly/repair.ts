@@ -3,6 +3,7 @@ import type { Consensus } from '../coordinator/agreement.ts';
 import { finishRound } from '../coordinator/finish-round.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
+import { mirroredKeyspaces } from '../service/keyspaces/mirrored-keyspaces.ts';
 import type { PlanOverrides } from '../service/system/system-records.ts';
 import { RecordGuard } from '../service/transactions/sweeper/record-guard.ts';
 import { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
@@ -68,6 +69,13 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
   };
   const keyspaces = async (overrides?: PlanOverrides): Promise<readonly RepairKeyspace[]> =>
     (await directory.all(overrides)).map(toRepairKeyspace);
+  // A region that is cut off keeps repairing its own replicas. Moves and readmission must not use this list.
+  const keyspacesOrMirrored = (): Promise<readonly RepairKeyspace[]> =>
+    keyspaces().catch((error: unknown) => {
+      const mirrored = mirroredKeyspaces(directory);
+      if (!mirrored) throw error;
+      return [...cluster.systemKeyspaces, ...mirrored].map(toRepairKeyspace);
+    });
   const retirer = new Retirer({
     ...{ clock, random, log, metrics, repair: deps.repair },
     get replicas() {
@@ -97,7 +105,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     log,
     antiEntropy,
     reaper,
-    keyspaces,
+    keyspaces: keyspacesOrMirrored,
     owner,
     everyMs,
   });

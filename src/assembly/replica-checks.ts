@@ -25,6 +25,6 @@ export function startProbing(cluster: Cluster, { clock, log }: CheckDeps): Loop 
 /** Periodically marks replicas that are slower than the rest, so that they are queried last. */
 export function startLatencyChecks(cluster: Cluster, { clock, log }: CheckDeps): Loop {
   return repeat({ clock, log, name: 'pace', everyMs: latencyCheckIntervalMs }, async () =>
-    evaluateLatencies(cluster.replicas, clock.monotonicMs()),
+    evaluateLatencies(cluster.replicas, clock.monotonicMs(), cluster.region),
   );
 }

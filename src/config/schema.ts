@@ -127,6 +127,9 @@ export const configSchema = z
       .strictObject({
         readConnections: count(1_000).default(4).describe('Maximum connections for reads.'),
         writeConnections: count(1_000).default(4).describe('Maximum connections for writes.'),
+        remoteConnections: count(1_000)
+          .default(8)
+          .describe('Replaces both limits for a replica in another region.'),
       })
       .readonly()
       .prefault({})
@@ -157,6 +160,11 @@ export const configSchema = z
       .max(8_760)
       .default(24)
       .describe('Change log retention. A subscriber with an older cursor receives a `FeedGap`.'),
+    maxCutOffMinutes: count(525_600)
+      .default(4_320)
+      .describe(
+        'How long a gateway that is cut off from the other regions trusts the credentials and access rules it knows. It misses revocations meanwhile.',
+      ),
     auditDays: z.number().positive().max(3_650).default(30).describe('Audit log retention.'),
     logLevel: z
       .enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'])

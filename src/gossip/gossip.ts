@@ -49,6 +49,7 @@ export const deadAfterMs = 7_000;
 
 /** Enough for one table to respond, while keeping traffic low in a large cluster. */
 const maxTables = 5;
+const minTablesPerRegion = 2;
 const callTimeoutMs = 900;
 const heartbeatKey = '';
 const stoppedMarker = 'stopped';
@@ -74,7 +75,7 @@ export class Gossip {
     topic: Topic<T>,
     { publish = [], read = [] }: Exchange<T>,
   ): Promise<PeerView<T> | undefined> {
-    const tables = this.#deps.tables().slice(0, topic.usesAllTables ? undefined : maxTables);
+    const tables = topic.usesAllTables ? this.#deps.tables() : selectTables(this.#deps.tables());
     const rows = publish.map(([key, value]) => ({ key, payload: topic.encode(value) }));
     const received = await this.#send(tables, { rows, keys: read, maxAgeMs: topic.maxAgeMs });
     if (!received) return undefined;
@@ -138,6 +139,14 @@ export function jsonTopic<T extends { readonly atMs: number }>(
     },
     versionOf: ({ atMs }) => atMs,
   };
+}
+
+/** Selects some tables in every region too, so that the gateways of a region that is cut off still see each other. */
+function selectTables(tables: readonly GossipTable[]): readonly GossipTable[] {
+  const regional = [...Map.groupBy(tables, ({ region }) => region).values()].flatMap((group) =>
+    group.slice(0, minTablesPerRegion),
+  );
+  return [...new Set([...tables.slice(0, maxTables), ...regional])];
 }
 
 function groupByGateway(rows: readonly GossipRow[]): Map<string, GossipRow[]> {

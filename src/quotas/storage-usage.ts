@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Store } from '../service/store.ts';
 import type { KeyPosition, GossipTable } from '../replica/gossip-table.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -17,6 +18,9 @@ interface StorageUsageDeps {
   readonly store: Pick<Store, 'keyspaces'>;
   /** The tables of all replicas, since each replica holds only part of the data. */
   readonly gossipTables: readonly GossipTable[];
+  /** This gateway's region. */
+  readonly region?: string | undefined;
+  readonly isCutOff?: () => boolean;
 }
 
 interface StorageCount {
@@ -131,26 +135,35 @@ export class StorageUsage {
   }
 
   /**
-   * Sums the replicas' counts and divides by each keyspace's replication factor, scaled for replicas that did not
-   * respond.
+   * Sums the replicas' counts and divides by the number of copies that they cover. Other regions are left out if this
+   * one has copies of every keyspace, or is cut off.
    */
   async #countAll(tenant: string): Promise<StorageSize> {
-    const { store, gossipTables } = this.#deps;
+    const { store, gossipTables, region, isCutOff } = this.#deps;
     const keyspaces = await store.keyspaces({ tenant });
+    const isLocal = ({ regions }: Keyspace) => regions?.some((copies) => copies.region === region);
+    const local = gossipTables.filter((table) => region !== undefined && table.region === region);
+    const staysLocal = local.length > 0 && (keyspaces.every(isLocal) || isCutOff?.() === true);
     const counts = await Promise.allSettled(
-      gossipTables.map((table) => this.#countOnReplica(table, tenant)),
+      (staysLocal ? local : gossipTables).map(async (table) => ({
+        table,
+        sizes: await this.#countOnReplica(table, tenant),
+      })),
     );
     const responses = counts.flatMap((result) =>
       result.status === 'fulfilled' ? [result.value] : [],
     );
     if (responses.length === 0) throw new Error('no replica responded to the storage count');
+    const counted = responses.map(({ table }) => table);
     let total = zero;
-    for (const { storageName, replicationFactor } of keyspaces) {
+    for (const keyspace of keyspaces) {
+      const { storageName } = keyspace;
       const stored = responses.reduce(
-        (sum, response) => addSizes(sum, response.get(storageName)),
+        (sum, { sizes }) => addSizes(sum, sizes.get(storageName)),
         zero,
       );
-      const copies = (responses.length / gossipTables.length) * replicationFactor;
+      const copies = copiesOn(keyspace, { counted, all: gossipTables });
+      if (copies === 0) continue;
       const keys = Math.round(stored.keys / copies);
       total = addSizes(total, { keys, bytes: Math.round(stored.bytes / copies) });
     }
@@ -173,6 +186,18 @@ export class StorageUsage {
     } while (after);
     return byKeyspace;
   }
+}
+
+/** Returns how many copies of a key the counted replicas hold on average. */
+function copiesOn(
+  { regions, replicationFactor }: Keyspace,
+  { counted, all }: Record<'counted' | 'all', readonly GossipTable[]>,
+): number {
+  if (!regions?.length) return (counted.length / all.length) * replicationFactor;
+  return regions.reduce((sum, { region, copies }) => {
+    const inRegion = (table: GossipTable): boolean => table.region === region;
+    return sum + (copies * counted.filter(inRegion).length) / (all.filter(inRegion).length || 1);
+  }, 0);
 }
 
 function addSizes(a: StorageSize, b: StorageSize = zero): StorageSize {

@@ -7,6 +7,8 @@ import type { CallOptions } from './cell-ref.ts';
  * durable; missing or stale rows never endanger stored data.
  */
 export interface GossipTable {
+  /** The region of the table's replica. */
+  readonly region?: string | undefined;
   /** Upserts this gateway's rows and reads other gateways' rows in one statement. */
   exchange(request: GossipRequest, options: CallOptions): Promise<readonly GossipRow[]>;
   /** Counts one page of a tenant's rows, in keyspace and key order. */

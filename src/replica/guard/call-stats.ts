@@ -6,6 +6,8 @@ export type CallType = 'read' | 'write' | 'scan' | 'sum';
 
 /** A replica with calls in flight and no response for this long is considered slow. */
 export const silenceThresholdMs = 100;
+/** The same for a replica in another region: more than two round trips of 300 ms. */
+const remoteSilenceMs = 750;
 
 /** Latency statistics for one type of call from this gateway to one replica. */
 export class CallStats {
@@ -65,11 +67,18 @@ export class CallStats {
     return this.#latency.recentMedian();
   }
 
-  /** Updates `slow` and `far` by comparing with the best median latency of the other replicas. */
-  evaluate(atMs: number, bestOtherMs: number | undefined): void {
-    const isSilent = this.silentForMs(atMs) >= silenceThresholdMs;
+  /**
+   * Updates `slow` and `far` by comparing with the best median latency of the other replicas. A replica in another
+   * region is slow only in comparison with its own region, whose best median is `remote.bestMs`.
+   */
+  evaluate(
+    atMs: number,
+    bestOtherMs: number | undefined,
+    remote?: { bestMs: number | undefined },
+  ): void {
+    const isSilent = this.silentForMs(atMs) >= (remote ? remoteSilenceMs : silenceThresholdMs);
     const ownMs = this.#latency.recentMedian();
-    this.#slow = isSilent || isSlow(this.#slow, ownMs, bestOtherMs);
+    this.#slow = isSilent || isSlow(this.#slow, ownMs, remote ? remote.bestMs : bestOtherMs);
     this.#far = isFar(this.#far, ownMs, bestOtherMs);
   }
 

@@ -111,18 +111,35 @@ export type EvaluatedType = (typeof evaluatedTypes)[number];
 
 interface HasCallStats {
   readonly state: ReplicaState;
+  readonly region?: string | undefined;
   statsFor(type: CallType): CallStats;
 }
 
-/** Updates each replica's `slow` and `far` flags by comparing it with the fastest of the others. */
-export function evaluateLatencies(replicas: readonly HasCallStats[], atMs: number): void {
+/** Updates each replica's `slow` and `far` flags by comparing it with the fastest of the others. `home` is the gateway's region. */
+export function evaluateLatencies(
+  replicas: readonly HasCallStats[],
+  atMs: number,
+  home?: string,
+): void {
   for (const type of evaluatedTypes) {
     const medians = replicas.map((replica) =>
       replica.state === 'UP' ? (replica.statsFor(type).latestMedian() ?? Infinity) : Infinity,
     );
     for (const [index, replica] of replicas.entries()) {
-      const best = Math.min(...medians.filter((_, other) => other !== index));
-      replica.statsFor(type).evaluate(atMs, best === Infinity ? undefined : best);
+      const bestOf = (isPeer: (other: number) => boolean): number | undefined => {
+        const best = Math.min(...medians.filter((_, other) => other !== index && isPeer(other)));
+        return best === Infinity ? undefined : best;
+      };
+      const { region = home } = replica;
+      const remote =
+        home === undefined || region === home
+          ? undefined
+          : { bestMs: bestOf((other) => replicas[other]?.region === region) };
+      replica.statsFor(type).evaluate(
+        atMs,
+        bestOf(() => true),
+        remote,
+      );
     }
   }
 }

@@ -58,6 +58,8 @@ export interface PostgresReplicaOptions {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly connectMs: number;
+  /** True if the replica is in another region than this gateway. */
+  readonly isRemote?: boolean;
   readonly readConnections: number;
   readonly writeConnections: number;
   /** Returns a tenant's weight in the fair queue. Default: 1. */
@@ -322,6 +324,7 @@ export class PostgresReplica implements Replica {
       maxBatchSize: 256,
       maxQueueSize: 20_000,
       weightOf,
+      isDistant: this.#options.isRemote,
       connect: { url, clock, connectMs, lane },
       prepare: (force) => this.#migration.ensureMigrated(force),
       onConnected: (connection) => this.#onConnected(connection),

@@ -47,8 +47,8 @@ const cachePolicy: CachePolicy = {
 };
 
 /**
- * Access rules are used for at most a second, unless the directory is unreachable. They then last five minutes, like
- * credentials.
+ * Access rules are used for at most a second, unless the directory is unreachable. They then last as long as
+ * credentials do.
  */
 const rulesPolicy: CachePolicy = {
   ...cachePolicy,
@@ -99,6 +99,13 @@ export class Directory {
   get defaultRegions(): readonly RegionCopies[] {
     return defaultRegions(this.#cluster.topology, this.defaultFactor);
   }
+
+  /** Undefined unless this gateway loads all keyspaces ahead of use. */
+  get mirror() {
+    return this.#records.mirror;
+  }
+
+  readonly openMirror = (maxCutOffMs: number) => this.#records.openMirror(maxCutOffMs);
 
   /** True once this gateway has looked up a keyspace that has, or has had, an index. */
   get hasSeenCatalog(): boolean {

@@ -1,7 +1,12 @@
 import type { Listing, RecordMirror } from '../system/record-mirror.ts';
 import type { Saveable } from '../system/record-snapshots.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
-import { packSchema, type PushedSchema, type SchemaBody, type SchemaHead } from './schema-records.ts';
+import {
+  packSchema,
+  type PushedSchema,
+  type SchemaBody,
+  type SchemaHead,
+} from './schema-records.ts';
 
 interface Deps {
   readonly heads: () => RecordMirror<SchemaHead> | undefined;

@@ -73,7 +73,9 @@ export class RecordSnapshots {
     );
     const [version] = cells.reduce(lastWriteWins.join, emptyCell).siblings;
     if (cells.length < majority(results.length) || !version?.value) return;
-    const bytes = await promisify(inflate)(Buffer.from(JSON.parse(version.value) as string, 'base64'));
+    const bytes = await promisify(inflate)(
+      Buffer.from(JSON.parse(version.value) as string, 'base64'),
+    );
     const saved = JSON.parse(bytes.toString()) as Omit<Listing<unknown>, 'readMs'>;
     const ageMs = Math.max(0, clock.nowMs() - version.writtenAtUs / 1_000);
     target.restore({ ...saved, readMs: clock.monotonicMs() - ageMs });

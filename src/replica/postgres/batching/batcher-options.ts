@@ -7,6 +7,8 @@ export interface BatcherOptions {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly connections: number;
+  /** True for a replica in another region. See `Pacing`. */
+  readonly isDistant?: boolean | undefined;
   /** Maximum number of calls per statement. */
   readonly maxBatchSize: number;
   /** Maximum number of queued calls. Further calls are rejected immediately. */

@@ -21,6 +21,7 @@ import {
   type PendingCall,
 } from './call-kind.ts';
 import { queueTimeout, responseTimeout } from './call-timeout.ts';
+import { minDistantConnections, Pacing } from './pacing.ts';
 import { runBatch } from './run-batch.ts';
 import {
   createSlot,
@@ -61,9 +62,11 @@ export class Batcher {
   /** The time of the current flush, shared by all checks in it. */
   #nowMs = 0;
   #lastError: ReplicaError | undefined;
+  readonly #pacing: Pacing | undefined;
 
   constructor(options: BatcherOptions) {
     this.#options = options;
+    if (options.isDistant) this.#pacing = new Pacing(options.connect, () => this.#scheduleFlush());
     this.#queue = new FairQueue({
       weightOf: options.weightOf ?? (() => 1),
       max: options.maxQueueSize,
@@ -133,6 +136,12 @@ export class Batcher {
 
   #flush(): void {
     this.#nowMs = this.#options.clock.monotonicMs();
+    this.#sendQueued();
+    const spare = this.#pacing?.spareToOpen(this.#slots);
+    if (spare) void this.#open(spare);
+  }
+
+  #sendQueued(): void {
     for (const slot of this.#slots) {
       if (slot.batch) continue;
       const kind = this.#queue.nextKind(this.#dropIfExpired);
@@ -153,6 +162,7 @@ export class Batcher {
       maxBatchSize,
       isBatchable: kind.alone !== true,
     };
+    if (this.#pacing) return this.#pacing.shouldSend(this.#slots, waiting, this.#nowMs);
     return shouldSendBatch(inFlight, waiting, this.#nowMs);
   }
 
@@ -166,9 +176,13 @@ export class Batcher {
   readonly #dropIfExpired = (pending: PendingCall): boolean => {
     if (pending.settled) return true;
     if (pending.sendByMs > this.#nowMs) return false;
-    rejectCall(pending, queueTimeout(pending, this.#slots, this.#nowMs));
+    rejectCall(pending, this.#queueTimeout(pending, this.#nowMs));
     return true;
   };
+
+  #queueTimeout(pending: PendingCall, nowMs: number): ReplicaError {
+    return queueTimeout(pending, this.#slots, nowMs, this.#pacing?.expectedMs(nowMs));
+  }
 
   #maxBatchSize({ maxBatchSize = Infinity }: PendingCall['kind']): number {
     return Math.min(this.#options.maxBatchSize, maxBatchSize);
@@ -186,6 +200,7 @@ export class Batcher {
       const sentMs = clock.nowMs();
       const calls = batch.map(({ call }) => call);
       const rows = await runBatch(connection, kind, calls);
+      this.#pacing?.observe(clock.monotonicMs() - slot.sentMs);
       observeClock(kind, rows, { connection, sentMs, receivedMs: clock.nowMs() });
       assertSameIncarnation(kind, rows, connection);
       const xid = committedXid(kind, rows);
@@ -231,6 +246,7 @@ export class Batcher {
       return;
     }
     slot.opening = true;
+    this.#pacing?.onConnecting(nowMs);
     try {
       await this.#options.prepare(this.#lastError instanceof NotMigratedError);
       const lost = { reason: '' };
@@ -269,7 +285,8 @@ export class Batcher {
     const { clock } = this.#options;
     this.#cancelIdleTimer?.();
     this.#cancelIdleTimer = clock.after(idleTimeoutMs, () => {
-      for (const connection of takeIdleConnections(this.#slots, clock.monotonicMs()))
+      const kept = this.#pacing ? minDistantConnections : 1;
+      for (const connection of takeIdleConnections(this.#slots, clock.monotonicMs(), kept))
         void connection.close().catch(() => undefined);
       this.#scheduleIdleClose();
     });
@@ -309,13 +326,13 @@ export class Batcher {
     for (const pending of this.#queue) {
       if (pending.settled || pending.sendByMs > nowMs) continue;
       const connectError = isOpen ? undefined : this.#lastError;
-      rejectCall(pending, connectError ?? queueTimeout(pending, this.#slots, nowMs));
+      rejectCall(pending, connectError ?? this.#queueTimeout(pending, nowMs));
     }
     this.#queue.sweep();
     for (const slot of this.#slots) {
       if (!slot.batch) continue;
       for (const pending of slot.batch.flatMap(withCoalesced).filter(isLate))
-        rejectOnly(pending, responseTimeout(pending, nowMs));
+        rejectOnly(pending, responseTimeout(pending, nowMs, this.#pacing?.expectedMs(nowMs)));
       // A busy or distant server may still respond, and reconnecting would only add to its load.
       const isSilent = nowMs - slot.sentMs >= this.#options.connect.connectMs;
       if (isSilent && slot.batch.flatMap(withCoalesced).every(({ settled }) => settled)) {

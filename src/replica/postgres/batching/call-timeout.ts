@@ -12,9 +12,10 @@ export function queueTimeout(
   { queuedMs, sendByMs }: PendingCall,
   slots: readonly Slot[],
   nowMs: number,
+  expectedMs = 0,
 ): ReplicaError {
   const isIdle = slots.every(({ batch, opening }) => !batch && !opening);
-  const isInconclusive = isIdle || !isConclusive({ queuedMs, dueMs: sendByMs }, nowMs);
+  const isInconclusive = isIdle || !isConclusive({ queuedMs, dueMs: sendByMs, expectedMs }, nowMs);
   return Object.assign(new NeverSentError(), { isInconclusive });
 }
 
@@ -22,16 +23,22 @@ export function queueTimeout(
 export function responseTimeout(
   { queuedMs, deadlineMs, kind }: PendingCall,
   nowMs: number,
+  expectedMs = 0,
 ): ReplicaError {
-  const isInconclusive = !isConclusive({ queuedMs, dueMs: deadlineMs }, nowMs);
+  const isInconclusive = !isConclusive({ queuedMs, dueMs: deadlineMs, expectedMs }, nowMs);
   const error = new ReplicaError('TIMEOUT', 'timed out waiting for a response', kind.writes);
   return Object.assign(error, { isInconclusive });
 }
 
 /**
  * Reports whether a timeout is evidence against the replica. One request that runs out of time, or one stall, can
- * expire many calls to every replica at once. Counting those would mark a healthy cluster DOWN for all tenants.
+ * expire many calls to every replica at once. Counting those would mark a healthy cluster DOWN for all tenants. Nor
+ * does a timeout count if it is shorter than `expectedMs`, the time that the replica needs because of its distance.
  */
-function isConclusive(call: { queuedMs: number; dueMs: number }, nowMs: number): boolean {
-  return call.dueMs - call.queuedMs >= minConclusiveTimeoutMs && nowMs - call.dueMs < stallMs;
+function isConclusive(
+  call: { queuedMs: number; dueMs: number; expectedMs: number },
+  nowMs: number,
+): boolean {
+  const timeoutMs = call.dueMs - call.queuedMs;
+  return timeoutMs >= minConclusiveTimeoutMs + call.expectedMs && nowMs - call.dueMs < stallMs;
 }

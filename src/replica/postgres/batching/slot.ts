@@ -48,11 +48,15 @@ export function isRowLocked(
 export const idleTimeoutMs = 60_000;
 
 /**
- * Removes and returns idle connections, each of which costs the server a process and several megabytes. One stays open,
+ * Removes and returns idle connections, each of which costs the server a process and several megabytes. `kept` stay open,
  * so that the next call need not wait to connect.
  */
-export function takeIdleConnections(slots: readonly Slot[], nowMs: number): readonly Connection[] {
-  const [, ...others] = slots.filter(({ connection }) => connection);
+export function takeIdleConnections(
+  slots: readonly Slot[],
+  nowMs: number,
+  kept = 1,
+): readonly Connection[] {
+  const others = slots.filter(({ connection }) => connection).slice(kept);
   return others.flatMap((slot) => {
     const { connection, batch, sentMs } = slot;
     if (!connection || batch || nowMs - sentMs < idleTimeoutMs) return [];
