@@ -13,6 +13,7 @@ import { assembleIntents, startSweeper, type TransactionOptions } from './transa
 import type { IntentSweeper } from '../service/transactions/sweeper/intent-sweeper.ts';
 import type { Intents } from '../service/transactions/intents.ts';
 import type { Claims } from '../service/unique/claims.ts';
+import { ReadCache, type ReadCacheOptions } from '../service/cache/read-cache.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { DataStore } from '../service/data-store.ts';
 import type { IndexBuilder, IndexBuildSettings } from '../service/indexes/index-builder.ts';
@@ -65,6 +66,7 @@ export interface StoreOptions {
   readonly timeouts: { readonly requestMs: number; readonly mintMs: number };
   /** Maximum size of a range page. Default: 4 MiB. */
   readonly pageBytes?: number;
+  readonly readCache?: ReadCacheOptions;
   /** Limits on in-flight calls per replica. Default: `defaultInFlightLimits`. */
   readonly inFlightLimits?: InFlightLimits;
   /** Default: all rules enabled. */
@@ -183,7 +185,8 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const passive = options.topology?.isPassive && { sweepEveryMs: 0 };
   const indexing = assembleIndexes(deps, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
-  const store = new DataStore({ ...deps, ...indexing, onIndexBuilding });
+  const cache = new ReadCache(coordinator, options.readCache);
+  const store = new DataStore({ ...deps, ...indexing, cache, onIndexBuilding });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
   return { store, directory, signer, timeouts, ...indexing, sweeper, intents };
 }

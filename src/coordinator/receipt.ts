@@ -40,7 +40,7 @@ export interface Receipt {
   readonly leader?: string | undefined;
   readonly term?: number | undefined;
   /**
-   * For a read with a leader: the result includes every write acknowledged at least this long before the read started.
+   * For a read with a bound or a leader: the result includes every write acknowledged at least this long before the read started.
    * Absent if unknown.
    */
   readonly stalenessMs?: number | undefined;
@@ -102,6 +102,8 @@ export function combineReceipts(receipts: readonly Receipt[]): Receipt {
     isLocal: receipts.find(({ isLocal }) => isLocal)?.isLocal,
     leader: rest.every(({ leader }) => leader === first.leader) ? first.leader : undefined,
     stalenessMs: maxStalenessMs === Infinity ? undefined : maxStalenessMs,
+    // A key that came from the cache required no replica.
+    required: receipts.some(({ required }) => required === 0) ? 0 : first.required,
     answered: Math.min(...receipts.map(({ answered }) => answered)),
     stale: sum(({ stale }) => stale),
     repaired: sum(({ repaired }) => repaired),

@@ -25,6 +25,7 @@ export function createMetrics() {
     ...transactionMetrics(counter),
     ...indexMetrics({ counter, gauge }),
     ...clockMetrics(registry),
+    ...readCacheMetrics(counter, registry),
     requests: counter(
       'quorate_requests_total',
       'Data fields resolved, by field, requested level and result code',
@@ -86,6 +87,26 @@ function clockMetrics(registry: Registry) {
       labelNames: ['replica'],
       ...shared,
     }),
+  };
+}
+
+function readCacheMetrics(counter: Instruments['counter'], registry: Registry) {
+  const readCacheSizes = new Set<{ readonly bytes: number }>();
+  addGauge(
+    { registry },
+    {
+      name: 'quorate_read_cache_bytes',
+      help: 'Estimated size of the results that are kept for reads with a staleness bound',
+      read: () => [...readCacheSizes].reduce((sum, { bytes }) => sum + bytes, 0),
+    },
+  );
+  return {
+    readCacheSizes,
+    readCacheLookups: counter(
+      'quorate_read_cache_lookups_total',
+      'Keys and pages that were looked up in the read cache, by result: hit, shared or miss',
+      ['kind', 'result'],
+    ),
   };
 }
 
@@ -159,7 +180,10 @@ interface LazyMetric {
 }
 
 /** Registers a gauge whose value is read at scrape time. */
-export function addGauge({ registry }: Metrics, { name, help, read }: LazyMetric): void {
+export function addGauge(
+  { registry }: { readonly registry: Registry },
+  { name, help, read }: LazyMetric,
+): void {
   const collect = function (this: Gauge): void {
     this.set(read());
   };

@@ -10,6 +10,8 @@ import {
   checkWriteOptions,
 } from './request/validation.ts';
 import { failedItem, type RequestScope } from './request/request-scope.ts';
+import { CachedReader } from './cache/cached-reader.ts';
+import type { ReadCache } from './cache/read-cache.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import { readCopies } from './read/copies.ts';
 import { shouldOmitValues } from './entry.ts';
@@ -67,12 +69,14 @@ export interface DataStoreDeps {
   readonly onIndexBuilding: FindDeps['onIndexBuilding'];
   readonly intents: Intents;
   readonly claims: Claims;
+  readonly cache: ReadCache;
   readonly signer: Signer;
   readonly timeouts: TimeoutRules;
 }
 
 interface ServiceDeps extends DataStoreDeps {
   readonly reader: Reader;
+  readonly cachedReader: CachedReader;
   readonly requests: RequestLifecycle;
   readonly sessions: SessionManager;
 }
@@ -97,7 +101,7 @@ export class DataStore implements Store {
     this.#requests = new RequestLifecycle({ ...deps, sessions: this.#sessions });
     this.#reader = new Reader({ ...deps, sessions: this.#sessions });
     const parts = { reader: this.#reader, requests: this.#requests, sessions: this.#sessions };
-    this.#deps = { ...deps, ...parts };
+    this.#deps = { ...deps, ...parts, cachedReader: new CachedReader({ ...deps, ...parts }) };
     const coordinator = { ...deps.coordinator, consensus: deps.intents.consensus, unique: deps };
     this.#writeDeps = { ...this.#deps, coordinator };
     this.#writeResolver = new WriteResolver(this.#writeDeps);
@@ -108,10 +112,17 @@ export class DataStore implements Store {
     { keyspace: name, key }: KeyRef,
     options: ConsistencyOptions,
   ): Promise<EntryResult> {
-    const scope = await this.#requests.start(caller, name, { options, path: 'read' });
+    const scope = await this.#requests.start(caller, name, {
+      options,
+      path: 'read',
+      mayBeStale: true,
+    });
     checkKey(key);
     const { keyspace, resolved, session } = scope;
-    const { entry, receipt } = await this.#reader.read({ keyspace, key }, { ...resolved, session });
+    const { entry, receipt } = await this.#deps.cachedReader.read(
+      { keyspace, key },
+      { ...resolved, session },
+    );
     if (!options.omitValues) options.responseSize?.add(valueBytes(entry.cell));
     const after = this.#sessions.afterRead(session, entry, { ...resolved, receipt });
     const next = this.#requests.fitSession(scope, after, entry);
@@ -130,13 +141,17 @@ export class DataStore implements Store {
     args: RangeArguments,
     options: ConsistencyOptions,
   ): Promise<RangeResult> {
-    const scope = await this.#requests.start(caller, args.keyspace, { options, path: 'range' });
+    const scope = await this.#requests.start(caller, args.keyspace, {
+      options,
+      path: 'range',
+      mayBeStale: true,
+    });
     const { keyspace, resolved } = scope;
-    const { coordinator, cluster, signer } = this.#deps;
+    const { coordinator, cluster, signer, cache } = this.#deps;
     const readOptions = { ...resolved, session: scope.session };
     const omitValues = shouldOmitValues(keyspace, options);
     const { session, ...page } = await readRange(
-      { deps: coordinator, cluster, signer, reader: this.#reader },
+      { deps: coordinator, cluster, signer, cache, reader: this.#reader },
       keyspace,
       { args, readOptions, omitValues },
     );
@@ -233,11 +248,11 @@ export class DataStore implements Store {
       value,
       fingerprintExtras: [args.expect],
     });
-    const { cell, receipt, applied } = await compareAndSet(
-      this.#writeDeps.coordinator,
-      prepared,
-      verifyExpectation(this.#deps.signer, keyspace, args),
-    );
+    const expectation = verifyExpectation(this.#deps.signer, keyspace, args);
+    const writing = compareAndSet(this.#writeDeps.coordinator, prepared, expectation);
+    const { cell, receipt, applied } = await this.#deps.cache.invalidateAfter(writing, caller, [
+      args,
+    ]);
     this.#confirmer.confirmIfDue(prepared.key, cell);
     const entry = this.#reader.entry({ keyspace, key: args.key }, cell);
     const { writeId } = prepared.change;
@@ -256,13 +271,23 @@ export class DataStore implements Store {
     });
   }
 
-  transact: Store['transact'] = (...request) => transact(this.#writeDeps, request);
+  transact: Store['transact'] = (caller, args, options) =>
+    this.#deps.cache.invalidateAfter(
+      transact(this.#writeDeps, [caller, args, options]),
+      caller,
+      args.writes,
+    );
   snapshot: Store['snapshot'] = (...request) => snapshot(this.#writeDeps, request);
 
   copies: Store['copies'] = (...request) => readCopies(this.#deps, request);
-  resolveWrite: Store['resolveWrite'] = (...request) => this.#writeResolver.resolve(...request);
-  awaitReplication: Store['awaitReplication'] = (...request) =>
-    this.#writeResolver.replicate(...request);
+  resolveWrite: Store['resolveWrite'] = (caller, args, options) =>
+    this.#deps.cache.invalidateAfter(this.#writeResolver.resolve(caller, args, options), caller, [
+      args,
+    ]);
+  awaitReplication: Store['awaitReplication'] = (caller, args, options) =>
+    this.#deps.cache.invalidateAfter(this.#writeResolver.replicate(caller, args, options), caller, [
+      args,
+    ]);
 
   keyspace(caller: Caller, name: string): Promise<Keyspace | undefined> {
     const { directory, timeouts, coordinator } = this.#deps;
@@ -310,7 +335,8 @@ export class DataStore implements Store {
       ...content,
       fingerprintExtras: [],
     });
-    const written = await writeVersion(this.#writeDeps.coordinator, prepared);
+    const writing = writeVersion(this.#writeDeps.coordinator, prepared);
+    const written = await this.#deps.cache.invalidateAfter(writing, requested.caller, [args]);
     const { cell, receipt, overwritten = 0, raisedTo } = written;
     const scope = raisedTo
       ? { ...requested, resolved: { ...requested.resolved, ...raisedTo } }

@@ -44,8 +44,12 @@ export interface ConsistencyOptions {
   readonly replicas?: number | undefined;
   readonly session?: string | undefined;
   readonly timeoutMs?: number | undefined;
-  /** For reads at ONE in LEADER keyspaces. The result includes every write acknowledged at least this long ago. */
+  /** For gets, ranges and `find`. The result includes every write acknowledged at least this long ago. */
   readonly maxStalenessMs?: number | undefined;
+  /** Set for a client's own read. The keyspace's default bound then applies, unless a level, count or bound is given. */
+  readonly allowsDefaultBound?: boolean | undefined;
+  /** If true, a read with a bound goes to the replicas, so that its receipt says nothing about earlier requests. */
+  readonly bypassesCache?: boolean | undefined;
   /** Counts the values that are read toward the operation's response size limit. */
   readonly responseSize?: ResponseSizeMeter | undefined;
   /** True if the client selected no values. They are then discarded early and do not count toward the response size. */

@@ -62,9 +62,15 @@ export class UnfilteredReads {
   }
 }
 
-/** Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. */
+/** Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. A cache hit or miss would show who else had read or written a hidden key. */
 export function unfilteredOptions(options: ConsistencyOptions): ConsistencyOptions {
-  return { ...options, omitValues: false, responseSize: undefined, isUnlisted: true };
+  return {
+    ...options,
+    omitValues: false,
+    responseSize: undefined,
+    isUnlisted: true,
+    bypassesCache: true,
+  };
 }
 
 /** Applies the options that `unfilteredOptions` withheld to a visible entry. */

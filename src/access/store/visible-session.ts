@@ -3,7 +3,7 @@ import type { KeyBounds } from '../../placement/key-bounds.ts';
 import { policies } from '../../service/policies.ts';
 import { floorsWithin } from '../../service/read/range-page.ts';
 import { planSessionTracking } from '../../service/request/request-scope.ts';
-import { requestTimes, resolveLevel } from '../../service/request/request-plan.ts';
+import { requestTimes, resolveBoundedLevel } from '../../service/request/request-plan.ts';
 import { verifySession } from '../../service/sessions/session-token.ts';
 import {
   inheritDependencies,
@@ -67,7 +67,7 @@ function quorumOfRead(
   session: Session,
 ): UnlistedQuorum | undefined {
   const times = requestTimes(options, deps.coordinator.clock, deps.timeouts);
-  const resolved = resolveLevel(keyspace, options, { path: 'read', times });
+  const resolved = resolveBoundedLevel(keyspace, options, { path: 'read', times });
   const request = {
     path: 'read',
     keys: [],

@@ -34,6 +34,8 @@ export async function findConflicts(
       session,
       timeoutMs,
       responseSize: undefined,
+      maxStalenessMs: undefined,
+      allowsDefaultBound: false,
     };
     const page = await store.range(caller, { ...args, first: scanBatchSize, after }, pageOptions);
     const { conflicts, hasMore, endCursor } = takeConflicts(page, limit - edges.length);

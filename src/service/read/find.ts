@@ -7,6 +7,8 @@ import { StoreError } from '../../errors.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
 import { select, selectSkipped, type Selection } from '../../indexing/selection.ts';
 import { skippedTerm, termAt } from '../../indexing/terms.ts';
+import { readPageWithin } from '../cache/cached-pages.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type { Index, PageArguments, SkippedKeyPage } from '../indexes/index-api.ts';
@@ -30,6 +32,7 @@ export interface FindDeps {
   readonly directory: Directory;
   readonly signer: Signer;
   readonly reader: Reader;
+  readonly cache: ReadCache;
   readonly requests: RequestLifecycle;
   /** Called when a replica has not built an index, which may mean that no gateway is building it. */
   readonly onIndexBuilding: (keyspace: Keyspace) => void;
@@ -41,7 +44,11 @@ export async function find(
   [caller, args, options]: Parameters<Store['find']>,
 ): Promise<RangeResult> {
   const { requests, signer, coordinator } = deps;
-  const scope = await requests.start(caller, args.keyspace, { options, path: 'range' });
+  const scope = await requests.start(caller, args.keyspace, {
+    options,
+    path: 'range',
+    mayBeStale: true,
+  });
   const { keyspace, resolved } = scope;
   const selection = select(await resolveIndex(deps, scope, args.index), args);
   const readOptions = { ...resolved, session: scope.session };
@@ -122,14 +129,32 @@ async function resolveIndex(
   return checkUsable(requireIndex(current, name));
 }
 
-async function readPage(
+function readPage(
   deps: FindDeps,
   { keyspace, selection }: { keyspace: Keyspace; selection: Selection },
   { args, readOptions }: { args: PageArguments; readOptions: ReadOptions },
 ): Promise<FoundPage> {
-  const { coordinator, cluster, signer, reader } = deps;
   const size = checkPage(args.first, args.last);
-  const bounds = boundsBetween(signer, { keyspace, selection }, args);
+  const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
+  const { index, from, to } = selection;
+  const identity = [index.id, from, to, bounds.from, bounds.to, size.limit, size.reverse];
+  return readPageWithin(deps.cache, { keyspace, readOptions, keys: {}, identity }, (options) =>
+    readIndex(deps, { keyspace, selection }, { size, bounds, readOptions: options }),
+  );
+}
+
+interface IndexRead {
+  readonly size: { readonly limit: number; readonly reverse: boolean };
+  readonly bounds: Pick<Selection, 'from' | 'to'>;
+  readonly readOptions: ReadOptions;
+}
+
+async function readIndex(
+  deps: FindDeps,
+  { keyspace, selection }: { keyspace: Keyspace; selection: Selection },
+  { size, bounds, readOptions }: IndexRead,
+): Promise<FoundPage> {
+  const { coordinator, cluster, reader } = deps;
   const { plan } = readOptions;
   const known = await readSessionKeys(deps, keyspace, readOptions);
   const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);

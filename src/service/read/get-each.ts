@@ -1,7 +1,7 @@
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { checkKey } from '../request/validation.ts';
-import type { Reader } from './reader.ts';
+import type { CachedReader } from '../cache/cached-reader.ts';
 import { withLevel, type TimeoutRules } from '../request/request-plan.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
@@ -11,7 +11,7 @@ interface GetEachDeps {
   readonly coordinator: { readonly clock: Clock };
   readonly timeouts: TimeoutRules;
   readonly requests: RequestLifecycle;
-  readonly reader: Reader;
+  readonly cachedReader: CachedReader;
   readonly sessions: SessionManager;
 }
 
@@ -53,14 +53,14 @@ export async function getEach(
 }
 
 async function getBatch(
-  { requests, reader, sessions }: GetEachDeps,
+  { requests, cachedReader, sessions }: GetEachDeps,
   [caller, { keyspace: name, keys }, options]: Request,
 ): Promise<readonly EntryResult[]> {
-  const scope = await requests.start(caller, name, { options, path: 'read' });
+  const scope = await requests.start(caller, name, { options, path: 'read', mayBeStale: true });
   for (const key of keys) checkKey(key);
   const { keyspace, resolved, session } = scope;
   const readOptions = { ...resolved, session };
-  const found = await reader.readMany({ keyspace, keys }, { readOptions });
+  const found = await cachedReader.readMany({ keyspace, keys }, { readOptions });
   // All results share one token, signed once, because the client sees all the keys together.
   const after = sessions.afterReads(session, [...found.values()], resolved);
   const { session: token } = requests.finish(scope, await requests.fitSession(scope, after), {});

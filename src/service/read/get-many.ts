@@ -6,25 +6,33 @@ import { afterUnlistedReads } from '../request/request-scope.ts';
 import { checkCount, checkKey } from '../request/validation.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { GetManyResult, Store } from '../store.ts';
-import type { Reader } from './reader.ts';
+import type { CachedReader } from '../cache/cached-reader.ts';
 
 interface GetManyDeps {
   readonly cluster: Cluster;
-  readonly reader: Reader;
+  readonly cachedReader: CachedReader;
   readonly requests: RequestLifecycle;
   readonly sessions: SessionManager;
 }
 
 export async function getMany(
-  { cluster, reader, requests, sessions }: GetManyDeps,
+  { cluster, cachedReader, requests, sessions }: GetManyDeps,
   [caller, { keyspace: name, keys }, options]: Parameters<Store['getMany']>,
 ): Promise<GetManyResult> {
   checkCount(keys.length, 'keys');
-  const scope = await requests.start(caller, name, { options, path: 'read', keys });
+  const scope = await requests.start(caller, name, {
+    options,
+    path: 'read',
+    mayBeStale: true,
+    keys,
+  });
   for (const key of keys) checkKey(key, 'keys');
   const { keyspace, resolved, session } = scope;
   const readOptions = { ...resolved, session };
-  const results = await reader.readMany({ keyspace, keys }, { ...options, readOptions });
+  const results = await cachedReader.readMany(
+    { keyspace, keys },
+    { ...options, readOptions, sharesReceipt: true },
+  );
   const reads = [...results.values()];
   // Keys that were read in one batch share a receipt.
   const receipts = [...new Set(reads.map((read) => read.receipt))];

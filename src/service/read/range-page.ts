@@ -9,6 +9,8 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput } from '../../errors.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { checkBound, checkPage } from '../request/validation.ts';
+import { readPageWithin, withBoundForSession } from '../cache/cached-pages.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -24,6 +26,7 @@ interface RangeDeps {
   readonly cluster: Cluster;
   readonly signer: Signer;
   readonly reader: Reader;
+  readonly cache: ReadCache;
 }
 
 /** Signs its cursor lazily, because most operations select only the last one, if any. */
@@ -64,21 +67,22 @@ export async function readRange(
   { args, readOptions, omitValues = false }: RangeRequest,
 ): Promise<Page> {
   const rangeDeps = omitValues ? withLargerPages(baseDeps) : baseDeps;
-  const { deps, cluster, signer, reader } = rangeDeps;
+  const { deps, cluster, signer, reader, cache } = rangeDeps;
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = applyCursors(rangeBounds(args), signer, keyspace, args);
-  const { plan } = readOptions;
   const size = { limit, reverse };
-  const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
-  const page = await withPageErrors(
-    readOptions,
-    range(deps, cluster.placeRange(keyspace, bounds), { ...size, plan, resolve }),
-  );
+  const request = { keyspace, readOptions, keys: bounds, identity: [limit, reverse, omitValues] };
+  const reading = readPageWithin(cache, request, (options) => {
+    const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, options);
+    const placed = cluster.placeRange(keyspace, bounds);
+    return range(deps, placed, { ...size, plan: options.plan, resolve });
+  });
+  const page = await withPageErrors(readOptions, reading);
   const covered = await coverRows(rangeDeps, keyspace, {
     ...size,
     page,
     bounds,
-    readOptions,
+    readOptions: withBoundForSession(readOptions),
   });
   const rows = reverse ? covered.rows.toReversed() : covered.rows;
   // Keys added for the session may have filled the page before it reached `upTo`.

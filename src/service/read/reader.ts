@@ -12,6 +12,7 @@ import { readMany } from '../../coordinator/read/read-many.ts';
 import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { agreeOnConsensus, noOperation } from '../../paxos/proposer.ts';
+import type { Bound } from '../cache/bound.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -46,6 +47,9 @@ export interface ReadOptions {
   readonly level: Level;
   readonly plan: Plan;
   readonly session: Session;
+  /** Applied by `service/cache`. `Reader` ignores it. */
+  readonly bound?: Bound | undefined;
+  /** For follower reads at ONE in a LEADER keyspace. */
   readonly maxStalenessMs?: number | undefined;
   readonly finishesIntents?: true;
   readonly unlistedQuorum?: UnlistedQuorum | undefined;
@@ -105,9 +109,8 @@ export class Reader {
     { keyspace, keys }: { keyspace: Keyspace; keys: readonly string[] },
     { readOptions, responseSize, ...options }: ReadManyOptions,
   ): Promise<ReadonlyMap<string, EntryRead>> {
-    const { pageBytes } = this.#deps.coordinator;
     const omitValues = shouldOmitValues(keyspace, options);
-    const batchSize = Math.max(minBatchSize, Math.floor(pageBytes / keyspace.maxValueBytes));
+    const batchSize = batchSizeOf(keyspace, this.#deps.coordinator);
     const remaining = [...new Set(keys)];
     const found = new Map<string, EntryRead>();
     while (remaining.length > 0) {
@@ -339,6 +342,10 @@ export class Reader {
       ? result
       : this.#readUntilCovered(target, { readOptions: next, plan: quorumPlan, found: result });
   }
+}
+
+export function batchSizeOf(keyspace: Keyspace, { pageBytes }: Pick<Deps, 'pageBytes'>): number {
+  return Math.max(minBatchSize, Math.floor(pageBytes / keyspace.maxValueBytes));
 }
 
 function isResolved(read: EntryRead | Promise<EntryRead>): read is EntryRead {

@@ -6,6 +6,7 @@ import { checkWriteOptions } from './validation.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import type { RequestPath } from '../levels.ts';
 import {
+  resolveBoundedLevel,
   resolveLevel,
   requestTimes,
   type RequestTimes,
@@ -38,6 +39,8 @@ interface RequestStart {
   readonly keys?: readonly string[];
   /** Set if the request's timeout is already running. */
   readonly times?: RequestTimes;
+  /** Set for the reads that accept a staleness bound. All other requests ignore one. */
+  readonly mayBeStale?: true;
 }
 
 interface OpenSession {
@@ -61,7 +64,7 @@ export class RequestLifecycle {
   async start(
     caller: Caller,
     name: string,
-    { options, path, keys = [], times: running }: RequestStart,
+    { options, path, keys = [], times: running, mayBeStale }: RequestStart,
   ): Promise<RequestScope> {
     const { directory, timeouts, coordinator } = this.#deps;
     // Start the timeout first, so that it includes the directory lookup.
@@ -76,7 +79,11 @@ export class RequestLifecycle {
     const { region } = coordinator;
     const requested = {
       keyspace,
-      resolved: resolveLevel(keyspace, options, { path, times, region }),
+      resolved: (mayBeStale ? resolveBoundedLevel : resolveLevel)(keyspace, options, {
+        path,
+        times,
+        region,
+      }),
     };
     const request = {
       path,

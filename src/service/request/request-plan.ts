@@ -4,6 +4,7 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { checkInteger } from './validation.ts';
+import { requestedBound, type Bound } from '../cache/bound.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type Level, type LevelName, type RequestPath } from '../levels.ts';
 import { copiesForEachRegion, isOverlapping, localMajority } from './overlap.ts';
@@ -21,7 +22,8 @@ export interface ResolvedLevel {
   readonly plan: Plan;
   /** The gateway's region. */
   readonly region?: string | undefined;
-  readonly maxStalenessMs?: number;
+  /** Set for a read with a staleness bound. */
+  readonly bound?: Bound;
   /** See `ConsistencyOptions.finishesIntents`. */
   readonly finishesIntents?: true;
   /** The quorum that holds the request's keys afterward, if its session token does not list them. */
@@ -71,6 +73,24 @@ export function resolveLevel(
   return context.region === undefined ? resolved : { ...resolved, region: context.region };
 }
 
+/** Like `resolveLevel`, for the reads that accept a staleness bound. */
+export function resolveBoundedLevel(
+  keyspace: Keyspace,
+  options: ConsistencyOptions,
+  context: LevelContext,
+): ResolvedLevel {
+  const requested = requestedBound(keyspace, options);
+  if (!requested) return resolveLevel(keyspace, options, context);
+  const resolved = resolveLevel(keyspace, { ...options, level: requested.level }, context);
+  const bound = {
+    ms: requested.ms,
+    fillPlan: resolvePlan(keyspace, { level: requested.fillLevel }, context).plan,
+    usesCache: requested.ms > 0 && !options.bypassesCache,
+    needsReplica: resolved.level.floor !== 'none' && options.session !== undefined,
+  };
+  return { ...resolved, bound };
+}
+
 interface LevelContext {
   readonly path: RequestPath;
   readonly times: RequestTimes;
@@ -86,10 +106,6 @@ function resolvePlan(
   const side = path === 'write' ? 'write' : 'read';
   if (options.level !== undefined && options.replicas !== undefined) {
     throw badInput('Pass either "consistency" or "replicas", not both.', 'replicas');
-  }
-  if (options.maxStalenessMs !== undefined) {
-    const maxStalenessMs = checkStaleness(keyspace, options.maxStalenessMs, options);
-    return { ...resolveLevel(keyspace, { level: 'ONE' }, { path, times }), maxStalenessMs };
   }
   if (options.replicas !== undefined)
     return resolveReplicaCount(keyspace, options.replicas, { side, times });
@@ -111,28 +127,6 @@ function resolvePlan(
 function withScope(plan: Plan, { scope }: Level): Plan {
   if (!scope) return plan;
   return scope === 'local' ? { ...plan, scope, staysLocal: true } : { ...plan, scope };
-}
-
-const stalenessLimitMs = 3_600_000;
-
-function checkStaleness(
-  { name, replication }: Keyspace,
-  ms: number,
-  { level = 'ONE', replicas }: ConsistencyOptions,
-): number {
-  const field = 'maxStalenessMs';
-  if (level !== 'ONE' || replicas !== undefined)
-    throw badInput(
-      `Argument "${field}" applies only to reads at ONE. Remove "${replicas === undefined ? 'consistency' : 'replicas'}".`,
-      field,
-    );
-  if (replication !== 'LEADER')
-    throw badInput(
-      `Argument "${field}" requires replication: LEADER, but keyspace "${name}" is leaderless. Read at QUORUM or with a session instead.`,
-      field,
-    );
-  checkInteger(field, ms, { min: 0, max: stalenessLimitMs });
-  return ms;
 }
 
 /** Rejects a level whose guarantee cannot be met on this path or keyspace. */
@@ -168,7 +162,8 @@ export function withLevel(
   receipt: Receipt,
 ): ClientReceipt {
   const { name, region } = resolved;
-  const overlapping = isOverlapping(keyspace, resolved, receipt);
+  const isCached = resolved.bound !== undefined && receipt.answered === 0;
+  const overlapping = !isCached && isOverlapping(keyspace, resolved, receipt);
   return { ...receipt, level: name, region, overlapping };
 }
 

@@ -174,14 +174,18 @@ function readLevelFor(
   { defaultWriteLevel, minimumReadLevel }: Keyspace,
   { level, replicas }: ConsistencyOptions,
   path?: 'range',
-): Pick<ConsistencyOptions, 'level' | 'replicas'> {
+): Pick<ConsistencyOptions, 'level' | 'replicas' | 'maxStalenessMs'> {
   const writeLevel: LevelName = level ?? (replicas === undefined ? defaultWriteLevel : 'QUORUM');
   const read =
     levels[writeLevel].strength < levels[minimumReadLevel].strength ? minimumReadLevel : writeLevel;
   // Ranges do not support LINEARIZABLE. The individual deletions still use it.
   const needsDowngrade =
     path === 'range' && writeLevel === 'LINEARIZABLE' && minimumReadLevel !== writeLevel;
-  return { level: needsDowngrade ? 'QUORUM' : read, replicas: undefined };
+  return {
+    level: needsDowngrade ? 'QUORUM' : read,
+    replicas: undefined,
+    maxStalenessMs: undefined,
+  };
 }
 
 /** Returns the error for a batch in which every deletion failed. An unknown outcome takes precedence. */

@@ -1,0 +1,231 @@
+import { intentOf, pastOf, type Cell } from '../../causality/cell.ts';
+import type { Deps } from '../../coordinator/deps.ts';
+import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { StoreError } from '../../errors.ts';
+import { shouldOmitValues, withoutValues } from '../entry.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { levels } from '../levels.ts';
+import { policies } from '../policies.ts';
+import { batchSizeOf, type EntryRead, type Reader, type ReadOptions } from '../read/reader.ts';
+import { emptySession } from '../sessions/session.ts';
+import type { ConsistencyOptions } from '../store.ts';
+import { freshPlan, quorumName, type Bound } from './bound.ts';
+import { asFresh, type Lookup, type ReadCache } from './read-cache.ts';
+import { cellBytes, nextExpiryMs } from './sizes.ts';
+import type { Slot, Stored } from './slot.ts';
+
+interface CachedReaderDeps {
+  readonly coordinator: Pick<Deps, 'pageBytes'>;
+  readonly reader: Reader;
+  readonly cache: ReadCache;
+}
+
+type ReadManyOptions = Pick<ConsistencyOptions, 'responseSize' | 'omitValues'> & {
+  readonly readOptions: ReadOptions;
+  /** If true, the keys that are found in the cache share the receipt of the oldest one. */
+  readonly sharesReceipt?: boolean;
+};
+
+interface Batch {
+  readonly keyspace: Keyspace;
+  readonly keys: readonly string[];
+  readonly readOptions: ReadOptions;
+  readonly bound: Bound;
+  readonly sharesReceipt?: boolean;
+}
+
+type Reads = Map<string, EntryRead>;
+
+/** Reads keys like `Reader`, and serves those with a staleness bound from the cache. */
+export class CachedReader {
+  readonly #deps: CachedReaderDeps;
+
+  constructor(deps: CachedReaderDeps) {
+    this.#deps = deps;
+  }
+
+  read(target: { keyspace: Keyspace; key: string }, readOptions: ReadOptions): Promise<EntryRead> {
+    const { bound } = readOptions;
+    if (!bound) return this.#deps.reader.read(target, readOptions);
+    const { keyspace, key } = target;
+    const reading = this.#readBatch({ keyspace, keys: [key], readOptions, bound });
+    return reading.then((reads) => resultFor(key, reads));
+  }
+
+  readMany(
+    target: { keyspace: Keyspace; keys: readonly string[] },
+    options: ReadManyOptions,
+  ): Promise<ReadonlyMap<string, EntryRead>> {
+    const { bound } = options.readOptions;
+    if (!bound) return this.#deps.reader.readMany(target, options);
+    return this.#readInBatches({ ...target, ...options, bound }, options);
+  }
+
+  /** As in `Reader.readMany`, each batch counts toward the response size before the next one starts. */
+  async #readInBatches(all: Batch, options: ReadManyOptions): Promise<Reads> {
+    const omitValues = shouldOmitValues(all.keyspace, options);
+    const batchSize = batchSizeOf(all.keyspace, this.#deps.coordinator);
+    const remaining = [...new Set(all.keys)];
+    const found: Reads = new Map();
+    while (remaining.length > 0) {
+      const reads = await this.#readBatch({ ...all, keys: remaining.splice(0, batchSize) });
+      for (const [key, read] of reads) {
+        found.set(key, omitValues ? { ...read, entry: withoutValues(read.entry) } : read);
+        if (!omitValues) options.responseSize?.add(valueBytes(read.entry.cell));
+      }
+    }
+    return found;
+  }
+
+  #readBatch(batch: Batch): Promise<Reads> {
+    const { keyspace, bound, readOptions } = batch;
+    if (!bound.usesCache) return this.#readFresh(batch);
+    const { isEnabled } = this.#deps.cache;
+    if (readOptions.level.floor !== 'none')
+      return isEnabled ? this.#readForSession(batch) : this.#readFresh(batch);
+    if (keyspace.replication !== 'LEADER' || readOptions.plan.writeBack)
+      return isEnabled ? this.#readCached(batch) : this.#readFresh(batch);
+    if (!isEnabled) return this.#readFollowers(batch);
+    return this.#readCached(batch).catch((error: unknown) => {
+      if (!(error instanceof StoreError) || error.code !== 'QUORUM_UNAVAILABLE') throw error;
+      return this.#readFollowers(batch);
+    });
+  }
+
+  async #readFresh(batch: Batch): Promise<Reads> {
+    const plan = freshPlan(batch.readOptions.plan, batch.bound);
+    return allAsFresh(await this.#readReplicas(batch, { ...batch.readOptions, plan }));
+  }
+
+  /** A follower can meet the bound without a quorum if any recent read has confirmed its version. */
+  async #readFollowers(batch: Batch): Promise<Reads> {
+    const readOptions = { ...batch.readOptions, maxStalenessMs: batch.bound.ms };
+    return new Map(await this.#readReplicas(batch, readOptions));
+  }
+
+  async #readReplicas(
+    { keyspace, keys }: Pick<Batch, 'keyspace' | 'keys'>,
+    readOptions: ReadOptions,
+  ): Promise<ReadonlyMap<string, EntryRead>> {
+    const { reader } = this.#deps;
+    const [key] = keys;
+    if (key === undefined || keys.length > 1)
+      return reader.readMany({ keyspace, keys }, { readOptions });
+    return new Map([[key, await reader.read({ keyspace, key }, readOptions)]]);
+  }
+
+  async #readCached(batch: Batch): Promise<Reads> {
+    const { cache } = this.#deps;
+    const { keyspace, bound, sharesReceipt } = batch;
+    const plan = freshPlan(batch.readOptions.plan, bound);
+    const quorum = quorumName(plan);
+    const lookup = cache.lookup(bound, 'key', measureRead);
+    const hits: Stored<EntryRead>[] = [];
+    const missing: Slot<EntryRead>[] = [];
+    for (const key of batch.keys) {
+      const slot = cache.slots.key<EntryRead>(keyspace, quorum, key);
+      const stored = cache.stored(slot, lookup);
+      if (stored) hits.push(stored);
+      else missing.push(slot);
+    }
+    cache.count(lookup, 'hit', hits.length);
+    const reads: Reads = new Map();
+    const shared = sharesReceipt && hits[0] && cache.hitReceipt(hits.reduce(older), lookup);
+    for (const stored of hits) {
+      const { entry } = stored.value;
+      reads.set(entry.key, { entry, receipt: shared || cache.hitReceipt(stored, lookup) });
+    }
+    if (missing.length === 0) return reads;
+    const fill = { level: levels.QUORUM, plan, session: emptySession };
+    for (const read of await this.#readMissing(missing, { keyspace, lookup, fill }))
+      reads.set(read.entry.key, read);
+    return reads;
+  }
+
+  /** Shares the reads in flight, and reads the other keys together. */
+  async #readMissing(
+    slots: readonly Slot<EntryRead>[],
+    request: { keyspace: Keyspace; lookup: Lookup<EntryRead>; fill: ReadOptions },
+  ): Promise<readonly EntryRead[]> {
+    const { cache, reader } = this.#deps;
+    const { keyspace, lookup, fill } = request;
+    const { own = [], shared = [] } = Object.groupBy(slots, (slot) =>
+      cache.flight(slot, lookup) ? 'shared' : 'own',
+    );
+    const sharing = shared.map((slot) =>
+      cache.through(slot, lookup, () => reader.read({ keyspace, key: slot.name }, fill)),
+    );
+    const reading = this.#readReplicas({ keyspace, keys: own.map(({ name }) => name) }, fill);
+    cache.count(lookup, 'miss', own.length);
+    for (const slot of own) {
+      const result = reading.then((reads) => resultFor(slot.name, reads));
+      cache.fill(slot, lookup, result);
+    }
+    const [read, ...joined] = await Promise.all([reading, ...sharing]);
+    return [...allAsFresh(read).values(), ...joined];
+  }
+
+  /**
+   * Without a token, a cached entry serves a session unless its versions have dependencies. Otherwise the key is read
+   * as without a bound, usually from one replica, and the result meets the bound if it includes the cached entry.
+   */
+  async #readForSession(batch: Batch): Promise<Reads> {
+    const { readOptions, bound } = batch;
+    const [reads, seen] = await Promise.all([
+      this.#readCached({ ...batch, sharesReceipt: false }),
+      bound.needsReplica ? this.#readReplicas(batch, readOptions) : undefined,
+    ]);
+    const keys: string[] = [];
+    for (const [key, cached] of reads) {
+      const own = seen?.get(key);
+      const { stalenessMs } = cached.receipt;
+      if (own && includesEntry(own, cached))
+        reads.set(key, { entry: own.entry, receipt: { ...own.receipt, stalenessMs } });
+      else if (seen || hasDependencies(cached.entry.cell)) keys.push(key);
+    }
+    if (keys.length > 0)
+      for (const [key, read] of await this.#readFresh({ ...batch, keys })) reads.set(key, read);
+    return reads;
+  }
+}
+
+/** An intent may have committed at any time, so a cell that holds one proves nothing. */
+function includesEntry({ entry }: EntryRead, { entry: { cell } }: EntryRead): boolean {
+  const isUnsettled = (other: Cell): boolean =>
+    intentOf(other) !== undefined || other.siblings.some(({ isUnfinished }) => isUnfinished);
+  if (isUnsettled(entry.cell) || isUnsettled(cell)) return false;
+  return policies[entry.keyspace.conflicts].reflects(entry.cell, pastOf(cell));
+}
+
+function hasDependencies({ siblings }: Cell): boolean {
+  return siblings.some(({ dependencies, dependsOnQuorum }) => dependsOnQuorum ?? dependencies);
+}
+
+function measureRead({ entry }: EntryRead, nowMs: number): { bytes: number; expiresAtMs: number } {
+  const { keyspace, cell } = entry;
+  // A merged document is kept beside the versions that it was computed from.
+  const copies = policies[keyspace.conflicts].merges ? 2 : 1;
+  return { bytes: 500 + copies * cellBytes(cell), expiresAtMs: nextExpiryMs(cell, nowMs) };
+}
+
+function older<T>(a: Stored<T>, b: Stored<T>): Stored<T> {
+  return b.start.monotonicMs < a.start.monotonicMs ? b : a;
+}
+
+/** Keys that shared a receipt still share one. */
+function allAsFresh(reads: ReadonlyMap<string, EntryRead>): Reads {
+  const receipts = new Map<EntryRead['receipt'], EntryRead['receipt']>();
+  const fresh: Reads = new Map();
+  for (const [key, read] of reads) {
+    const receipt = receipts.get(read.receipt) ?? asFresh(read).receipt;
+    receipts.set(read.receipt, receipt);
+    fresh.set(key, { entry: read.entry, receipt });
+  }
+  return fresh;
+}
+
+function resultFor(key: string, reads: ReadonlyMap<string, EntryRead>): EntryRead {
+  const read = reads.get(key);
+  if (!read) throw new Error('The batch returned no result for a requested key.');
+  return read;
+}
