@@ -241,7 +241,7 @@ describe('an election', () => {
 });
 
 describe('a read with maxStalenessMs', () => {
-  test('reads one follower while the gateway can bound its staleness, and a majority otherwise', async () => {
+  test('comes from memory while the gateway can bound its staleness, and from a majority otherwise', async () => {
     const { bench, get, leader } = await written();
     expect((await get({ level: 'ONE' })).receipt.stalenessMs).toBeUndefined();
     expect((await get({ maxStalenessMs: 500 })).receipt).toMatchObject({
@@ -251,8 +251,7 @@ describe('a read with maxStalenessMs', () => {
     });
     await bench.clock.advance(300);
     const { receipt } = await get({ maxStalenessMs: 500 });
-    expect(receipt).toMatchObject({ required: 1, stalenessMs: 300 });
-    expect(statuses(receipt.replicas)[leader.id]).toBe('NOT_ASKED');
+    expect(receipt).toMatchObject({ answered: 0, stalenessMs: 300, leader: leader.id });
     expect((await get({ maxStalenessMs: 200 })).receipt).toMatchObject({
       required: 2,
       stalenessMs: 0,
@@ -261,7 +260,7 @@ describe('a read with maxStalenessMs', () => {
 
   test.each([
     [{ maxStalenessMs: -1 }, '0 to 3600000'],
-    [{ maxStalenessMs: 5, level: 'QUORUM' }, 'Remove "consistency"'],
+    [{ maxStalenessMs: 5, level: 'LINEARIZABLE' }, 'Remove "consistency"'],
     [{ maxStalenessMs: 5, replicas: 1 }, 'Remove "replicas"'],
   ])('is rejected with %j', async (asked, why) => {
     const { get } = await written();
@@ -272,7 +271,6 @@ describe('a read with maxStalenessMs', () => {
 describe('a keyspace', () => {
   test('can switch to leaders while an outdated gateway continues to write', async () => {
     const { bench, put, get, second, calls } = await written({ minimumWriteLevel: 'LINEARIZABLE' });
-    expect((await rejectionOf(get({ maxStalenessMs: 5 }))).message).toContain('is leaderless');
     await bench.run(bench.store.updateKeyspace(me, at.keyspace, { replication: 'LEADER' }));
     await put('1');
     expect((await put('2', second)).receipt.leader).toBeUndefined();

@@ -60,7 +60,7 @@ function countUp(key, times) {
   return Promise.all(Array.from({ length: 8 }, client));
 }
 
-test('maxStalenessMs reads one replica after a quorum read, and reports the staleness bound', async () => {
+test('maxStalenessMs reads no replica after a quorum read, and reports the staleness bound', async () => {
   await put('read');
   expect((await get('read', 'maxStalenessMs: 600000')).receipt).toMatchObject({
     required: 2,
@@ -68,7 +68,7 @@ test('maxStalenessMs reads one replica after a quorum read, and reports the stal
   });
   await get('read', 'consistency: ALL');
   const { receipt } = await get('read', 'maxStalenessMs: 600000');
-  expect(receipt.required).toBe(1);
+  expect(receipt.required).toBe(0);
   expect(receipt.stalenessMs).toBeGreaterThan(0);
 });
 
