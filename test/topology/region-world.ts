@@ -93,7 +93,7 @@ class RegionWorld {
     for (const id of ids) this.replica(id).all('down');
     await work();
     await this.clock.advance(500);
-    for (const id of ids) this.replica(id).all('answer');
+    for (const id of ids) this.replica(id).all(undefined);
     await this.clock.advance(2_000);
   }
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { satisfiesGroups } from '../../src/coordinator/region-quorum.ts';
+import { recoveryAdvice } from '../../src/topology/no-majority.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { keys, openWorld, regionsOf } from './region-world.ts';
 
@@ -184,4 +185,35 @@ test('leaders stay in leaderRegion, fail over when it is down, and return', asyn
   await world.run(world.store.updateKeyspace(me, 'carts', { leaderRegion: '' }));
   const unpreferred = world.gateway.cluster.leadersOf(await world.keyspace());
   expect(new Set(unpreferred.map((id) => id.slice(0, 2))).size).toBe(2);
+});
+
+test('older gateways are locked out before anything regional is stored', async () => {
+  const world = await openWorld({ eu: 3 }, { regionOf: () => undefined });
+  let connected = [5];
+  const marks = [];
+  for (const { identityStore } of world.replicas) {
+    identityStore.connectedLevels = async () => connected;
+    identityStore.excludeLegacyGateways = async (level) => void marks.push(level);
+  }
+  await world.create('carts', {});
+  const level = { defaultReadLevel: 'LOCAL_QUORUM' };
+  const update = () => world.run(world.store.updateKeyspace(me, 'carts', level));
+  for (const request of [() => world.create('other', level), update])
+    expect((await rejectionOf(request())).message).toContain('a gateway of an earlier version');
+  world.addGateway('eu');
+  await world.clock.advance(3_000);
+  expect([world.gateway.cluster.topology.epoch, marks]).toEqual([1, []]);
+  connected = [6];
+  await world.until(({ change }) => change);
+  expect(new Set(marks)).toEqual(new Set([6]));
+});
+
+test('without a majority, the advice names the lost region', () => {
+  const members = (us) => [
+    { id: 'eu-1', region: 'eu', state: 'UP' },
+    { id: 'eu-2', region: 'eu', state: 'DOWN' },
+    { id: 'us-1', region: 'us', state: us },
+  ];
+  expect(recoveryAdvice(members('DOWN'))).toContain('All of region "us" is unavailable');
+  expect(recoveryAdvice(members('UP'))).not.toContain('region');
 });
