@@ -43,6 +43,6 @@ test('a running cluster gains regions, and its keyspaces follow', async () => {
   while ((await demo()).targetRegions) await sleep(100);
   expect(await demo()).toEqual(regional);
   const read =
-    'query @consistency(level: LOCAL_QUORUM) { get(keyspace: "demo", key: "ann") { entry { value } receipt { required } } }';
+    '{ get(keyspace: "demo", key: "ann", consistency: LOCAL_QUORUM) { entry { value } receipt { required } } }';
   expect((await query(read)).get).toEqual({ entry: { value: 1 }, receipt: { required: 1 } });
 }, 120_000);
