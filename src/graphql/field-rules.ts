@@ -99,6 +99,7 @@ export const fieldRules = {
   },
   Keyspace: {
     rules: { role: 'ADMIN' },
+    levelStatistics: { role: 'READER' },
   },
   Index: {
     progress: { role: 'READER' },

@@ -174,6 +174,23 @@ export type ConsistencyLevel =
   | 'READ_YOUR_WRITES'
   | 'SESSION';
 
+export type ConsistencyLevelOperation =
+  | 'CACHED_READ'
+  | 'READ'
+  | 'WRITE';
+
+export type ConsistencyLevelStatistics = {
+  readonly __typename?: 'ConsistencyLevelStatistics';
+  readonly comparedReads: Scalars['Float']['output'];
+  readonly latencyP50Ms: Scalars['Float']['output'];
+  readonly latencyP99Ms: Scalars['Float']['output'];
+  readonly level?: Maybe<ConsistencyLevel>;
+  readonly operation: ConsistencyLevelOperation;
+  readonly requests: Scalars['Float']['output'];
+  readonly staleReads: Scalars['Float']['output'];
+  readonly staleShare?: Maybe<Scalars['Float']['output']>;
+};
+
 export type CreateKeyspaceInput = {
   readonly conflicts?: InputMaybe<ConflictPolicy>;
   readonly defaultReadLevel?: InputMaybe<ConsistencyLevel>;
@@ -438,6 +455,7 @@ export type Keyspace = Node & {
   readonly id: Scalars['ID']['output'];
   readonly indexes: ReadonlyArray<Index>;
   readonly leaderRegion?: Maybe<Scalars['String']['output']>;
+  readonly levelStatistics: ReadonlyArray<ConsistencyLevelStatistics>;
   readonly maxSiblings: Scalars['Int']['output'];
   readonly maxValueBytes: Scalars['Int']['output'];
   readonly minimumReadLevel: ConsistencyLevel;
@@ -1582,6 +1600,8 @@ export type ResolversTypes = {
   CompareAndSetPayload: ResolverTypeWrapper<CompareAndSetResult>;
   ConflictPolicy: ConflictPolicy;
   ConsistencyLevel: ConsistencyLevel;
+  ConsistencyLevelOperation: ConsistencyLevelOperation;
+  ConsistencyLevelStatistics: ResolverTypeWrapper<ConsistencyLevelStatistics>;
   CreateKeyspaceInput: CreateKeyspaceInput;
   CreateTenantInput: CreateTenantInput;
   CreatedApiKey: ResolverTypeWrapper<CreatedKey>;
@@ -1702,6 +1722,7 @@ export type ResolversParentTypes = {
   ChangeEvent: ResolversUnionTypes<ResolversParentTypes>['ChangeEvent'];
   Cluster: ClusterView;
   CompareAndSetPayload: CompareAndSetResult;
+  ConsistencyLevelStatistics: ConsistencyLevelStatistics;
   CreateKeyspaceInput: CreateKeyspaceInput;
   CreateTenantInput: CreateTenantInput;
   CreatedApiKey: CreatedKey;
@@ -1888,6 +1909,17 @@ export type CompareAndSetPayloadResolvers<ContextType = RequestContext, ParentTy
   receipt?: Resolver<ResolversTypes['Receipt'], ParentType, ContextType>;
   session?: Resolver<ResolversTypes['SessionToken'], ParentType, ContextType>;
   writeId?: Resolver<Maybe<ResolversTypes['ID']>, ParentType, ContextType>;
+};
+
+export type ConsistencyLevelStatisticsResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ConsistencyLevelStatistics'] = ResolversParentTypes['ConsistencyLevelStatistics']> = {
+  comparedReads?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+  latencyP50Ms?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+  latencyP99Ms?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+  level?: Resolver<Maybe<ResolversTypes['ConsistencyLevel']>, ParentType, ContextType>;
+  operation?: Resolver<ResolversTypes['ConsistencyLevelOperation'], ParentType, ContextType>;
+  requests?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+  staleReads?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+  staleShare?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
 };
 
 export type CreatedApiKeyResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['CreatedApiKey'] = ResolversParentTypes['CreatedApiKey']> = {
@@ -2079,6 +2111,7 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
   indexes?: Resolver<ReadonlyArray<ResolversTypes['Index']>, ParentType, ContextType>;
   leaderRegion?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  levelStatistics?: Resolver<ReadonlyArray<ResolversTypes['ConsistencyLevelStatistics']>, ParentType, ContextType>;
   maxSiblings?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   maxValueBytes?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   minimumReadLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
@@ -2475,6 +2508,7 @@ export type Resolvers<ContextType = RequestContext> = {
   ChangeEvent?: ChangeEventResolvers<ContextType>;
   Cluster?: ClusterResolvers<ContextType>;
   CompareAndSetPayload?: CompareAndSetPayloadResolvers<ContextType>;
+  ConsistencyLevelStatistics?: ConsistencyLevelStatisticsResolvers<ContextType>;
   CreatedApiKey?: CreatedApiKeyResolvers<ContextType>;
   Cursor?: GraphQLScalarType;
   DateTime?: GraphQLScalarType;

@@ -1,5 +1,6 @@
 import { BoundedLabels } from './bounded-labels.ts';
 import { Counter, Histogram } from './instruments.ts';
+import { LevelStatistics } from './level-statistics.ts';
 import { Counter as PromCounter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 
 const secondsBuckets = [
@@ -25,6 +26,7 @@ export function createMetrics() {
     ...transactionMetrics(counter),
     ...indexMetrics({ counter, gauge }),
     ...clockMetrics(registry),
+    levels: levelStatistics({ counter, histogram }),
     ...readCacheMetrics(counter, registry),
     requests: counter(
       'quorate_requests_total',
@@ -108,6 +110,21 @@ function readCacheMetrics(counter: Instruments['counter'], registry: Registry) {
       ['kind', 'result'],
     ),
   };
+}
+
+function levelStatistics({ counter, histogram }: Pick<Instruments, 'counter' | 'histogram'>) {
+  return new LevelStatistics({
+    seconds: histogram(
+      'quorate_level_seconds',
+      'Latency of successful requests, by keyspace and the level that served them',
+      { names: ['keyspace', 'operation', 'level'], buckets: secondsBuckets },
+    ),
+    comparisons: counter(
+      'quorate_compared_reads_total',
+      'Keys read and then compared with other replicas, by whether the result was stale',
+      ['keyspace', 'level', 'result'],
+    ),
+  });
 }
 
 function leaderMetrics(counter: Instruments['counter']) {

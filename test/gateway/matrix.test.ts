@@ -43,6 +43,7 @@ const nestedDocuments: Readonly<Record<string, string>> = {
   'Tenant.apiKeys': '{ tenant { apiKeys { prefix } } }',
   'Tenant.identityProviders': '{ tenant { identityProviders { issuer } } }',
   'Keyspace.rules': '{ keyspace(name: "demo") { rules { keys } } }',
+  'Keyspace.levelStatistics': '{ keyspace(name: "demo") { levelStatistics { requests } } }',
   'Index.progress': '{ keyspace(name: "demo") { indexes { progress } } }',
   'Index.skipped': '{ keyspace(name: "demo") { indexes { skipped { keys } } } }',
   'Index.failure': '{ keyspace(name: "demo") { indexes { failure { hasMore } } } }',
@@ -179,7 +180,7 @@ describe.each(allRoles)('role %s', (role) => {
         expect([text.slice(0, 300), isRoleError(text)]).toEqual([text.slice(0, 300), !allowed]);
         expect(text).not.toMatch(/UNAUTHENTICATED|GRAPHQL_VALIDATION|INTERNAL_SERVER/);
       }
-      if (!allowed && field !== 'Keyspace.rules') expect(edge.memory.calls).toEqual([]);
+      if (!allowed && !field.startsWith('Keyspace.')) expect(edge.memory.calls).toEqual([]);
     },
   );
 

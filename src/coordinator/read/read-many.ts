@@ -1,5 +1,6 @@
 import { SharedCells, type StoredCell } from '../../replica/replica.ts';
 import type { DivergentKey } from '../../repair/read-repair.ts';
+import { differingCells, hasCalledAll } from './comparison.ts';
 import { DigestRead } from './digest-read.ts';
 import type { Deps } from '../deps.ts';
 import { backgroundDeadline } from '../timeouts.ts';
@@ -115,8 +116,7 @@ async function readGroup(
       digestRead ? digestRead.read(target) : target.replica.readMany(refs, options),
   });
   const agreement = new GroupAgreement(deps, { group, round, readOptions });
-  const results = group.map((key, index) => agreement.resultFor(key, index));
-  agreement.repairLater();
+  const results = agreement.repairLater(group.map((key, index) => agreement.resultFor(key, index)));
   if (!results.includes(undefined)) return results;
   return Promise.all(
     group.map(async (key, index) => {
@@ -125,6 +125,9 @@ async function readGroup(
     }),
   );
 }
+
+type Results = readonly (ReadResult | undefined)[];
+type Attempts = readonly Attempt<readonly StoredCell[]>[];
 
 /** Builds the results for the keys of a group on which all responses so far agree. */
 class GroupAgreement {
@@ -169,22 +172,41 @@ class GroupAgreement {
     return { cell, receipt: this.#receipt };
   }
 
-  /** Schedules read repair for late responses and, if the budget allows, for replicas that were not queried. */
-  repairLater(): void {
-    if (this.#agreedIndexes.length === 0) return;
+  /**
+   * Schedules read repair for late responses and, if the budget allows, for replicas that were not queried. Returns the
+   * results with their comparisons, if there are any.
+   */
+  repairLater(results: Results): Results {
+    if (this.#agreedIndexes.length === 0) return results;
     const { attempts } = this.#round;
     const queried = attempts.filter(({ status }) => status !== 'NOT_ASKED').length;
     const { repair } = this.#deps;
     const queriesRest =
       queried < attempts.length && repair.comparisonBudget.tryTake(this.#agreedIndexes.length);
+    // Stays undefined if read repair is too busy to take the job, so that no replica is called in vain.
+    let settled: Promise<Attempts> | undefined;
     if (queriesRest || this.#responses.length < queried)
-      repair.scheduleMany(() => this.#findDivergentKeys(queriesRest));
+      repair.scheduleMany(async () => {
+        settled = queriesRest
+          ? readRemaining(this.#deps, this.#group, this.#round)
+          : this.#round.settled;
+        return this.#findDivergentKeys(await settled);
+      });
+    if (hasCalledAll(this.#round)) return this.#withComparisons(results, this.#round.settled);
+    return queriesRest && settled ? this.#withComparisons(results, settled) : results;
   }
 
-  async #findDivergentKeys(queriesRest: boolean): Promise<readonly DivergentKey[]> {
-    const attempts = queriesRest
-      ? await readRemaining(this.#deps, this.#group, this.#round)
-      : await this.#round.settled;
+  #withComparisons(results: Results, settled: Promise<Attempts>): Results {
+    return results.map((result, index) => {
+      const compare = (attempts: Attempts) => {
+        const copies = attempts.flatMap(({ reply }) => reply?.[index] ?? []);
+        return differingCells(this.#round, this.#responses[0]?.[index]?.digest, copies);
+      };
+      return result && { ...result, comparison: settled.then(compare) };
+    });
+  }
+
+  #findDivergentKeys(attempts: Attempts): readonly DivergentKey[] {
     const isSame = (index: number): boolean => {
       const digests = attempts.flatMap(({ reply }) => reply?.[index]?.digest ?? []);
       return digests.every((digest) => digest === digests[0]);

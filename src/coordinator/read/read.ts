@@ -3,6 +3,7 @@ import { isFenced } from '../../causality/outcomes.ts';
 import { uncertainWriteIds, fence, evaluateWrite } from '../../paxos/settlement.ts';
 import { converge, type ReplicaCopy } from '../../repair/read-repair.ts';
 import { SharedCells, type StoredCell } from '../../replica/replica.ts';
+import { differingCells, hasCalledAll, type Comparison } from './comparison.ts';
 import { DigestRead } from './digest-read.ts';
 import type { Deps } from '../deps.ts';
 import { readError, checkEnoughReplicas } from '../errors.ts';
@@ -22,6 +23,8 @@ import { nothingWritten, roundWaitMs, writeBack } from './write-back.ts';
 export interface ReadResult {
   readonly cell: Cell;
   readonly receipt: Receipt;
+  /** Set if read repair compares this result with the other replicas. */
+  readonly comparison?: Comparison | undefined;
 }
 
 /**
@@ -136,8 +139,9 @@ export async function completeRead(
     return readOnce(deps, key, { plan, ...(usable ? { usable } : {}) }, roundWaits + 1);
   }
   const { repaired } = written;
-  repairInBackground(deps, key, { round, repaired });
-  return { cell, receipt: readReceipt(deps, key, { plan, round, cell, digest, repaired }) };
+  const comparison = repairInBackground(deps, key, { round, repaired, digest });
+  const receipt = readReceipt(deps, key, { plan, round, cell, digest, repaired });
+  return { cell, receipt, comparison };
 }
 
 function isHeldByQuorum(
@@ -209,16 +213,24 @@ export function unresolvedWriteIds(cell: Cell, replicaCells: readonly Cell[]): r
 function repairInBackground(
   deps: Deps,
   key: PlacedKey,
-  { round, repaired }: { round: Round<StoredCell>; repaired: ReadonlySet<string> },
-): void {
+  args: { round: Round<StoredCell>; repaired: ReadonlySet<string>; digest: bigint },
+): Comparison | undefined {
+  const { round, repaired, digest } = args;
   const queried = round.attempts.filter(({ status }) => status !== 'NOT_ASKED');
   const queriesRest =
     queried.length < round.attempts.length && deps.repair.comparisonBudget.tryTake(1);
   const agreedAlready = repaired.size === 0 && queried.every(matchesFirst);
-  if (agreedAlready && !queriesRest) return;
-  deps.repair.schedule(
-    { ...key, settle: (above) => finishRound(deps, key, { above }) },
-    queriesRest ? readRemaining(deps, key, round) : round.settled.then(copiesOf),
+  if (agreedAlready && !queriesRest) return hasCalledAll(round) ? Promise.resolve([]) : undefined;
+  const copies = queriesRest ? readRemaining(deps, key, round) : round.settled.then(copiesOf);
+  deps.repair.schedule({ ...key, settle: (above) => finishRound(deps, key, { above }) }, copies);
+  // Other reads get here only if their replicas differ or are slow, which would bias the sample.
+  if (!queriesRest && !hasCalledAll(round)) return undefined;
+  return copies.then((all) =>
+    differingCells(
+      round,
+      digest,
+      all.map(({ stored }) => stored),
+    ),
   );
 }
 

@@ -1,6 +1,7 @@
 import type { KeyspaceChanges, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
 import { orUndefined } from './arguments.ts';
 import { keyspaceId } from './global-id.ts';
+import { levelStatisticsOf } from './level-statistics.ts';
 import type {
   CreateKeyspaceInput,
   Resolvers,
@@ -17,6 +18,7 @@ export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
     targetRegions: (keyspace, _args, { topology }) => topology.targetRegions(keyspace) ?? null,
     leaderRegion: ({ leaderRegion }) => leaderRegion ?? null,
     defaultTtlSeconds: ({ defaultTtlSeconds }) => defaultTtlSeconds ?? null,
+    levelStatistics: (keyspace, _args, context) => levelStatisticsOf(keyspace, context),
     rules: ({ rules }) => rules ?? [],
     indexes: ({ name, indexes = [] }) => indexes.map((index) => ({ ...index, keyspace: name })),
   },

@@ -68,6 +68,7 @@ async function getBatch(
     const read = found.get(key);
     if (!read) return [];
     const receipt = withLevel(keyspace, resolved, read.receipt);
+    requests.record(scope, receipt);
     return { entry: read.entry, receipt, session: token };
   });
 }

@@ -22,6 +22,7 @@ import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
 import { readCommittedState, type IntentOptions } from './committed-state.ts';
 import { withSessionErrors } from './session-errors.ts';
+import { recordComparison } from './stale-reads.ts';
 import { StalenessTracker } from './staleness.ts';
 import type { ConsistencyOptions, Entry } from '../store.ts';
 import type { Intents } from '../transactions/intents.ts';
@@ -217,9 +218,13 @@ export class Reader {
 
   /** Performs any further reads that the level or the staleness bound requires. */
   #finishRead(target: LocatedKey, attempt: InitialRead): EntryRead | Promise<EntryRead> {
-    return target.placed.lead
+    const found = target.placed.lead
       ? this.#withStaleness(target, attempt)
       : this.#enforceLevel(target, attempt);
+    const comparison = attempt.result?.comparison;
+    if (comparison)
+      recordComparison(this.#deps.coordinator, attempt.readOptions, found, comparison);
+    return found;
   }
 
   /** Adds the staleness to the receipt, and rereads from a majority if it exceeds `maxStalenessMs`. */

@@ -23,7 +23,14 @@ import {
 import type { SessionManager } from '../sessions/session-manager.ts';
 import { fitsInToken } from '../sessions/session-size.ts';
 import { markPartial, withStamp, type Session } from '../sessions/session.ts';
-import type { Caller, ConsistencyOptions, Entry, KeyRef, WriteOptions } from '../store.ts';
+import type {
+  Caller,
+  ClientReceipt,
+  ConsistencyOptions,
+  Entry,
+  KeyRef,
+  WriteOptions,
+} from '../store.ts';
 
 export interface RequestLifecycleDeps {
   readonly coordinator: Deps;
@@ -174,13 +181,25 @@ export class RequestLifecycle {
     return afterUnlistedWrite({ ...scope, session: before }, unlisted);
   }
 
-  /** Adds the session token to a result. The token is signed lazily. */
+  /** Adds the session token to a result, and records the request if it has a receipt. The token is signed lazily. */
   finish<T extends object>(
-    { caller }: RequestScope,
+    scope: RequestScope,
     session: Session,
     result: T,
   ): T & { session: string } {
-    return Object.assign(this.#sessions.lazyToken(caller.tenant, session), result);
+    const { receipt } = result as { readonly receipt?: ClientReceipt };
+    if (receipt) this.record(scope, receipt);
+    return Object.assign(this.#sessions.lazyToken(scope.caller.tenant, session), result);
+  }
+
+  /** Adds a successful request to the level statistics. */
+  record({ keyspace, resolved }: RequestScope, receipt: ClientReceipt): void {
+    const { metrics, clock } = this.#deps.coordinator;
+    const isCached = receipt.answered === 0 && receipt.stalenessMs !== undefined;
+    const readOperation = isCached ? 'CACHED_READ' : 'READ';
+    const operation = resolved.side === 'write' ? 'WRITE' : readOperation;
+    const kind = { operation, level: receipt.level } as const;
+    metrics.levels.addRequest(keyspace, kind, resolved.plan.startMs, clock.monotonicMs());
   }
 }
 
