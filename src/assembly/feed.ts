@@ -41,6 +41,8 @@ export function openFeed(deps: {
     onMoved: (listener) => cluster.onMoved(listener),
     replicasOf: (keyspace, key) =>
       cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
+    regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
+    isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
     sessionAfter: (caller, entry) => signSessionForEntry(signer, caller.tenant, entry),
     settings: {
       queueEvents: config.limits.subscriptionQueue,
@@ -51,7 +53,7 @@ export function openFeed(deps: {
   const trimming = startTrimming({ clock, random, log, sources, changeLogHours });
   return {
     feed,
-    sourcesChanged: () => feed.hub.sourcesChanged(),
+    sourcesChanged: () => feed.sourcesChanged(),
     async close() {
       trimming.stop();
       await feed.close();

@@ -1,3 +1,4 @@
+import type { RegionQuorums } from '../coordinator/region-quorum.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Signer } from '../service/signing/signer.ts';
 import type { Caller, Entry, Store } from '../service/store.ts';
@@ -22,6 +23,10 @@ export interface FeedDeps {
   readonly store: Pick<Store, 'keyspace' | 'get' | 'getMany' | 'range' | 'find'>;
   /** Returns the IDs of the key's primaries. */
   readonly replicasOf: (keyspace: Keyspace, key: string) => readonly string[];
+  /** Returns the key's regional quorums, or undefined if its keyspace has no regions. Default: always undefined. */
+  readonly regionsOf?: (keyspace: Keyspace, key: string) => RegionQuorums | undefined;
+  /** Reports whether a replica is in another region than this gateway. Default: false. */
+  readonly isRemote?: (replica: string) => boolean;
   /** Default: always 0. */
   readonly epoch?: () => number;
   /** Registers a listener for topology changes after which data may be on other replicas. */

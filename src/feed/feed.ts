@@ -7,7 +7,8 @@ import { Limiter } from '../runtime/limiter.ts';
 import { BookmarkScheduler } from './subscription/bookmarks.ts';
 import type { ChangesArguments, Feed } from './change-event.ts';
 import { createSubscription } from './subscription/create-subscription.ts';
-import { feedDefaults, type FeedDeps } from './feed-options.ts';
+import { feedLevelOf, readLevelOf } from './subscription/feed-level.ts';
+import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.ts';
 import { Hub } from './hub/hub.ts';
 import { readKeyHistory } from './history/key-history.ts';
 import { KeyspaceFollower, type Generation } from './keyspaces/keyspace-follower.ts';
@@ -20,15 +21,20 @@ export type { FeedSettings } from './feed-options.ts';
 /** History searches have their own limiter, so that they never delay subscriptions. */
 const searchLimits = { maxRunning: 4, maxQueued: 100 };
 
-/** The hub is exposed for topology changes and tests. */
-export function createFeed(deps: FeedDeps): Feed & { readonly hub: Hub } {
+export interface RunningFeed extends Feed {
+  /** The hub over all replicas. It is exposed for tests. */
+  readonly hub: Hub;
+  /** Call it after replicas were added or removed. */
+  sourcesChanged(): void;
+}
+
+export function createFeed(deps: FeedDeps): RunningFeed {
   const { clock, store, metrics, epoch = () => 0 } = deps;
   const settings = { ...feedDefaults, ...deps.settings };
-  const { pollMs, lingerMs, maxQueuedCatchUps } = settings;
-  const hub = new Hub({ ...deps, pollMs, lingerMs, maxQueuedCatchUps });
+  const { hub, localHub } = createHubs(deps, settings);
   const bookmarks = new BookmarkScheduler(clock, settings.bookmarkMs);
   const moves = new MoveHistory(epoch);
-  const shared = { deps, settings, hub, bookmarks, moves, epoch };
+  const shared = { deps, settings, hub, localHub, bookmarks, moves, epoch };
   const keyspaces = new KeyspaceWatch({ clock, store, everyMs: settings.keyspacePollMs });
   const searchLimiter = new Limiter(searchLimits);
   const followers = new Set<KeyspaceFollower>();
@@ -38,6 +44,7 @@ export function createFeed(deps: FeedDeps): Feed & { readonly hub: Hub } {
   });
   return {
     hub,
+    sourcesChanged: () => [hub, localHub].forEach((each) => each.sourcesChanged()),
     async subscribe(caller, args) {
       const keyspace = await requireIndexedKeyspace(deps, caller, args);
       const first = createSubscription(shared, { caller, keyspace, args });
@@ -69,8 +76,15 @@ export function createFeed(deps: FeedDeps): Feed & { readonly hub: Hub } {
     async close() {
       await Promise.all([...followers].map((follower) => follower.return()));
       hub.close();
+      localHub.close();
     },
   };
+}
+
+function createHubs(deps: FeedDeps, { pollMs, lingerMs, maxQueuedCatchUps }: FeedSettings) {
+  const options = { ...deps, pollMs, lingerMs, maxQueuedCatchUps };
+  const sources = () => deps.sources().filter(({ id }) => !deps.isRemote?.(id));
+  return { hub: new Hub(options), localHub: new Hub({ ...options, sources }) };
 }
 
 async function start({ subscription }: Generation, readyMs: number): Promise<void> {
@@ -92,7 +106,7 @@ async function requireIndexedKeyspace(
   if (typeof index !== 'string') return cached;
   const known = findIndex(cached, index);
   if (known && !known.failure) return cached;
-  const level = cached.minimumReadLevel === 'ALL' ? 'ALL' : 'QUORUM';
+  const level = readLevelOf(feedLevelOf(cached, args));
   await deps.store.find(caller, { keyspace: cached.name, index, first: 0 }, { level });
   return requireKeyspace(deps, caller, args.keyspace);
 }

@@ -1,6 +1,8 @@
 import type { Cell } from '../../causality/cell.ts';
 import { deletedAtMs } from '../../causality/deleted-at.ts';
 import { covers, includes } from '../../causality/version-vector.ts';
+import { requiredOf } from '../../coordinator/plan.ts';
+import { satisfiesGroups, type GroupQuorum } from '../../coordinator/region-quorum.ts';
 import { isRetag, withoutIntent } from '../../transactions/lock-changes.ts';
 import { revealsDuplicate } from './duplicate-attempts.ts';
 import { expiryStateOf } from './expiry.ts';
@@ -15,6 +17,8 @@ export interface SeenKeysOptions {
   readonly need: ((holders: number) => number) | undefined;
   /** Returns the key's current replicas. Only their reports count toward `need`. */
   readonly holders: (key: string) => readonly string[];
+  /** Returns the regional majorities that must report a state. If there are any, they replace `need`. */
+  readonly groups?: ((key: string) => readonly GroupQuorum[] | undefined) | undefined;
   readonly maxKeys: number;
   /** The limit on cached values across all keys, in UTF-16 code units. */
   readonly maxChars: number;
@@ -210,6 +214,8 @@ export class SeenKeys {
 
   /** Returns the number of replicas that must report a state of the key. */
   requiredReports(key: string): number {
+    const groups = this.#options.groups?.(key);
+    if (groups) return requiredOf({ need: 1, groups });
     return this.#options.need?.(this.#options.holders(key).length) ?? 1;
   }
 
@@ -266,6 +272,8 @@ export class SeenKeys {
   #isConfirmed(key: string, reportedBy: ReadonlySet<string>): boolean {
     const { need, holders } = this.#options;
     if (!need) return true;
+    const groups = this.#options.groups?.(key);
+    if (groups) return satisfiesGroups(groups, (replica) => reportedBy.has(replica));
     const keyHolders = holders(key);
     return (
       [...reportedBy].filter((replica) => keyHolders.includes(replica)).length >=

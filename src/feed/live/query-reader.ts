@@ -4,6 +4,7 @@ import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Caller, ConsistencyOptions, RangeResult, Store } from '../../service/store.ts';
 import type { Hub } from '../hub/hub.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
+import { readLevelOf, type FeedLevel, type FeedReadLevel } from '../subscription/feed-level.ts';
 import { createLookup } from '../subscription/lookup.ts';
 import { readOptions } from '../subscription/read-options.ts';
 
@@ -13,7 +14,7 @@ export interface QueryReaderOptions {
   readonly caller: Caller;
   readonly keyspace: Keyspace;
   readonly query: Conditions & { readonly index: string };
-  readonly level: 'ONE' | 'QUORUM' | 'ALL';
+  readonly level: FeedLevel;
 }
 
 export interface KeyState {
@@ -43,11 +44,11 @@ const fromAll = readOptions('ALL', 1_000);
  */
 export class QueryReader {
   readonly #options: QueryReaderOptions;
-  readonly #level: 'QUORUM' | 'ALL';
+  readonly #level: FeedReadLevel;
 
   constructor(options: QueryReaderOptions) {
     this.#options = options;
-    this.#level = options.level === 'ALL' ? 'ALL' : 'QUORUM';
+    this.#level = readLevelOf(options.level);
   }
 
   async page(page: Page): Promise<MatchPage> {

@@ -46,6 +46,8 @@ export interface CommonOptions {
   readonly hasMovedSince: (epoch: number) => boolean;
   /** True if the subscriber was following another keyspace with the same name. */
   readonly isReplacement: boolean;
+  /** The key of `gapReasons` for a cursor that has none of the hub's replicas. Default: `foreign`. */
+  readonly foreignGap?: 'region' | undefined;
   /** Whether the directory no longer has this generation of the keyspace. */
   readonly isDropped: () => Promise<boolean>;
 }

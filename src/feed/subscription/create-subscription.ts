@@ -9,7 +9,8 @@ import type { Caller } from '../../service/store.ts';
 import type { BookmarkScheduler } from './bookmarks.ts';
 import type { ChangeEvent, ChangesArguments } from '../change-event.ts';
 import { encodeFeedCursor, type FeedCursor } from '../resume/feed-cursor.ts';
-import { feedLevelOf } from './feed-level.ts';
+import { feedLevelOf, readLevelOf, type FeedLevel } from './feed-level.ts';
+import { confirmingGroups, lostQuorumError, staysLocal } from './regional-scope.ts';
 import type { FeedDeps, FeedSettings } from '../feed-options.ts';
 import { verifyFeedCursor } from '../keyspaces/generations.ts';
 import type { Hub } from '../hub/hub.ts';
@@ -37,6 +38,8 @@ export interface SharedFeedState {
   readonly deps: FeedDeps;
   readonly settings: FeedSettings;
   readonly hub: Hub;
+  /** Tails only this region's replicas, so that no event waits for a read of a distant log. */
+  readonly localHub: Hub;
   readonly bookmarks: BookmarkScheduler;
   readonly moves: MoveHistory;
   readonly epoch: () => number;
@@ -55,11 +58,13 @@ export function createSubscription(
   shared: SharedFeedState,
   request: SubscriptionRequest,
 ): Generation {
-  const { deps, settings, hub, bookmarks, moves, epoch } = shared;
+  const { deps, bookmarks, moves, epoch } = shared;
   const { store, clock, log } = deps;
   const { caller, keyspace, args } = request;
   const { name, storageName } = keyspace;
   const level = feedLevelOf(keyspace, args);
+  const isLocal = staysLocal(deps, keyspace, level);
+  const hub = isLocal ? shared.localHub : shared.hub;
   const selector = selectorOf(request);
   const resumed = resumedCursor(deps, request, selector);
   const after = resumed === 'replaced' ? replayCursor(clock.nowMs(), epoch()) : resumed;
@@ -69,58 +74,71 @@ export function createSubscription(
     ...{ hub, bookmarks, clock, log, after, subscribedAtMs, epoch },
     hasMovedSince: (since) => moves.mayHaveMovedSince(since, { keyspace: latest(), selector }),
     isReplacement: resumed === 'replaced',
+    foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
     isDropped: async () => (await store.keyspace(caller, name))?.storageName !== storageName,
   };
-  const createSeen = (ignoreBeforeUs: number): SeenKeys =>
-    new SeenKeys({
-      join: policies[keyspace.conflicts].join,
-      // The replication factor can change, and the topology may show that before the directory does.
-      need:
-        level === 'ONE'
-          ? undefined
-          : (holders) => levels[level].readNeed(Math.min(latest().replicationFactor, holders)),
-      holders: (key) => deps.replicasOf(latest(), key),
-      maxKeys: settings.maxKeys,
-      maxChars: settings.maxChars,
-      ignoreBeforeUs,
-      nowMs: () => clock.nowMs(),
-    });
   const toEvent = createEventFactory({ deps, caller, keyspace: latest, selector });
-  const parts = { ...request, common, level, selector, latest, createSeen, toEvent };
+  const parts = { ...request, common, level, isLocal, selector, latest, toEvent };
   const { selection } = selector;
-  const generation: Generation = selection
-    ? {
-        keyspace,
-        subscription: createLiveQuery(shared, parts, selection),
-        check: (found) => droppedIndexError(selection.index, { known: keyspace, latest: found }),
-      }
-    : { keyspace, subscription: createKeySubscription(shared, parts) };
+  const generation: Generation = {
+    keyspace,
+    subscription: selection
+      ? createLiveQuery(shared, parts, selection)
+      : createKeySubscription(shared, parts),
+    check: (found) =>
+      (selection && droppedIndexError(selection.index, { known: keyspace, latest: found })) ??
+      (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
+  };
   return generation;
+}
+
+function createSeen(
+  { deps, settings }: SharedFeedState,
+  { keyspace, level, latest }: Parts,
+  ignoreBeforeUs: number,
+): SeenKeys {
+  return new SeenKeys({
+    join: policies[keyspace.conflicts].join,
+    // The replication factor can change, and the topology may show that before the directory does.
+    need:
+      level === 'ONE'
+        ? undefined
+        : (holders) => levels[level].readNeed(Math.min(latest().replicationFactor, holders)),
+    holders: (key) => deps.replicasOf(latest(), key),
+    groups: confirmingGroups(deps, latest, level),
+    maxKeys: settings.maxKeys,
+    maxChars: settings.maxChars,
+    ignoreBeforeUs,
+    nowMs: () => deps.clock.nowMs(),
+  });
 }
 
 interface Parts extends SubscriptionRequest {
   readonly common: CommonOptions;
-  readonly level: ReturnType<typeof feedLevelOf>;
+  readonly level: FeedLevel;
+  readonly isLocal: boolean;
   readonly selector: Selector;
   readonly latest: () => Keyspace;
-  readonly createSeen: (ignoreBeforeUs: number) => SeenKeys;
   readonly toEvent: (message: FeedMessage) => ChangeEvent;
 }
 
 function createKeySubscription(
-  { deps, settings }: SharedFeedState,
-  { caller, keyspace, args, common, selector, toEvent, ...parts }: Parts,
+  shared: SharedFeedState,
+  parts: Parts,
 ): Subscription<ChangeEvent> {
+  const { deps, settings } = shared;
+  const { caller, keyspace, args, common, selector, toEvent, isLocal } = parts;
   const { store } = deps;
-  const level = parts.level === 'ALL' ? 'ALL' : 'QUORUM';
+  const level = readLevelOf(parts.level);
+  // Allow for writes in flight and for clock skew. Another region's writes can arrive at any age, after a partition.
+  const ignoreBeforeUs = isLocal ? 0 : (common.subscribedAtMs - settings.skewMs) * 1000;
   // Clearing started with the transition into the current epoch.
   const isClearing = (): boolean =>
     deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1);
   return new Subscription({
     ...{ ...common, selector, toEvent, limits: settings },
-    // Allow for writes in flight and for clock skew.
-    seen: parts.createSeen((common.subscribedAtMs - settings.skewMs) * 1000),
-    lookup: createLookup({ store, isClearing }, { caller, keyspace, level }),
+    seen: createSeen(shared, parts, ignoreBeforeUs),
+    lookup: createLookup({ store, isClearing, staysLocal: isLocal }, { caller, keyspace, level }),
     snapshot: args.snapshot
       ? () => readSnapshot({ store, caller, args, level, selector })
       : undefined,
@@ -128,10 +146,12 @@ function createKeySubscription(
 }
 
 function createLiveQuery(
-  { deps: { store }, settings, hub }: SharedFeedState,
-  { caller, keyspace, args, common, level, ...parts }: Parts,
+  shared: SharedFeedState,
+  parts: Parts,
   selection: Selection,
 ): LiveQuery<ChangeEvent> {
+  const { deps, settings } = shared;
+  const { caller, keyspace, args, common, level } = parts;
   const query = { ...parseConditions(args), index: selection.index.name };
   const options = {
     ...common,
@@ -142,8 +162,8 @@ function createLiveQuery(
     needsConfirmation: level !== 'ONE',
     reportsSkipped: args.reportsSkipped === true,
     // The repair of an old write can change what `find` returns, so no write is too old.
-    createSeen: () => parts.createSeen(0),
-    reader: new QueryReader({ store, hub, caller, keyspace, query, level }),
+    createSeen: () => createSeen(shared, parts, 0),
+    reader: new QueryReader({ store: deps.store, hub: common.hub, caller, keyspace, query, level }),
   };
   return new LiveQuery(options, parts.toEvent);
 }

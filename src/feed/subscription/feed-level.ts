@@ -3,7 +3,15 @@ import { levels } from '../../service/levels.ts';
 import { StoreError } from '../../errors.ts';
 import type { ChangesArguments } from '../change-event.ts';
 
-const feedLevels = ['ONE', 'QUORUM', 'ALL'] as const;
+const feedLevels = ['ONE', 'LOCAL_QUORUM', 'QUORUM', 'EACH_QUORUM', 'ALL'] as const;
+
+export type FeedLevel = (typeof feedLevels)[number];
+/** The level of a subscription's own reads. */
+export type FeedReadLevel = Exclude<FeedLevel, 'ONE'>;
+
+export function readLevelOf(level: FeedLevel): FeedReadLevel {
+  return level === 'ONE' ? 'QUORUM' : level;
+}
 
 /**
  * Returns the requested level, or the weakest one that the keyspace and the caller's quota allow. Throws
@@ -15,7 +23,7 @@ export function feedLevelOf(
     consistency,
     allowedLevels = feedLevels,
   }: Pick<ChangesArguments, 'consistency' | 'allowedLevels'>,
-): (typeof feedLevels)[number] {
+): FeedLevel {
   const requested = consistency ?? undefined;
   const minimum = levels[keyspace.minimumReadLevel].strength;
   const allowed = feedLevels.filter(

@@ -1,16 +1,16 @@
-import { levels } from '../../service/levels.ts';
 import type { Caller, Store } from '../../service/store.ts';
 import type { ChangesArguments } from '../change-event.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
 import type { Selector } from '../selector.ts';
 import type { SnapshotEntry } from './contract.ts';
+import type { FeedReadLevel } from './feed-level.ts';
 import { readOptions } from './read-options.ts';
 
 interface SnapshotOptions {
   readonly store: Pick<Store, 'get' | 'getMany' | 'range'>;
   readonly caller: Caller;
   readonly args: ChangesArguments;
-  readonly level: 'QUORUM' | 'ALL';
+  readonly level: FeedReadLevel;
   readonly selector: Selector;
 }
 
@@ -21,7 +21,7 @@ const keysPerRead = 16;
 /**
  * Yields the current entries for `snapshot: true`, reading pages on demand.
  *
- * Reads at QUORUM or stronger; otherwise an acknowledged write could be missing from both the snapshot and the feed. A
+ * Reads from a quorum; otherwise an acknowledged write could be missing from both the snapshot and the feed. A
  * listed key is yielded even if it is absent, so that the subscriber always gets an initial state.
  */
 export async function* readSnapshot(options: SnapshotOptions): AsyncGenerator<SnapshotEntry> {
@@ -63,11 +63,10 @@ async function* readKeys(
 ): AsyncGenerator<SnapshotEntry> {
   for (let start = 0; start < listed.length; start += keysPerRead) {
     const keys = listed.slice(start, start + keysPerRead);
-    const { entries } = await store.getMany(caller, { keyspace, keys }, readOptions(level));
+    const { entries, receipt } = await store.getMany(caller, { keyspace, keys }, readOptions(level));
     for (const entry of entries) {
       const cell = cellOfGeneration(selector.storageName, entry);
-      const confirmedBy = levels[level].readNeed(entry.keyspace.replicationFactor);
-      yield { key: entry.key, cell, confirmedBy };
+      yield { key: entry.key, cell, confirmedBy: receipt.required };
     }
   }
 }

@@ -78,7 +78,7 @@ export class Subscription<T> implements Subscriber {
   #openingGap(): string | undefined {
     const { hub, after, seen, isReplacement, hasMovedSince } = this.#options;
     if (isReplacement) return 'replaced';
-    if (this.#progress.isForeignCursor(hub.replicas)) return 'foreign';
+    if (this.#progress.isForeignCursor(hub.replicas)) return this.#options.foreignGap ?? 'foreign';
     return after && seen.needsConfirmation && hasMovedSince(after.epoch) ? 'moved' : undefined;
   }
 
