@@ -187,3 +187,13 @@ export function holdersOf(
   const isMoving = plan.groups ? targets.length > replicationFactor : plan.extra;
   return isMoving ? targets.length : undefined;
 }
+
+/**
+ * Returns how many replicas must hold a deletion before scans may skip it. With regions, any set of that size includes
+ * a majority of each region. Otherwise a local range could miss the deletion, and a later one return the old value.
+ */
+export function retirementQuorum(key: PlacedKey): number {
+  if (!key.regions) return majorityOf(key);
+  const spare = Math.min(...key.regions.each.map(({ replicas, need }) => replicas.length - need));
+  return key.targets.length - spare;
+}

@@ -7,7 +7,7 @@ import { joinInto, type JoinOutcome, type JoinRequest } from '../../repair/join-
 import { ReplicaError, type StoredCell } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Hinting } from '../hinting.ts';
-import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import { isJoined, type Attempt } from '../attempt.ts';
 import { scatter, type Round } from '../scatter.ts';
 
@@ -55,7 +55,7 @@ export async function accept(
   const { cell, plan, nextBallot, first, decidedFor } = args;
   const hinting = new Hinting(deps, key, { cell, needsConfirmation: true });
   const promised = new Map<string, string>();
-  const deletion = deps.deletions.track(key.ref, cell, { majority: majorityOf(key) });
+  const deletion = deps.deletions.track(key.ref, cell, { majority: retirementQuorum(key) });
   const convergence = withMemoizedJoin(key.convergence, cell);
   if (first?.reply) {
     hinting.markMaybeApplied();

@@ -6,7 +6,16 @@ import { isJoined, joinedCellsOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
 import { sortByHealth } from '../health-order.ts';
-import { majorityOf, majorityPlan, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import {
+  majorityOf,
+  majorityPlan,
+  planForKey,
+  targetsFor,
+  type PlacedKey,
+  type Plan,
+  type Target,
+} from '../plan.ts';
+import { satisfiesGroups, type GroupQuorum } from '../region-quorum.ts';
 import { replicateCell } from '../read/read-covering.ts';
 import { groupByReplicas } from '../read/read-many.ts';
 import { queryReadQuorum, read } from '../read/read.ts';
@@ -18,10 +27,27 @@ export interface HeldStates {
   readonly cells: readonly Cell[];
   /** The size of a majority when the cells were collected. */
   readonly majority: number;
+  /** Set for a regional quorum: its conditions, and the replica of each cell. */
+  readonly regional?: {
+    readonly groups: readonly GroupQuorum[];
+    readonly replicas: readonly string[];
+  };
+}
+
+/** Returns the states that `holders` had in a round. `plan` must come from `planForKey`. */
+export function heldStatesOf(
+  key: PlacedKey,
+  { scope, groups, staysLocal, need }: Plan,
+  { cells, holders }: { cells: readonly Cell[]; holders: readonly { readonly target: Target }[] },
+): HeldStates {
+  if (!scope || !groups) return { cells, majority: majorityOf(key) };
+  const replicas = holders.map(({ target }) => target.replica.id);
+  return { cells, majority: staysLocal ? need : majorityOf(key), regional: { groups, replicas } };
 }
 
 export interface AgreementRequest {
-  readonly plan: Pick<Plan, 'startMs' | 'deadlineMs'>;
+  /** With a scope, the agreement covers the same regional majorities. */
+  readonly plan: Pick<Plan, 'startMs' | 'deadlineMs' | 'scope' | 'staysLocal'>;
   /** A state that includes the write. */
   readonly cell: Cell;
   /** The responses to the write itself, which usually make further calls unnecessary. */
@@ -46,8 +72,9 @@ export async function agreeOnDocument(
   request: AgreementRequest,
 ): Promise<void> {
   const plan = planOf(key, request.plan);
+  const isSameScope = !plan.scope || !key.regions || request.held?.regional !== undefined;
   const held =
-    request.held && request.held.cells.length >= request.held.majority
+    request.held && isSameScope && isFromQuorum(request.held)
       ? request.held
       : await withKeyPlacement(deps, { key, plan }, (current, currentPlan) =>
           collectStates(deps, current, { plan: currentPlan, cell: request.cell }),
@@ -61,7 +88,7 @@ export async function agreeOnDocument(
 
 /**
  * Does the same for the writes that were acknowledged before the keyspace had an index. `fenced` has the IDs of the
- * replicas that no longer accept such writes; a majority of them includes every one.
+ * replicas that no longer accept such writes; a majority of them in each region includes every one.
  */
 export async function agreeOnStoredDocuments(
   deps: Deps,
@@ -71,8 +98,10 @@ export async function agreeOnStoredDocuments(
   const groups = groupByReplicas(keys).map(async (group) => {
     const [first] = group;
     const refs = group.map(({ ref }) => ref);
+    const scoped = first.regions ? ({ ...plan, scope: 'each' } as const) : plan;
+    const groupPlan = planOf(first, scoped);
     const { replies } = await queryReadQuorum(deps, first, {
-      plan: planOf(first, plan),
+      plan: groupPlan,
       keys: group.length,
       call: ({ replica }) =>
         fenced.has(replica.id)
@@ -81,22 +110,34 @@ export async function agreeOnStoredDocuments(
     });
     const agreements = group.map(async (key, index) => {
       const cells = replies.map(({ reply }) => reply?.[index]?.cell ?? emptyCell);
-      if (hasAgreed({ cells, majority: majorityOf(key) })) return;
-      await agreeOnDocument(deps, key, { plan, cell: cells.reduce(join, emptyCell) });
+      if (hasAgreed(heldStatesOf(key, groupPlan, { cells, holders: replies }))) return;
+      await agreeOnDocument(deps, key, { plan: scoped, cell: cells.reduce(join, emptyCell) });
     });
     await Promise.all(agreements);
   });
   await Promise.all(groups);
 }
 
-function planOf(key: PlacedKey, { startMs, deadlineMs }: AgreementRequest['plan']): Plan {
-  return majorityPlan(key, { startMs, deadlineMs, need: 1, writeBack: true });
+function planOf(key: PlacedKey, request: AgreementRequest['plan']): Plan {
+  const { startMs, deadlineMs, scope, staysLocal } = request;
+  const plan = { startMs, deadlineMs, need: 1, writeBack: true, scope };
+  return scope && staysLocal ? planForKey(key, { ...plan, staysLocal }) : majorityPlan(key, plan);
 }
 
 /** Reports whether a majority held the same state. */
-export function hasAgreed({ cells, majority }: HeldStates): boolean {
-  const digests = cells.map(digestOf);
-  return digests.some((digest) => digests.filter((other) => other === digest).length >= majority);
+export function hasAgreed(held: HeldStates): boolean {
+  const digests = held.cells.map(digestOf);
+  return digests.some((digest) => isFromQuorum(held, (index) => digests[index] === digest));
+}
+
+/** Reports whether the replicas of the selected cells form a quorum. */
+export function isFromQuorum(
+  { cells, majority, regional }: HeldStates,
+  isSelected: (index: number) => boolean = () => true,
+): boolean {
+  if (cells.filter((_, index) => isSelected(index)).length < majority) return false;
+  const replicas = regional?.replicas.filter((_, index) => isSelected(index)) ?? [];
+  return satisfiesGroups(regional?.groups, (id) => replicas.includes(id));
 }
 
 /** Returns the states of a majority, each of which includes `cell`. */
@@ -112,7 +153,7 @@ async function collectStates(
       ? { status: 'joined', cell: stored.cell, wrote: false }
       : joinInto(replica, { ...key, cell, guess: stored }, options);
   };
-  const round = await scatter(sortByHealth(key.targets, 'read'), {
+  const round = await scatter(sortByHealth(targetsFor(plan, key.targets), 'read'), {
     clock: deps.clock,
     plan,
     initialCalls: plan.need,
@@ -121,7 +162,7 @@ async function collectStates(
     accepts: isJoined,
   });
   if (round.verdict === 'met')
-    return { cells: joinedCellsOf(round.replies), majority: majorityOf(key) };
+    return heldStatesOf(key, plan, { cells: joinedCellsOf(round.replies), holders: round.replies });
   const isPromised = round.attempts.some(({ reply }) => reply?.status === 'refused');
   if (!isPromised || round.verdict === 'late')
     throw readError(round, plan, { verb: 'read', keyspace: key.keyspace });

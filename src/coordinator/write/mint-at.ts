@@ -3,7 +3,7 @@ import { actorOf } from '../../causality/dot.ts';
 import { ReplicaError } from '../../replica/replica.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
-import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import type { Change } from './change.ts';
 import { recoveredMint, type Minted } from './minted.ts';
 
@@ -38,7 +38,8 @@ export async function mintAt(
   const applyByMs = Math.min(clock.monotonicMs() + timeoutMs, plan.deadlineMs);
   const deadlines = { applyByMs, deadlineMs: plan.deadlineMs };
   const location = { replica, ref: key.ref };
-  const site = target.role === 'primary' ? { ...location, majority: majorityOf(key) } : location;
+  const site =
+    target.role === 'primary' ? { ...location, majority: retirementQuorum(key) } : location;
   let lastError: ReplicaError | undefined;
   const minting = minter
     .mint(site, change, deadlines)

@@ -27,7 +27,7 @@ interface PendingMint extends MintDeadlines {
 export interface MintSite {
   readonly replica: Replica;
   readonly ref: CellRef;
-  /** The size of a majority of the key's primaries. Absent if the replica is a fallback. */
+  /** See `retirementQuorum`. Absent if the replica is a fallback. */
   readonly majority?: number;
 }
 

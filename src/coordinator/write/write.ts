@@ -7,12 +7,12 @@ import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
 import type { KeepResult } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { quorumUnavailable, checkEnoughReplicas, sloppyNote, writeUncertain } from '../errors.ts';
-import type { HeldStates } from '../find/agreement.ts';
+import { heldStatesOf, type HeldStates } from '../find/agreement.ts';
 import { Hinting } from '../hinting.ts';
 import { mintOnAnyReplica } from './mint.ts';
 import { isDisputed, withIdempotencyRecord, versionOf, type Change } from './change.ts';
 import type { Minted } from './minted.ts';
-import { majorityOf, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import { observeStamp, read } from '../read/read.ts';
 import type { Receipt } from '../receipt.ts';
 import { remainingGroups } from '../region-quorum.ts';
@@ -139,10 +139,10 @@ async function forward(
   const cell = hasUnresolvedVersion(minted.cell, joined)
     ? await readResolvedCell(deps, key, { plan, change, attempts: all })
     : minted.cell;
-  const held = {
+  const held = heldStatesOf(key, plan, {
     cells: ownAcks > 0 ? [minted.cell, ...joined] : joined,
-    majority: majorityOf(key),
-  };
+    holders: [...first, ...round.replies],
+  });
   return { cell, held, receipt: writeReceipt(deps.clock, key, { plan, attempts: all }) };
 }
 
@@ -237,7 +237,7 @@ async function storeLww(
     countsUntilMs: plan.sloppy && plan.deadlineMs,
     groups: plan.groups,
   });
-  const deletionOptions = { majority: majorityOf(key), isTimed: true };
+  const deletionOptions = { majority: retirementQuorum(key), isTimed: true };
   const deletion = deps.deletions.track(key.ref, cell, deletionOptions);
   const store = async ({ replica }: Target): Promise<KeepResult & { cell?: Cell }> => {
     if (!cell.outcomes) {

@@ -96,7 +96,8 @@ export class LiveQuery<T> implements Subscriber {
     const { hub, after, isReplacement, hasMovedSince } = this.#options;
     if (isReplacement) return 'replaced';
     if (!after) return undefined;
-    if (!hub.replicas.some((replica) => after.points.has(replica))) return this.#options.foreignGap ?? 'foreign';
+    if (!hub.replicas.some((replica) => after.points.has(replica)))
+      return this.#options.foreignGap ?? 'foreign';
     if (hasMovedSince(after.epoch)) return 'moved';
     return this.#isStale(after) ? 'expired' : undefined;
   }

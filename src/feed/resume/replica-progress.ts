@@ -37,7 +37,8 @@ export const gapReasons: Readonly<Record<string, string>> = {
   trimmed: 'The change log no longer goes back that far.',
   incarnation: 'A replica was wiped, restored or moved, which reset its change log.',
   foreign: 'The cursor was issued by a cluster with different replicas.',
-  region: 'The cursor was issued at LOCAL_QUORUM in another region, which may hold different changes.',
+  region:
+    'The cursor was issued at LOCAL_QUORUM in another region, which may hold different changes.',
   replaced: 'The keyspace was restored from a backup, or dropped and created again.',
   slow: 'The subscriber was too slow, so its queued events were dropped.',
   moved:

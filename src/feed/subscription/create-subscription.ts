@@ -122,10 +122,7 @@ interface Parts extends SubscriptionRequest {
   readonly toEvent: (message: FeedMessage) => ChangeEvent;
 }
 
-function createKeySubscription(
-  shared: SharedFeedState,
-  parts: Parts,
-): Subscription<ChangeEvent> {
+function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscription<ChangeEvent> {
   const { deps, settings } = shared;
   const { caller, keyspace, args, common, selector, toEvent, isLocal } = parts;
   const { store } = deps;

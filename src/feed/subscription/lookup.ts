@@ -29,8 +29,8 @@ export function createLookup(
       store.get(caller, { keyspace: keyspace.name, key }, options);
     const wasClearing = isClearing?.();
     const complete = await (staysLocal
- ? read(readOptions(level))
- : read(readOptions('ALL', readAllTimeoutMs)).catch(() => undefined));
+      ? read(readOptions(level))
+      : read(readOptions('ALL', readAllTimeoutMs)).catch(() => undefined));
     const isComplete = complete !== undefined && !wasClearing && !isClearing?.();
     const { entry } = complete ?? (await read(readOptions(level)));
     return { cell: cellOfGeneration(keyspace.storageName, entry), isComplete };

@@ -63,7 +63,11 @@ async function* readKeys(
 ): AsyncGenerator<SnapshotEntry> {
   for (let start = 0; start < listed.length; start += keysPerRead) {
     const keys = listed.slice(start, start + keysPerRead);
-    const { entries, receipt } = await store.getMany(caller, { keyspace, keys }, readOptions(level));
+    const { entries, receipt } = await store.getMany(
+      caller,
+      { keyspace, keys },
+      readOptions(level),
+    );
     for (const entry of entries) {
       const cell = cellOfGeneration(selector.storageName, entry);
       yield { key: entry.key, cell, confirmedBy: receipt.required };

@@ -1,6 +1,7 @@
 import { refName, type CellRef } from '../../replica/cell-ref.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { compareDeadCells, type DeadCell } from '../../replica/retirement.ts';
+import { majority } from '../../placement/quorum.ts';
 import { majorityOf, type RepairKeyspace } from '../anti-entropy/repair-keyspace.ts';
 
 export type RetirementReplica = Pick<
@@ -55,6 +56,8 @@ export function mergePages(pages: readonly DeadCellPage[]): {
 /**
  * Returns the primaries on which the key can be retired: those whose cell a majority of primaries holds. `states` need
  * not be read at the same moment, because a replica's state only grows.
+ *
+ * A majority of the primary's own region must hold the cell too, because a local range reads no other region.
  */
 export function findRetirable(
   keyspace: RepairKeyspace,
@@ -62,14 +65,18 @@ export function findRetirable(
   states: ReadonlyMap<RetirementReplica, { readonly digest: bigint }>,
 ): readonly RetirableCell[] {
   const primaries = primaryIdsOf(keyspace, ref);
-  const digests = [...states].flatMap(([{ id }, { digest }]) =>
-    primaries.includes(id) ? [digest] : [],
-  );
+  const groups = keyspace.regionLayouts?.(keyspace.partitionOf(ref.key)).flat() ?? [];
   return [...reports].flatMap(([replica, dead]) => {
-    const matching = digests.filter((digest) => digest === dead.digest).length;
-    return primaries.includes(replica.id) && matching >= majorityOf(keyspace, ref.key)
-      ? [{ replica, dead }]
-      : [];
+    const holders = [...states].flatMap(([{ id }, { digest }]) =>
+      digest === dead.digest && primaries.includes(id) ? [id] : [],
+    );
+    const isHeldLocally = groups.every(
+      ({ replicas }) =>
+        !replicas.includes(replica.id) ||
+        replicas.filter((id) => holders.includes(id)).length >= majority(replicas.length),
+    );
+    const isHeld = isHeldLocally && holders.length >= majorityOf(keyspace, ref.key);
+    return primaries.includes(replica.id) && isHeld ? [{ replica, dead }] : [];
   });
 }
 

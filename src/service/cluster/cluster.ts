@@ -237,6 +237,7 @@ export class Cluster {
         this.#replicasOfPartition(placement, partition).preferred.targets.map(
           ({ replica }) => replica,
         ),
+      regionLayouts: placement.regionLayouts,
       joiningReplicasOf: (partition) =>
         this.#replicasOfPartition(placement, partition)
           .preferred.targets.slice(placement.replicationFactor)

@@ -1,16 +1,16 @@
 import type { Sibling } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { agreeOnDocument, hasAgreed } from '../../coordinator/find/agreement.ts';
+import { agreeOnDocument, hasAgreed, isFromQuorum } from '../../coordinator/find/agreement.ts';
+import { isGlobalQuorum } from '../../coordinator/receipt.ts';
 import type { Change } from '../../coordinator/write/change.ts';
 import { StoreError } from '../../errors.ts';
 import { wildcard, type IndexDefinition } from '../../indexing/definition.ts';
 import { namesIn } from '../../merging/pointer.ts';
-import { majority } from '../../placement/quorum.ts';
 import { indexesNeedingAgreement, mayNeedAgreement } from '../indexes/index-lookup.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 
 /**
- * Completes a write that a majority has acknowledged, so that `find` at QUORUM sees it. Throws WRITE_UNCERTAIN if it
+ * Completes a write that a quorum has acknowledged, so that `find` at the same level sees it. Throws WRITE_UNCERTAIN if it
  * cannot: the write is stored, but an index query may miss it.
  */
 export async function agreeForIndexes<Written extends AppliedWrite>(
@@ -41,12 +41,12 @@ function needsAgreement(
   written: AppliedWrite,
 ): boolean {
   const { held, receipt, isRepeated } = written;
-  if (receipt.required < majority(key.replicationFactor)) return false;
+  if (!receipt.isLocal && !isGlobalQuorum(receipt, key.replicationFactor)) return false;
   if (isRepeated) return mayNeedAgreement(keyspace, key);
   const indexes = indexesNeedingAgreement(keyspace, key);
   if (indexes.length === 0) return false;
   // A sloppy write that counted hints makes no promise to quorum reads either.
-  if (plan.sloppy && held && held.cells.length < held.majority) return false;
+  if (plan.sloppy && held && !isFromQuorum(held)) return false;
   return !(held && hasAgreed(held)) && mayChangeTerms(change, written, indexes);
 }
 

@@ -133,8 +133,9 @@ export class WriteResolver {
       byConsensus,
     });
     if (!receipt) throw notConsensusWriteError();
-    const isOnMajority = plan.need >= majority(keyspace.replicationFactor);
-    if (isOnMajority && mayNeedAgreement(keyspace, key)) {
+    const isOnQuorum =
+      plan.scope !== undefined || plan.need >= majority(keyspace.replicationFactor);
+    if (isOnQuorum && mayNeedAgreement(keyspace, key)) {
       const { cell } = await read(this.#deps.coordinator, key, plan);
       await agreeOnDocument(this.#deps.coordinator, key, { plan, cell });
     }

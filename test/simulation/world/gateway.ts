@@ -141,6 +141,8 @@ export class Gateway {
       onMoved: (listener) => cluster.onMoved(listener),
       replicasOf: (keyspace, key) =>
         cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
+      regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
+      isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
       sessionAfter: () => '',
       settings: {
         ...{ pollMs: 120, readyMs: 600, lingerMs: 300, bookmarkMs: 400, skewMs: 500 },
