@@ -8,8 +8,8 @@ const maxKeyBytes = 1_024;
 
 const levelNames = [
   'ONE',
-  'LOCAL_QUORUM',
   'QUORUM',
+  'LOCAL_QUORUM',
   'EACH_QUORUM',
   'ALL',
   'READ_YOUR_WRITES',

@@ -43,9 +43,15 @@ function describe(name: string, value: unknown): Target {
   // Any other JSON argument could hold anything, so it is left out.
   if (value instanceof RawJson) return name === 'claims' ? describeClaims(value) : {};
   if (typeof value === 'string') return { [name]: value };
-  if (Array.isArray(value)) return { [name]: value.join(',') };
+  if (Array.isArray(value)) return { [name]: value.map(describeItem).join(',') };
   if (typeof value === 'object') return flattenArguments(value as Arguments);
   return { [name]: JSON.stringify(value) };
+}
+
+/** Joins the fields of an input object with "=", as in `eu=3`. */
+function describeItem(item: unknown): string {
+  if (typeof item !== 'object' || item === null) return String(item);
+  return Object.values(flattenArguments(item as Arguments)).join('=');
 }
 
 /** Includes the count, because a long list is truncated. */
