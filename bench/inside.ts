@@ -15,18 +15,19 @@ import { median } from './harness/table.ts';
  * `bare` measures only the sockets and `node:http`, a cost that no contender can avoid. The minimum over several rounds
  * is least affected by other load.
  *
- * Usage: node bench/inside.ts [rounds] [requests per round] [get | put | getMany | gets | bare]
+ * Usage: node bench/inside.ts [rounds] [requests per round] [get | put | getMany | gets | bare] [maxStalenessMs]
  */
 const [rounds = 8, requests = 30_000] = process.argv.slice(2, 4).map(Number);
 const only = process.argv[4];
+const level = process.argv[5] ? `QUORUM, maxStalenessMs: ${process.argv[5]}` : 'QUORUM';
 const seed = 1;
 const connections = 64;
 const keys = 2_000;
 const fields = 'entry { key current { value } }';
 const documents = {
-  get: `query Get($k: String!) { get(keyspace: "newest", key: $k, consistency: QUORUM) { ${fields} } }`,
-  getMany: `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: QUORUM) { entries { key current { value } } } }`,
-  gets: `query Gets(${Array.from({ length: 20 }, (_, index) => `$k${index}: String!`).join()}) { ${Array.from({ length: 20 }, (_, index) => `g${index}: get(keyspace: "newest", key: $k${index}, consistency: QUORUM) { ${fields} }`).join(' ')} }`,
+  get: `query Get($k: String!) { get(keyspace: "newest", key: $k, consistency: ${level}) { ${fields} } }`,
+  getMany: `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: ${level}) { entries { key current { value } } } }`,
+  gets: `query Gets(${Array.from({ length: 20 }, (_, index) => `$k${index}: String!`).join()}) { ${Array.from({ length: 20 }, (_, index) => `g${index}: get(keyspace: "newest", key: $k${index}, consistency: ${level}) { ${fields} }`).join(' ')} }`,
   put: `mutation Put($k: String!, $v: JSON!) { put(keyspace: "newest", key: $k, value: $v, consistency: QUORUM) { ${fields} } }`,
 } as const;
 

@@ -170,6 +170,8 @@ limits:
   cost: 5000
   pageBytes: 4194304 # total size of the values on one page of a range
   answerBytes: 16777216 # total size of the values in the response to one operation
+  readCacheBytes: 67108864 # per process, for reads with a staleness bound; 0 turns the cache off
+  readCacheTenantBytes: 16777216 # the part of readCacheBytes that one tenant can use
   socketsMax: 10000
   subscriptionsPerSocket: 100
   operationsPerRequest: 1 # values above 1 enable HTTP batching
@@ -197,6 +199,7 @@ keyspaces:
     maxValueBytes: 262144
     maxSiblings: 100
     # defaultTtlSeconds: 86400 # default: values do not expire
+    # defaultMaxStalenessMs: 1000 # default: reads are not served from memory
     rules: # what the USER role may do; see docs/guides/access-rules.md (default: nothing)
       - keys: 'users/{user}/**'
         allow: [READ, CREATE, UPDATE, DELETE]

@@ -1,7 +1,7 @@
 export const operations = [
   'get', 'getOne', 'getSession', 'getCausal', 'getAll', 'getLinearizable',
   'put', 'putVersion', 'putOne', 'putSession', 'putCausal', 'putAll', 'putLinearizable', 'putRegister',
-  'putLeader', 'getMany', 'range',
+  'putLeader', 'getMany', 'range', 'getCached', 'getManyCached', 'rangeCached',
 ] as const; // prettier-ignore
 
 export type Operation = (typeof operations)[number];
@@ -52,6 +52,14 @@ function ycsb(suffix: string, valueBytes: number): readonly Workload[] {
   ];
 }
 
+/** Returns a Zipfian read at QUORUM, and the same with a staleness bound of 1 s. Peers have no cache in either row. */
+function cachedBesideQuorum(name: string, quorum: Part, cached: Part): readonly Workload[] {
+  return [
+    { name: `${name} Zipfian`, mix: { [quorum]: 1 }, draw: 'zipfian', ...small },
+    { name: `${name} Zipfian cached`, mix: { [cached]: 1 }, draw: 'zipfian', ...small },
+  ];
+}
+
 /** All workloads. Those with larger values come last, because they require rewriting every key. */
 export const workloads: readonly Workload[] = [
   { name: 'put', mix: { put: 1 }, draw: 'uniform', ...small, quick: true },
@@ -80,6 +88,9 @@ export const workloads: readonly Workload[] = [
   { name: 'put ALL', mix: { putAll: 1 }, draw: 'uniform', ...small },
   { name: 'getMany of 20', mix: { getMany: 1 }, draw: 'uniform', ...small },
   { name: 'range of 50', mix: { range: 1 }, draw: 'uniform', ...small },
+  ...cachedBesideQuorum('get', 'get', 'getCached'),
+  ...cachedBesideQuorum('getMany of 20', 'getMany', 'getManyCached'),
+  ...cachedBesideQuorum('range of 50', 'range', 'rangeCached'),
   ...ycsb('', 100),
   { name: 'put 1 KB', mix: { put: 1 }, draw: 'uniform', valueBytes: 1_000 },
   { name: 'get 1 KB', mix: { get: 1 }, draw: 'uniform', valueBytes: 1_000 },

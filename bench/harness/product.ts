@@ -152,8 +152,24 @@ function templates(headers: Readonly<Record<string, string>>): Running['operatio
       '{"k":"{{key}}","v":"{{value}}"}',
     );
   const many = Array.from({ length: 20 }, () => '"{{key}}"').join(',');
+  const reads = (level: string) => ({
+    get: get(level),
+    getMany: make(
+      `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: ${level}) { entries { key current { value } } } }`,
+      `{"k":[${many}]}`,
+      20,
+    ),
+    range: make(
+      `query Range($k: String!) { range(keyspace: "newest", from: $k, first: 50, consistency: ${level}) { nodes { key current { value } } } }`,
+      '{"k":"{{key}}"}',
+    ),
+  });
+  const cached = reads('QUORUM, maxStalenessMs: 1000');
   return {
-    get: get('QUORUM'),
+    ...reads('QUORUM'),
+    getCached: cached.get,
+    getManyCached: cached.getMany,
+    rangeCached: cached.range,
     getOne: get('ONE'),
     getSession: get('SESSION'),
     getCausal: get('CAUSAL'),
@@ -171,14 +187,5 @@ function templates(headers: Readonly<Record<string, string>>): Running['operatio
     putLinearizable: put('LINEARIZABLE', 'versions'),
     putRegister: put('LINEARIZABLE', 'registers'),
     putLeader: put('LINEARIZABLE', 'led'),
-    getMany: make(
-      `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: QUORUM) { entries { key current { value } } } }`,
-      `{"k":[${many}]}`,
-      20,
-    ),
-    range: make(
-      `query Range($k: String!) { range(keyspace: "newest", from: $k, first: 50, consistency: QUORUM) { nodes { key current { value } } } }`,
-      '{"k":"{{key}}"}',
-    ),
   };
 }

@@ -16,6 +16,14 @@ const put = make(
   '{"k":"{{key}}","v":"{{value}}"}',
 );
 const many = Array.from({ length: 20 }, () => '"{{key}}"').join(',');
+const getMany = make(
+  'query Many($k: [String!]!) { getMany(keys: $k) { key value } }',
+  `{"k":[${many}]}`,
+);
+const range = make(
+  'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
+  '{"k":"{{key}}"}',
+);
 const operations: Running['operations'] = {
   get,
   getOne: get,
@@ -25,14 +33,11 @@ const operations: Running['operations'] = {
   putLinearizable: put,
   putRegister: put,
   putLeader: put,
-  getMany: make(
-    'query Many($k: [String!]!) { getMany(keys: $k) { key value } }',
-    `{"k":[${many}]}`,
-  ),
-  range: make(
-    'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
-    '{"k":"{{key}}"}',
-  ),
+  getMany,
+  range,
+  getCached: get,
+  getManyCached: getMany,
+  rangeCached: range,
 };
 const server = { server: 'mercurius.mjs', operations } as const;
 

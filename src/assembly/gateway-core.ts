@@ -201,6 +201,10 @@ function openStore(deps: {
     replicationFactor: config.replicationFactor,
     timeouts: config.timeouts,
     pageBytes: config.limits.pageBytes,
+    readCache: {
+      maxBytes: config.limits.readCacheBytes,
+      maxTenantBytes: config.limits.readCacheTenantBytes,
+    },
     inFlightLimits: inFlightLimitsFor(heapLimitBytes()),
     topology: {
       ...config.topology,

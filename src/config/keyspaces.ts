@@ -60,6 +60,7 @@ export const keyspaceSchema = z
     maxValueBytes: count(1_048_576),
     maxSiblings: count(1_000),
     defaultTtlSeconds: count(315_360_000),
+    defaultMaxStalenessMs: z.int().min(0).max(3_600_000).optional(),
     rules: rulesSchema.optional(),
     indexes: indexesSchema
       .optional()

@@ -20,6 +20,17 @@ export const limitsSchema = z
     answerBytes: count(1_073_741_824)
       .default(16 * 1_048_576)
       .describe('Maximum total size of the values in the response to one operation.'),
+    readCacheBytes: z
+      .int()
+      .min(0)
+      .max(64 * 1_073_741_824)
+      .default(64 * 1_048_576)
+      .describe(
+        'Memory per process for results that reads with a staleness bound can reuse. 0 turns the cache off.',
+      ),
+    readCacheTenantBytes: count(64 * 1_073_741_824)
+      .default(16 * 1_048_576)
+      .describe('The part of `readCacheBytes` that one tenant can use.'),
     socketsMax: count(1_000_000)
       .default(10_000)
       .describe('Maximum number of WebSocket connections.'),

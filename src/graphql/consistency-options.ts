@@ -3,7 +3,7 @@ import type { LevelName } from '../service/levels.ts';
 import type { ConsistencyOptions } from '../service/store.ts';
 import { selectsValues } from './documents/selected-fields.ts';
 import { orUndefined } from './resolvers/arguments.ts';
-import type { RequestContext } from './request-context.ts';
+import type { Preferences, RequestContext } from './request-context.ts';
 import { adoptDirectiveSession, previousFieldSession } from './resolvers/sessions.ts';
 
 export interface FieldArguments {
@@ -31,18 +31,33 @@ export function resolveConsistency(
     session: previousSession ?? directive.session ?? context.preferences.session,
     timeoutMs: directive.timeoutMs,
     responseSize: context.responseSize,
+    ...(side === 'read' && inheritedBound(directive, context.preferences)),
   });
   return side === 'read' && !selectsValues(info) ? { ...options, omitValues: true } : options;
+}
+
+type InheritedBound = Pick<ConsistencyOptions, 'maxStalenessMs' | 'allowsDefaultBound'>;
+
+/** Returns the staleness options that a read inherits from its operation. */
+export function inheritedBound(
+  { maxStalenessMs }: Directive,
+  { isNoCache }: Preferences,
+): InheritedBound {
+  return { maxStalenessMs, allowsDefaultBound: !isNoCache };
 }
 
 /** Combines the arguments of a field or a store call with the options that it inherits. */
 export function applyDefaults(
   args: FieldArguments,
-  defaults: Pick<ConsistencyOptions, 'level' | 'session' | 'timeoutMs' | 'responseSize'>,
+  defaults: Pick<ConsistencyOptions, 'level' | 'session' | 'timeoutMs' | 'responseSize'> &
+    InheritedBound,
 ): ConsistencyOptions {
   const replicas = orUndefined(args.replicas);
-  const maxStalenessMs = orUndefined(args.maxStalenessMs);
-  const inheritedLevel = maxStalenessMs === undefined ? defaults.level : 'ONE';
+  const ownBound = orUndefined(args.maxStalenessMs);
+  // A field's own level is never weakened by an inherited bound, and its own bound replaces LINEARIZABLE.
+  const namesLevel = (args.consistency ?? replicas) !== undefined;
+  const maxStalenessMs = ownBound ?? (namesLevel ? undefined : defaults.maxStalenessMs);
+  const inheritedLevel = ownBound && defaults.level === 'LINEARIZABLE' ? 'ONE' : defaults.level;
   return {
     // An explicit `replicas` argument overrides an inherited level.
     level: args.consistency ?? (replicas === undefined ? inheritedLevel : undefined),
@@ -50,6 +65,7 @@ export function applyDefaults(
     session: args.session ?? defaults.session,
     timeoutMs: args.timeoutMs ?? defaults.timeoutMs,
     maxStalenessMs,
+    allowsDefaultBound: defaults.allowsDefaultBound,
     responseSize: defaults.responseSize,
   };
 }
@@ -59,6 +75,7 @@ export interface Directive {
   readonly write: LevelName | undefined;
   readonly session: string | undefined;
   readonly timeoutMs: number | undefined;
+  readonly maxStalenessMs: number | undefined;
 }
 
 export const emptyDirective: Directive = {
@@ -66,6 +83,7 @@ export const emptyDirective: Directive = {
   write: undefined,
   session: undefined,
   timeoutMs: undefined,
+  maxStalenessMs: undefined,
 };
 
 export function readDirective({
@@ -82,5 +100,6 @@ export function readDirective({
     write: orUndefined(values['write'] as LevelName | null | undefined),
     session: orUndefined(values['session'] as string | null | undefined),
     timeoutMs: orUndefined(values['timeoutMs'] as number | null | undefined),
+    maxStalenessMs: orUndefined(values['maxStalenessMs'] as number | null | undefined),
   };
 }

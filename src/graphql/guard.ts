@@ -136,11 +136,20 @@ function guardCustomResolver(resolve: Resolver, rule: FieldRule): Resolver {
  */
 export function guardModelResolver(
   resolve: Resolver,
-  { rule, label }: { readonly rule: FieldRule; readonly label: string },
+  {
+    rule,
+    label,
+    hasStalenessField,
+  }: {
+    readonly rule: FieldRule;
+    readonly label: string;
+    readonly hasStalenessField?: boolean | undefined;
+  },
 ): Resolver {
   return async (_root, args, context, info) => {
     const startedMs = context.clock.monotonicMs();
-    const consistency = modelConsistency(rule, args, { context, info });
+    const named = hasStalenessField ? { ...args, maxStalenessMs: undefined } : args;
+    const consistency = modelConsistency(rule, named, { context, info });
     let code = 'OK';
     try {
       authorize(rule, args, { context, info });
@@ -164,8 +173,7 @@ function modelConsistency(
   scope: { context: RequestContext; info: GraphQLResolveInfo },
 ): ConsistencyOptions {
   // Any other argument may be a field of an index, even one named `replicas`.
-  const { consistency, session, timeoutMs } = args;
-  const maxStalenessMs = 'id' in args ? args.maxStalenessMs : undefined;
+  const { consistency, session, timeoutMs, maxStalenessMs } = args;
   const named = { consistency, session, timeoutMs, maxStalenessMs };
   // A record needs its value whichever fields are selected.
   return { ...resolveConsistency(side, named, scope), omitValues: false };

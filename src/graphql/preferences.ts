@@ -9,7 +9,7 @@ export const sessionHeader = 'quorate-session';
 export const schemaVersionHeader = 'quorate-schema-version';
 
 /**
- * Parses `quorate-consistency` (`QUORUM`, or `read=ONE, write=ALL`), `quorate-session` and the trace context.
+ * Parses `quorate-consistency` (`QUORUM`, or `read=ONE, write=ALL`), `quorate-session`, `Cache-Control` and the trace context.
  *
  * `extensions.session` overrides the session header, because a WebSocket sends headers only once and a token can exceed
  * a proxy's header limit. An empty string means that there is no session yet.
@@ -21,6 +21,7 @@ export function parsePreferences(
   const preferences = {
     ...parseLevels(header(consistencyHeader)),
     ...parseTraceContext(header, extensions),
+    ...(header('cache-control')?.includes('no-cache') && { isNoCache: true }),
   };
   const session = (extensions as { readonly session?: unknown } | null | undefined)?.session;
   if (session === undefined) return { ...preferences, session: header(sessionHeader) || undefined };

@@ -39,6 +39,8 @@ export interface Services {
 
 /** Request options from outside the document: headers, `connection_init` parameters or `extensions`. */
 export interface Preferences {
+  /** Set by `Cache-Control: no-cache`. The default staleness bounds of keyspaces then do not apply. */
+  readonly isNoCache?: boolean;
   readonly read?: LevelName | undefined;
   readonly write?: LevelName | undefined;
   readonly session?: string | undefined;

@@ -193,6 +193,7 @@ export type ConsistencyLevelStatistics = {
 
 export type CreateKeyspaceInput = {
   readonly conflicts?: InputMaybe<ConflictPolicy>;
+  readonly defaultMaxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultReadLevel?: InputMaybe<ConsistencyLevel>;
   readonly defaultTtlSeconds?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultWriteLevel?: InputMaybe<ConsistencyLevel>;
@@ -449,6 +450,7 @@ export type KeyRef = {
 export type Keyspace = Node & {
   readonly __typename?: 'Keyspace';
   readonly conflicts: ConflictPolicy;
+  readonly defaultMaxStalenessMs?: Maybe<Scalars['Int']['output']>;
   readonly defaultReadLevel: ConsistencyLevel;
   readonly defaultTtlSeconds?: Maybe<Scalars['Int']['output']>;
   readonly defaultWriteLevel: ConsistencyLevel;
@@ -655,6 +657,7 @@ export type MutationFindArgs = {
   index: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
   last?: InputMaybe<Scalars['Int']['input']>;
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   prefix?: InputMaybe<Scalars['String']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
@@ -755,6 +758,7 @@ export type MutationRangeArgs = {
   from?: InputMaybe<Scalars['String']['input']>;
   keyspace: Scalars['String']['input'];
   last?: InputMaybe<Scalars['Int']['input']>;
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   prefix?: InputMaybe<Scalars['String']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
@@ -971,6 +975,7 @@ export type QueryFindArgs = {
   index: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];
   last?: InputMaybe<Scalars['Int']['input']>;
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   prefix?: InputMaybe<Scalars['String']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
@@ -1026,6 +1031,7 @@ export type QueryRangeArgs = {
   from?: InputMaybe<Scalars['String']['input']>;
   keyspace: Scalars['String']['input'];
   last?: InputMaybe<Scalars['Int']['input']>;
+  maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   prefix?: InputMaybe<Scalars['String']['input']>;
   replicas?: InputMaybe<Scalars['Int']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
@@ -1437,6 +1443,7 @@ export type TransactionWrite =
   |  { readonly delete?: never; readonly put?: never; readonly update: TransactionUpdate; };
 
 export type UpdateKeyspaceInput = {
+  readonly defaultMaxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultReadLevel?: InputMaybe<ConsistencyLevel>;
   readonly defaultTtlSeconds?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultWriteLevel?: InputMaybe<ConsistencyLevel>;
@@ -1813,6 +1820,7 @@ export type ResolversParentTypes = {
 };
 
 export type ConsistencyDirectiveArgs = {
+  maxStalenessMs?: Maybe<Scalars['Int']['input']>;
   read?: Maybe<ConsistencyLevel>;
   session?: Maybe<Scalars['SessionToken']['input']>;
   timeoutMs?: Maybe<Scalars['Int']['input']>;
@@ -2105,6 +2113,7 @@ export type KeyRefResolvers<ContextType = RequestContext, ParentType extends Res
 
 export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Keyspace'] = ResolversParentTypes['Keyspace']> = {
   conflicts?: Resolver<ResolversTypes['ConflictPolicy'], ParentType, ContextType>;
+  defaultMaxStalenessMs?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   defaultReadLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
   defaultTtlSeconds?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   defaultWriteLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;

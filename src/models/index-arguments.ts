@@ -25,3 +25,8 @@ export function indexArguments(
     return { name, type, isRange: isLast && rangeScalars.includes(type.name) };
   });
 }
+
+/** Reports whether an indexed field takes the argument name `maxStalenessMs`. Only `@consistency` can then set a bound. */
+export function hasStalenessField(model: Model, index: ModelIndex): boolean {
+  return indexArguments(model, index).some(({ name }) => name === 'maxStalenessMs');
+}

@@ -1,3 +1,4 @@
+import { requestedBound } from '../service/cache/bound.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../service/levels.ts';
 import type { ConsistencyOptions } from '../service/store.ts';
@@ -18,6 +19,13 @@ export function checkRequestedLevel(
 ): void {
   const { keyspace, side } = target;
   const defaultLevel = side === 'read' ? keyspace.defaultReadLevel : keyspace.defaultWriteLevel;
+  const bound = side === 'read' ? requestedBound(keyspace, requested) : undefined;
+  if (bound) {
+    checkLevel(allowed, bound.level);
+    // A small bound makes every read a quorum read. In a LEADER keyspace a bounded read needs only ONE.
+    const isFollowerRead = keyspace.replication === 'LEADER' && bound.level === 'ONE';
+    return isFollowerRead ? undefined : checkLevel(allowed, bound.fillLevel);
+  }
   const { replicas } = requested;
   if (replicas === undefined) return checkLevel(allowed, requested.level ?? defaultLevel);
   const n = keyspace.replicationFactor;

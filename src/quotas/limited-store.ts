@@ -1,3 +1,4 @@
+import { withoutBound } from '../service/cache/bound.ts';
 import { delegate } from '../service/delegate.ts';
 import type { LevelName } from '../service/levels.ts';
 import type { ConsistencyOptions, Caller, Store, Transactions } from '../service/store.ts';
@@ -59,7 +60,10 @@ export function limitStore(deps: LimitStoreDeps): Store {
       await rules.level(caller, request.keyspace, { options: { level: 'QUORUM' }, side: 'read' });
       return store.skippedKeys(caller, request);
     },
-    conflicts: rules.withLevelCheck('read', (...request) => store.conflicts(...request)),
+    async conflicts(caller, request, options) {
+      await rules.level(caller, request.keyspace, { options: withoutBound(options), side: 'read' });
+      return store.conflicts(caller, request, options);
+    },
     ...limitWrites(store, rules, storageQuota),
     ...limitTransactions(store, rules, storageQuota),
     delete: rules.withLevelCheck('write', (...request) => store.delete(...request)),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { ballotTimeUs } from '../../src/causality/ballot.ts';
 import { ballotOf, registerOf } from '../../src/causality/cell.ts';
-import { Bench, me, rejectionOf, statuses } from '../support/bench.ts';
+import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const at = { keyspace: 'accounts', key: 'k' };
 

@@ -325,6 +325,8 @@ export type TopologyStage =
 
 /** The input of `updateKeyspace`. Settings that are omitted or null stay unchanged. */
 export type UpdateKeyspaceInput = {
+  /** The `maxStalenessMs` of reads that name no level, count or bound (up to 3600000). 0 removes it. */
+  readonly defaultMaxStalenessMs?: number | null | undefined;
   /** The level for reads that do not specify one. */
   readonly defaultReadLevel?: ConsistencyLevel | null | undefined;
   /** The time to live for writes that do not specify one, in seconds (at least 1). */

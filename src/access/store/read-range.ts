@@ -45,17 +45,17 @@ export async function readVisibleRange(
   const allowed = await allowedCandidates(request, requested, read);
   const ranges = rangesOf(allowed).flatMap((range) => intersectBounds(range, bounds) ?? []);
   const reads = new UnfilteredReads(request, options);
+  // If the keys alone decide, the ranges hold no hidden key that a cache hit could say anything about.
+  const isDecided = allowed.every((candidate) => candidate.isDecided);
   const batches = scanRanges({
     // Reading an empty range still validates the request and yields a receipt.
     ranges: ranges.length > 0 ? ranges : [{ from: '', to: '' }],
     reverse,
-    firstBatchSize: Math.max(
-      limit + 1,
-      allowed.every(({ isDecided }) => isDecided) ? 0 : minFilteredBatchSize,
-    ),
+    firstBatchSize: Math.max(limit + 1, isDecided ? 0 : minFilteredBatchSize),
     async readPage(page) {
       const pageArgs = { ...page, keyspace: keyspace.name };
-      return reads.record(await deps.store.range(caller, pageArgs, reads.options()));
+      const pageOptions = { ...reads.options(), bypassesCache: !isDecided };
+      return reads.record(await deps.store.range(caller, pageArgs, pageOptions));
     },
   });
   const page = await fillPage(request, {

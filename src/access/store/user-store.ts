@@ -4,6 +4,7 @@ import type { Caller, ConsistencyOptions, Store, Transactions } from '../../serv
 import type { AccessDeps } from '../access-deps.ts';
 import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
+import { withoutBound } from '../../service/cache/bound.ts';
 import { deleteKeys, deleteVisibleRange } from './delete-keys.ts';
 import { readableExistingKey } from './existing-key.ts';
 import { findVisible } from './read-index.ts';
@@ -100,7 +101,13 @@ function userReads(deps: AccessDeps): ReadMethods {
       responses.range(await findVisible(request, args, options)),
     ),
     conflicts: withRules(deps, async (request, args, { options, responses }) =>
-      responses.range(await readVisibleRange(request, { args, options, filter: isInConflict })),
+      responses.range(
+        await readVisibleRange(request, {
+          args,
+          options: withoutBound(options),
+          filter: isInConflict,
+        }),
+      ),
     ),
   };
 }

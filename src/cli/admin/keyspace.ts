@@ -35,7 +35,7 @@ interface RulesInput {
   readonly rules: readonly Rule[];
 }
 
-const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('targetReplicationFactor')}`;
+const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('defaultMaxStalenessMs')} ${newField('targetReplicationFactor')}`;
 
 const immutableOptions = ['conflicts', 'partitioner', 'split-keys'];
 
@@ -177,6 +177,7 @@ const settings = {
   'max-value-bytes': 'number',
   'max-siblings': 'number',
   'default-ttl-seconds': 'number',
+  'default-max-staleness-ms': 'number',
 } as const;
 
 const parsers = {

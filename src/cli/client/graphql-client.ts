@@ -105,6 +105,8 @@ export function post(
     headers: {
       'content-type': 'application/json',
       accept,
+      // Exports and the reads before a write must not use a keyspace's default staleness bound.
+      'cache-control': 'no-cache',
       ...(apiKey !== undefined && { authorization: `Bearer ${apiKey}` }),
     },
     body,

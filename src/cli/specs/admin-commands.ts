@@ -68,6 +68,11 @@ export const adminCommands = {
         help: 'TTL of writes that do not specify one',
         default: 'no expiry',
       },
+      'default-max-staleness-ms': {
+        value: 'N',
+        help: 'Staleness bound of reads that name no level; 0 removes it',
+        default: 'none',
+      },
       rules: {
         value: 'FILE',
         help: 'Access rules for end users, as in "quorate rules set"',

@@ -88,7 +88,7 @@ function attachRoot(
   fields: readonly RootField[],
 ): void {
   const root = assertObjectType(type);
-  for (const { name, kind, model, run, present } of fields) {
+  for (const { name, kind, hasStalenessField, model, run, present } of fields) {
     const field = fieldOf(root, name);
     const rule: FieldRule = {
       ...(root.name === 'Mutation'
@@ -97,7 +97,11 @@ function attachRoot(
       allowsUsers: true,
       ...(model !== undefined && { keyspace: { model } }),
     };
-    const guarded = guardModelResolver(run as Resolver, { rule, label: `model.${kind}` });
+    const guarded = guardModelResolver(run as Resolver, {
+      rule,
+      label: `model.${kind}`,
+      hasStalenessField,
+    });
     const traced = tracedField(root.name, guarded, rule.keyspace);
     const resolve: Resolver = (source, args, context, info) => {
       const result = traced(source, args, requestContextOf(context), info) as Promise<never>;

@@ -8,6 +8,8 @@ export interface RootField {
   readonly name: string;
   /** Names the field in metrics, as `model.KIND`. */
   readonly kind: string;
+  /** Set if the argument `maxStalenessMs` is a field of an index. */
+  readonly hasStalenessField?: boolean;
   /** The keyspace that the credential must have access to. */
   readonly model?: string;
   readonly run: (

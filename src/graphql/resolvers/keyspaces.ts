@@ -19,6 +19,7 @@ export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
     leaderRegion: ({ leaderRegion }) => leaderRegion ?? null,
     defaultTtlSeconds: ({ defaultTtlSeconds }) => defaultTtlSeconds ?? null,
     levelStatistics: (keyspace, _args, context) => levelStatisticsOf(keyspace, context),
+    defaultMaxStalenessMs: ({ defaultMaxStalenessMs }) => defaultMaxStalenessMs ?? null,
     rules: ({ rules }) => rules ?? [],
     indexes: ({ name, indexes = [] }) => indexes.map((index) => ({ ...index, keyspace: name })),
   },

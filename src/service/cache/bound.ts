@@ -1,6 +1,6 @@
 import type { Plan } from '../../coordinator/plan.ts';
 import { badInput, StoreError } from '../../errors.ts';
-import type { Keyspace } from '../keyspaces/keyspace.ts';
+import type { Keyspace, KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../levels.ts';
 import { checkInteger } from '../request/validation.ts';
 import type { ConsistencyOptions } from '../store.ts';
@@ -87,6 +87,21 @@ function checkMinimum(keyspace: Keyspace, ms: number): void {
     `Keyspace "${name}" requires reads at ${minimum} or stronger, so "${field}" cannot exceed its defaultMaxStalenessMs (${limit}); got ${ms}.`,
     { asked: `${field}: ${ms}`, allowed, limit },
   );
+}
+
+/** Throws BAD_USER_INPUT if the keyspace's default level cannot be combined with its default bound. */
+export function checkDefaultBound(name: string, settings: KeyspaceSettings): void {
+  const { defaultMaxStalenessMs, defaultReadLevel } = settings;
+  if (!defaultMaxStalenessMs || levels[defaultReadLevel].route !== 'consensus') return;
+  throw badInput(
+    `Invalid settings for keyspace "${name}": ${defaultReadLevel} reads cannot be stale. Set defaultMaxStalenessMs to 0, or choose another defaultReadLevel.`,
+    'defaultMaxStalenessMs',
+  );
+}
+
+/** Returns the options for a request that is built on `range` but accepts no bound. */
+export function withoutBound(options: ConsistencyOptions): ConsistencyOptions {
+  return { ...options, maxStalenessMs: undefined, allowsDefaultBound: false };
 }
 
 /** Returns a plan that meets both the request's own plan and the fill level. */

@@ -7,6 +7,7 @@ import type { RecordShape } from '../../models/model.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { partitioners } from '../../placement/partitioner.ts';
 import { totalCopies } from '../../placement/regions.ts';
+import { checkDefaultBound, stalenessLimitMs } from '../cache/bound.ts';
 import { checkKey } from '../request/validation.ts';
 import {
   keyspaceDefaults,
@@ -171,6 +172,7 @@ export function checkSettings(name: string, settings: KeyspaceSettings, replicas
     maxValueBytes: [1, 1_048_576],
     maxSiblings: [1, 1_000],
     defaultTtlSeconds: [1, 315_360_000],
+    defaultMaxStalenessMs: [0, stalenessLimitMs],
   } as const;
   for (const [field, [min, max]] of Object.entries(bounds)) {
     const value = settings[field as keyof typeof bounds];
@@ -199,6 +201,7 @@ export function checkSettings(name: string, settings: KeyspaceSettings, replicas
   }
   checkSplitKeys(name, settings);
   checkLevels(name, settings);
+  checkDefaultBound(name, settings);
   compileRules(settings.rules ?? [], policies[settings.conflicts]);
 }
 
@@ -261,8 +264,9 @@ export function applyChanges(
   return normalize({ ...kept, ...Object.fromEntries(defined) });
 }
 
-/** An empty list of rules is not stored, so that the record stays as older gateways write it. */
+/** An empty list of rules and a bound of 0 are not stored, so that the record stays as older gateways write it. */
 function normalize({ rules, ...settings }: KeyspaceSettings): KeyspaceSettings {
+  if (settings.defaultMaxStalenessMs === 0) delete settings.defaultMaxStalenessMs;
   return { ...raiseDefaultLevels(normalizeRegions(settings)), ...(rules?.length ? { rules } : {}) };
 }
 

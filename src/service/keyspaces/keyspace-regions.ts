@@ -123,7 +123,7 @@ export function usesRegionFeatures(settings: Settings): boolean {
   return (
     Boolean(settings.regions?.length) ||
     Boolean(settings.leaderRegion) ||
-    settings.defaultMaxStalenessMs !== undefined ||
+    Boolean(settings.defaultMaxStalenessMs) ||
     [defaultReadLevel, defaultWriteLevel, minimumReadLevel, minimumWriteLevel].some(isRegionalLevel)
   );
 }

@@ -6,6 +6,7 @@ import { isInConflict } from '../entry.ts';
 import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
 import type { Caller, ConsistencyOptions, RangeResult, Store } from '../store.ts';
 import type { ConflictsArguments } from '../bulk-arguments.ts';
+import { withoutBound } from '../cache/bound.ts';
 
 const scanBatchSize = 1_000;
 const timeBudgetFraction = 0.5;
@@ -30,12 +31,10 @@ export async function findConflicts(
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - clock.monotonicMs()));
     // Only the keys in conflict count toward the response size.
     const pageOptions: ConsistencyOptions = {
-      ...options,
+      ...withoutBound(options),
       session,
       timeoutMs,
       responseSize: undefined,
-      maxStalenessMs: undefined,
-      allowsDefaultBound: false,
     };
     const page = await store.range(caller, { ...args, first: scanBatchSize, after }, pageOptions);
     const { conflicts, hasMore, endCursor } = takeConflicts(page, limit - edges.length);

@@ -38,10 +38,11 @@ export type GetManyOptions = Keyspace &
   CallOptions &
   Staleness & { readonly keys: readonly string[] };
 
-export type RangeOptions = Keyspace & CallOptions & Bounds & Forward & Backward;
+export type RangeOptions = Keyspace & CallOptions & Staleness & Bounds & Forward & Backward;
 
 export type FindOptions = Keyspace &
   CallOptions &
+  Staleness &
   Forward &
   Backward & { readonly index: string } & Optional<{
     equal: readonly unknown[];

@@ -3,7 +3,7 @@ import { StoreError } from '../../../errors.ts';
 import type { ChangesArguments } from '../../../feed/change-event.ts';
 import type { BatchItemResult } from '../../../service/store.ts';
 import type { Principal } from '../../../tenancy/principal.ts';
-import { applyDefaults } from '../../consistency-options.ts';
+import { applyDefaults, inheritedBound } from '../../consistency-options.ts';
 import { canSelect, fieldRules, type FieldRule } from '../../field-rules.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import { createReadBatcher } from '../../read-loader.ts';
@@ -119,7 +119,8 @@ export class RequestScope implements StoreScope {
     const { sessions, directive } = this.#state;
     const { side } = rules[method];
     const level = side && (directive[side] ?? preferences[side]);
-    const options = applyDefaults(args, { level, timeoutMs: directive.timeoutMs });
+    const bound = side === 'read' && inheritedBound(directive, preferences);
+    const options = applyDefaults(args, { level, timeoutMs: directive.timeoutMs, ...bound });
     const own = options.session === undefined ? [] : [options.session];
     const session = side && (await sessions.toOption([...started, ...own]));
     return withMeter(this.#request, principal, (responseSize) => {

@@ -70,10 +70,11 @@ const valueOrDeletion: Check<string | undefined> = (value, field) => {
 export const shapes = {
   get: { ...keyRef, ...call, maxStalenessMs: count },
   getMany: { keyspace: string, keys: listOf(string), ...call, maxStalenessMs: count },
-  range: { keyspace: string, ...bounds, ...page, ...call },
+  range: { keyspace: string, ...bounds, ...page, ...call, maxStalenessMs: count },
   find: {
     ...{ keyspace: string, index: string, equal: optional(listOf(json)) },
     ...{ from: optional(json), to: optional(json), prefix: text, ...page, ...call },
+    maxStalenessMs: count,
   },
   put: { ...keyRef, ...replacement, strictContext: flag, ...expiry, ...write },
   putMany: {

@@ -23,7 +23,7 @@ export function createTenantStore(services: Services, tenantName: string): Quora
     async run(call, send) {
       const caller = tenantPrincipal(await resolveTenant(services, name));
 
-      const options = applyDefaults(call.args, {});
+      const options = applyDefaults(call.args, { allowsDefaultBound: true });
       const get = store.get.bind(store);
       const leave = enter(caller, costOf(call));
       const result = await withMeter(services, caller, (responseSize) =>

@@ -15,6 +15,7 @@ directive @model(
   maxValueBytes: Int
   maxSiblings: Int
   defaultTtlSeconds: Int
+  defaultMaxStalenessMs: Int
 ) on OBJECT
 directive @index(name: String!, fields: [String!]!, unique: Boolean) repeatable on OBJECT
 directive @allow(to: [AccessOperation!]!, when: String) repeatable on OBJECT

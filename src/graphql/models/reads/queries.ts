@@ -1,4 +1,4 @@
-import { indexArguments } from '../../../models/index-arguments.ts';
+import { hasStalenessField, indexArguments } from '../../../models/index-arguments.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { indexFields, rootFields } from '../../../models/names.ts';
 import { toRecord } from '../record.ts';
@@ -47,6 +47,7 @@ function findField(model: Model, index: ModelIndex): RootField {
   return {
     name: indexFields(model, index.name).find,
     kind: 'find',
+    hasStalenessField: hasStalenessField(model, index),
     model: keyspace,
     async run(options, args, { store, principal }) {
       const conditions = toConditions(fields, args);

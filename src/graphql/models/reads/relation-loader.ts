@@ -74,7 +74,7 @@ function createLoader<R extends Request, Value>(
 }
 
 function groupKeyOf({ keyspace, options }: Request): string {
-  return `${keyspace} ${options.level} ${options.timeoutMs} ${options.maxStalenessMs}`;
+  return `${keyspace} ${options.level} ${options.timeoutMs} ${options.maxStalenessMs} ${options.allowsDefaultBound}`;
 }
 
 async function loadGroup<R extends Request, Value>(

@@ -20,16 +20,15 @@ export interface RelationField {
  * model is read at its own default.
  */
 export function relationOptions(parent: RecordOptions, field: RelationField): RecordOptions {
-  const { session, timeoutMs, responseSize, maxStalenessMs } = parent;
-  const options = { session, timeoutMs, responseSize, isRelated: true };
+  const { session, timeoutMs, responseSize, maxStalenessMs, allowsDefaultBound } = parent;
+  const options = { session, timeoutMs, responseSize, allowsDefaultBound, isRelated: true };
   if (field.level) return { ...options, level: field.level };
   if (maxStalenessMs !== undefined) {
-    // Only a leader can bound staleness, and only for keys. ONE without the bound would be a downgrade.
-    const isBounded =
-      field.kind === 'belongsTo' && field.target.settings['replication'] === 'LEADER';
-    return isBounded
-      ? { ...options, level: 'ONE', maxStalenessMs }
-      : { ...options, level: 'QUORUM' };
+    const { minimumReadLevel = 'ONE' } = field.target.settings;
+    if (minimumReadLevel === 'ONE') return { ...options, level: parent.level, maxStalenessMs };
+    // The related model may forbid stale reads. A current result meets every bound.
+    const level = parent.level === 'ONE' ? undefined : parent.level;
+    return { ...options, level, maxStalenessMs: 0 };
   }
   const level = inheritedLevel(parent, field);
   if (level === 'LINEARIZABLE' && field.kind === 'hasMany') throw notLinearizable(field.info);

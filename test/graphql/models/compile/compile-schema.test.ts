@@ -66,8 +66,8 @@ describe('the generated API', () => {
     const all = ['Query', 'Mutation', 'Subscription'].flatMap((type) => signatures(board, type));
     expect(all.filter((field) => /task/i.test(field))).toEqual([
       `task(id maxStalenessMs ${read}): Task`,
-      `tasks(${page} prefix ${read}): TaskConnection!`,
-      `tasksByBoard(boardId status due ${page} ${read}): TaskConnection!`,
+      `tasks(${page} prefix maxStalenessMs ${read}): TaskConnection!`,
+      `tasksByBoard(boardId status due ${page} maxStalenessMs ${read}): TaskConnection!`,
       `createTask(input ttlSeconds ${write}): TaskPayload!`,
       `updateTask(id input context ${write}): TaskPayload!`,
       `deleteTask(id context ${write}): TaskPayload!`,

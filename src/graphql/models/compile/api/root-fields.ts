@@ -1,3 +1,4 @@
+import { hasStalenessField } from '../../../../models/index-arguments.ts';
 import type { Model } from '../../../../models/model.ts';
 import { indexFields, rootFields, typeNames } from '../../../../models/names.ts';
 import {
@@ -34,13 +35,18 @@ export function queryFields(model: Model): readonly Member[] {
     },
     {
       ...member(fields.list, type, `Lists ${name} records by ID.`),
-      args: [...pageArguments, prefix, ...readArguments],
+      args: [...pageArguments, prefix, maxStaleness, ...readArguments],
     },
     ...model.indexes.map((index) => ({
       name: indexFields(model, index.name).find,
       type,
       description: `Finds ${name} records, sorted by ${index.fields.map((field) => `\`${field}\``).join(', ')}.`,
-      args: [...filterArguments(model, index), ...pageArguments, ...readArguments],
+      args: [
+        ...filterArguments(model, index),
+        ...pageArguments,
+        ...(hasStalenessField(model, index) ? [] : [maxStaleness]),
+        ...readArguments,
+      ],
     })),
   ];
 }

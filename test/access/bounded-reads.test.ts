@@ -1,0 +1,32 @@
+import { expect, test } from '@jest/globals';
+import { ada, admin, bob, codeOf, keysOf, valuesOf, withAccess } from './support.ts';
+
+const bounded = { maxStalenessMs: 60_000 };
+
+test('rules apply to a key that is in memory', () =>
+  withAccess(async ({ here }) => {
+    await here.put(ada, 'users/ada/note', 1);
+    await here.get(ada, 'users/ada/note', bounded);
+    expect((await here.get(ada, 'users/ada/note', bounded)).receipt.answered).toBe(0);
+    expect(await codeOf(here.get(bob, 'users/ada/note', bounded))).toBe('FORBIDDEN');
+  }));
+
+test('a receipt does not show that someone has read a hidden key', () =>
+  withAccess(async ({ here }) => {
+    await here.put(ada, 'posts/hidden', { owner: 'ada' });
+    await here.get(admin, 'posts/hidden', bounded);
+    const hidden = await here.get(bob, 'posts/hidden', bounded);
+    expect(valuesOf(hidden)).toEqual([]);
+    expect(hidden.receipt).toMatchObject({ required: 2, stalenessMs: 0 });
+    await here.range(bob, { prefix: 'posts/' }, bounded);
+    expect((await here.range(bob, { prefix: 'posts/' }, bounded)).receipt.required).toBe(2);
+  }));
+
+test("a user's own range stays in memory when a hidden key is written", () =>
+  withAccess(async ({ here }) => {
+    await here.put(ada, 'users/ada/note', 1);
+    await here.range(ada, { prefix: 'users/ada/' }, bounded);
+    await here.put(bob, 'users/bob/note', 1);
+    const page = await here.range(ada, { prefix: 'users/ada/' }, bounded);
+    expect([keysOf(page), page.receipt.answered]).toEqual([['users/ada/note'], 0]);
+  }));
