@@ -23,7 +23,9 @@ const expectedResults: Readonly<
   READ_YOUR_WRITES: { majority: both('answers'), minority: both('answers') },
   SESSION: { majority: both('answers'), minority: both('answers') },
   CAUSAL: { majority: both('answers'), minority: { read: 'refuses', write: 'either' } },
+  LOCAL_QUORUM: { majority: both('answers'), minority: both('refuses') },
   QUORUM: { majority: both('answers'), minority: both('refuses') },
+  EACH_QUORUM: { majority: both('answers'), minority: both('refuses') },
   ALL: { majority: both('refuses'), minority: both('refuses') },
   LINEARIZABLE: { majority: both('answers'), minority: both('refuses') },
 };
