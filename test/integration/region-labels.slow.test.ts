@@ -43,6 +43,9 @@ test('a running cluster gains regions, and its keyspaces follow', async () => {
   while ((await demo()).targetRegions) await sleep(100);
   expect(await demo()).toEqual(regional);
   const read =
-    '{ get(keyspace: "demo", key: "ann", consistency: LOCAL_QUORUM) { entry { value } receipt { required } } }';
-  expect((await query(read)).get).toEqual({ entry: { value: 1 }, receipt: { required: 1 } });
+    '{ get(keyspace: "demo", key: "ann", consistency: LOCAL_QUORUM) { entry { current { value } } receipt { required } } }';
+  expect((await query(read)).get).toEqual({
+    entry: { current: { value: 1 } },
+    receipt: { required: 1 },
+  });
 }, 120_000);

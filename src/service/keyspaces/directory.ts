@@ -5,7 +5,6 @@ import type { CopyCounts, RegionCopies } from '../../placement/regions.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { CatalogRecord } from '../indexes/catalog-changes.ts';
-import { policies } from '../policies.ts';
 import { checkLevelKept } from '../unique/required-level.ts';
 import { checkOpen, directoryTimeout } from './keyspace-errors.ts';
 import { DroppedKeyspaces } from './dropped-keyspaces.ts';
@@ -30,7 +29,7 @@ import {
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
 import { fenceOlderGateways } from './older-gateways.ts';
-import { fenceForRegions } from './settings-fence.ts';
+import { fenceForModes, fenceForRegions } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
 import { SystemRecords, type PlanOverrides } from '../system/system-records.ts';
 
@@ -219,13 +218,7 @@ export class Directory {
     checkSettings(name, settings, topology.members.length);
     checkLeaderRegion(name, settings, topology);
     await fenceForRegions(this.#deps, this.#cluster, [settings]);
-    if (policies[settings.conflicts].merges)
-      await fenceOlderGateways(
-        this.#deps,
-        this.#cluster,
-        'create a keyspace with conflicts: MERGE',
-      );
-    await this.#prepareLeaders(settings);
+    await fenceForModes(this.#deps, this.#cluster, settings);
     if (settings.rules && !(await this.find(tenant, name))) await this.#prepareRules();
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (before && !before.dropped) return undefined;
@@ -260,7 +253,7 @@ export class Directory {
     { expectedRules, ...changes }: KeyspaceChanges,
   ): Promise<Keyspace> {
     if (usesRegionFeatures(changes)) await this.#prepareRegions(tenant, name, changes);
-    await this.#prepareLeaders(changes);
+    await fenceForModes(this.#deps, this.#cluster, changes);
     if (changes.rules?.length) {
       const current = await this.require(tenant, name);
       checkSettings(name, applyChanges(current, changes), this.#cluster.topology.members.length);
@@ -365,11 +358,6 @@ export class Directory {
   /** Resolves when the row deletions started by `drop` have finished. */
   async idle(): Promise<void> {
     await Promise.allSettled(this.#pendingRemovals);
-  }
-
-  async #prepareLeaders({ replication }: KeyspaceChanges): Promise<void> {
-    if (replication === 'LEADER')
-      await fenceOlderGateways(this.#deps, this.#cluster, 'enable replication: LEADER');
   }
 
   async #prepareRegions(tenant: string, name: string, changes: KeyspaceChanges): Promise<void> {
