@@ -54,7 +54,7 @@ export interface ChangesArguments {
   readonly after?: string | null | undefined;
   /** If true, the current entries are sent first. */
   readonly snapshot?: boolean | null | undefined;
-  /** ONE, QUORUM or ALL. Defaults to the weakest that is allowed. */
+  /** ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM or ALL. Defaults to the weakest that is allowed. */
   readonly consistency?: LevelName | null | undefined;
   /** For access rules: a live query also reports each matching state that it skips, after the state that replaced it. */
   readonly reportsSkipped?: boolean;

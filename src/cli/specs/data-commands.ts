@@ -212,9 +212,9 @@ export const dataCommands = {
       },
       level: {
         value: 'LEVEL',
-        help: 'Number of replicas that must confirm a change: ONE, QUORUM or ALL',
+        help: 'Number of replicas that must confirm a change: ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM or ALL',
         default: "the weakest level that the keyspace's minimum read level allows",
-        choices: ['ONE', 'QUORUM', 'ALL'],
+        choices: ['ONE', 'LOCAL_QUORUM', 'QUORUM', 'EACH_QUORUM', 'ALL'],
       },
       ...gateway,
       json: jsonLines,

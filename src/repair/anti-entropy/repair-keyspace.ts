@@ -2,7 +2,6 @@ import type { Convergence } from '../../causality/convergence.ts';
 import type { PartitionerName } from '../../placement/partitioner.ts';
 import type { Placement } from '../../placement/placement.ts';
 import { majority } from '../../placement/quorum.ts';
-import type { RegionLayout } from '../../placement/regions.ts';
 import {
   tokensOfArcs,
   fullRing,
@@ -31,8 +30,6 @@ export interface RepairKeyspace {
   /** Returns the primaries that the partition is moving to; empty if it is not moving. */
   joiningReplicasOf(partition: number): readonly Replica[];
   readonly regionLayouts?: Placement['regionLayouts'];
-  /** Returns the partition's primaries by region; during a move, both the old and the new ones. */
-  readonly regionLayouts?: ((partition: number) => readonly RegionLayout[]) | undefined;
   partitionOf(key: string): number;
   /** Runs a consensus round on the key with a ballot greater than `above`; see `AbandonedPromises`. */
   settle?(key: string, above: number): Promise<unknown>;

@@ -232,7 +232,6 @@ export class Cluster {
       partitions: placement.partitions,
       epoch: this.#topology.epoch,
       partitionOf: (key) => placement.partitionOf(key),
-      regionLayouts: placement.regionLayouts,
       primariesOf: (partition) =>
         this.#replicasOfPartition(placement, partition).preferred.targets.map(
           ({ replica }) => replica,

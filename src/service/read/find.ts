@@ -95,7 +95,8 @@ export async function listSkippedKeys(
   [caller, args]: Parameters<Store['skippedKeys']>,
 ): Promise<SkippedKeyPage> {
   const { minimumReadLevel } = await deps.directory.require(caller.tenant, args.keyspace);
-  const options = { level: minimumReadLevel === 'ALL' ? 'ALL' : 'QUORUM' } as const;
+  const isStronger = minimumReadLevel === 'ALL' || minimumReadLevel === 'EACH_QUORUM';
+  const options = { level: isStronger ? minimumReadLevel : 'QUORUM' } as const;
   const scope = await deps.requests.start(caller, args.keyspace, { options, path: 'range' });
   const { keyspace, resolved, session } = scope;
   const index = await resolveIndex(deps, scope, args.index);

@@ -30,6 +30,7 @@ import { majority } from '../../placement/quorum.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import { policies } from '../policies.ts';
 import {
+  levelNamesWhere,
   resolveLevel,
   withLevel,
   requestTimes,
@@ -198,7 +199,7 @@ function notConsensusWriteError(): StoreError {
     'Consistency LINEARIZABLE is not supported here: the write was not made through consensus. Use ALL to copy it to every replica.',
     {
       asked: 'LINEARIZABLE',
-      allowed: ['ONE', 'READ_YOUR_WRITES', 'SESSION', 'CAUSAL', 'QUORUM', 'ALL'],
+      allowed: levelNamesWhere(({ route }) => route === 'quorum'),
     },
   );
 }

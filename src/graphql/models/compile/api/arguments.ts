@@ -30,7 +30,9 @@ export const pageArguments = [
 export const feedArguments = [
   member('after', 'Cursor', 'Resumes after the event with this cursor. Default: starts from now.'),
   member('snapshot', 'Boolean', 'Whether to send the existing records first. Default: false.'),
-  consistency('How many replicas must have a change before it is sent: ONE, QUORUM or ALL.'),
+  consistency(
+    'How many replicas must have a change before it is sent: ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM or ALL.',
+  ),
 ];
 
 /** An indexed field cannot have one of these names, because it becomes an argument beside them. */
