@@ -1,5 +1,5 @@
 import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
-import { checkChanges } from '../../checkers/changes.ts';
+import { checkChanges, type Subscriber } from '../../checkers/changes.ts';
 import { checkRegionalQuorums, checkServedLocally, checkSessions } from '../../checkers/regions.ts';
 import { checkSiblings } from '../../checkers/siblings.ts';
 import { Client } from '../../client.ts';
@@ -36,6 +36,8 @@ const pairs: readonly (readonly Space[])[] = [
 interface Run {
   readonly spaces: readonly Space[];
   readonly audience: Audience;
+  /** The subscribers as they were when the audience was dismissed. */
+  readonly subscribers: Subscriber[];
   readonly alone: Operation[];
 }
 const runs = new WeakMap<World, Run>();
@@ -66,8 +68,10 @@ export const regions: Scenario = {
     return Promise.all(runs.get(world)!.spaces.flatMap((space) => clientsOf(world, space)));
   },
   async afterwards(world) {
-    const { spaces, audience, alone } = runs.get(world)!;
+    const { spaces, audience, subscribers, alone } = runs.get(world)!;
     await Promise.all([dismiss(world, audience), reconnect(world, spaces[0]!)]);
+    // A subscriber that is waiting for an event stays connected, so ignore what it receives from now on.
+    subscribers.push(...structuredClone(audience.subscribers));
     const space = spaces[Math.floor(world.randomFor('alone').next() * spaces.length)]!;
     alone.push(...(await serveAlone(world, space)));
     await readEverything(world, space, new Set(alone.map(({ key }) => key)));
@@ -83,7 +87,7 @@ export const regions: Scenario = {
 };
 
 export async function setUpKeyspaces(world: World, spaces: readonly Space[]): Promise<void> {
-  runs.set(world, { spaces, audience: createAudience(), alone: [] });
+  runs.set(world, { spaces, audience: createAudience(), subscribers: [], alone: [] });
   for (const name of spaces)
     await createIndexedKeyspace(world, name, {
       ...initialCopies(world),
@@ -138,7 +142,7 @@ function checkKeyspace(world: World, space: Space): readonly string[] {
   const final = finalState(world, { ...keyspace, replicationFactor });
   const [state = new Map()] = final.values();
   const held = new Map(keys.map((key) => [key, state.get(key)?.values ?? []]));
-  const { subscribers } = runs.get(world)!.audience;
+  const { subscribers } = runs.get(world)!;
   return [
     ...checkRegionalQuorums([...shared, ...alone]),
     ...checkSessions(shared, space === 'threads'),
