@@ -25,9 +25,11 @@ export async function serveAlone(world: World, space: Space): Promise<readonly O
 
 async function work(world: World, keyspace: Space, region: string): Promise<Operation[]> {
   const gateways = world.gateways.filter((item) => item.region === region).map(({ name }) => name);
+  // A page of `threads` has versions by other regions' partial sessions. A session that reads them needs those regions.
+  const scans = keyspace === 'threads' ? {} : { index, pages: true };
   const client = new Client(world, {
-    ...{ keyspace, index, gateways, read: 'LOCAL_QUORUM', write: 'LOCAL_QUORUM' },
-    ...{ session: true, pages: true, retries: 1, isSoleWriter: keyspace === 'lww' },
+    ...{ keyspace, ...scans, gateways, read: 'LOCAL_QUORUM', write: 'LOCAL_QUORUM' },
+    ...{ session: true, retries: 1, isSoleWriter: keyspace === 'lww' },
   });
   const key = aloneKey(keyspace, region);
   // On some seeds, the partition outlasts every cache of system records.
