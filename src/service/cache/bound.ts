@@ -116,6 +116,6 @@ export function freshPlan(plan: Plan, { fillPlan }: Bound): Plan {
 }
 
 /** Names the quorum that a plan reads. A cached result serves only requests that would read the same quorum. */
-export function quorumName({ need, scope = '', staysLocal }: Plan): string {
-  return `${need}${scope}${staysLocal ? '' : '+'}`;
+export function quorumName({ need, scope, staysLocal }: Plan): string {
+  return `${need}${scope ?? ''}${staysLocal ? '' : '+'}`;
 }

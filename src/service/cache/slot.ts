@@ -33,9 +33,9 @@ export class Slot<T> implements Charged {
   /** For a page: the position in the keyspace's write log up to which no write concerns it. */
   logPosition = 0;
   isRemoved = false;
-  readonly #detach: (slot: Slot<T>) => void;
+  readonly #detach: () => void;
 
-  constructor(keyspace: Keyspace, name: string, detach: (slot: Slot<T>) => void) {
+  constructor(keyspace: Keyspace, name: string, detach: () => void) {
     this.keyspace = keyspace;
     this.tenant = keyspace.tenant;
     this.name = name;
@@ -55,6 +55,6 @@ export class Slot<T> implements Charged {
   onRemove(): void {
     if (this.isRemoved) return;
     this.isRemoved = true;
-    this.#detach(this);
+    this.#detach();
   }
 }

@@ -91,16 +91,20 @@ test('a relation inherits the level of its parent unless it names one', () =>
     expect(idsOf((await linearizable('(consistency: QUORUM)')).data.board.tasks)).toEqual(['t1']);
   }));
 
-test('a staleness bound is inherited where a leader can keep it, and otherwise becomes QUORUM', () =>
+test('a staleness bound is inherited, and becomes 0 for a model that forbids stale reads', () =>
   withModels(
     `type A @model(replication: LEADER) { id: ID!  ref: ID  a: A @belongsTo(field: "ref")  b: B @belongsTo(field: "ref") }
-     type B @model { id: ID!  name: String }`,
-    async ({ put, run, reads }) => {
+     type B @model(minimumReadLevel: QUORUM) { id: ID!  name: String }`,
+    async ({ put, run, there }) => {
       await put('A', 'x', { ref: 'x' });
       await put('B', 'x', { name: 'b' });
       const { data } = await run('{ a(id: "x", maxStalenessMs: 5000) { a { id } b { name } } }');
       expect(data.a).toEqual({ a: { id: 'x' }, b: { name: 'b' } });
-      expect(levels(reads)).toEqual(['ONE', 'ONE', 'QUORUM']);
+      await there.run(
+        'mutation { deleteA(id: "x") { __typename } deleteB(id: "x") { __typename } }',
+      );
+      const again = await run('{ a(id: "x", maxStalenessMs: 60000) { a { id } b { name } } }');
+      expect(again.data.a).toEqual({ a: { id: 'x' }, b: null });
     },
   ));
 
