@@ -8,7 +8,7 @@ const keys = ['a', 'b', 'c', 'd'];
 const ref = { keyspace, key: 'a' };
 const local = { level: 'LOCAL_QUORUM' };
 const index = { name: 'byOwner', fields: ['/owner', '/status'] };
-const query = { keyspace, index: index.name, equals: ['"ann"', '"open"'], first: 10 };
+const query = { keyspace, index: index.name, equal: ['"ann"', '"open"'], first: 10 };
 const task = '{"owner":"ann","status":"open"}';
 const keysOf = ({ edges }) => edges.map(({ entry }) => entry.key);
 
@@ -135,21 +135,30 @@ test('a deletion that only a global majority holds does not come back in a local
   }
 });
 
-test('a local find returns a document that matches only once local writes are merged', async () => {
-  const { bench, store, keepUp, reads } = await setUp({ eu: 3, us: 3 }, { conflicts: 'MERGE' });
+test.each([
+  ['LOCAL_QUORUM', ['a']],
+  ['ONE', []],
+])('after a write at %s, a local find of the merged document returns %j', async (level, found) => {
+  const { bench, store, put, keepUp } = await setUp({ eu: 3, us: 3 }, { conflicts: 'MERGE' });
+  await put('a', 'ALL', '{"owner":0,"status":0}');
   bench.isolated.add('eu');
-  const set = (path, value) =>
-    bench.run(store.update(me, { ...ref, changes: [{ kind: 'set', path, value }] }, local));
-  const { targets } = bench.gateways
-    .get('eu')
-    .cluster.placeKey(await store.keyspace(me, keyspace), 'a');
+  // An increment does not read first, so it repairs no replica.
+  const increment = (path, options) => {
+    const changes = [{ kind: 'increment', path, value: '1' }];
+    return bench.run(store.update(me, { ...ref, changes }, options));
+  };
+  const { cluster } = bench.gateways.get('eu');
+  const { targets } = cluster.placeKey(await bench.run(store.keyspace(me, keyspace)), 'a');
   const [first, second, third] = targets.map(({ replica }) => replica.id);
-  keepUp(first, third);
-  await set('/owner', '"ann"');
   keepUp(second, third);
-  await set('/status', '"open"');
+  await increment('/owner', local);
+  keepUp(first, third);
+  // A successful call makes the first replica mint again.
+  await bench.run(cluster.replica(first).ping({ deadlineMs: Infinity }));
+  await increment('/status', { level });
   keepUp(first, second);
-  expect(keysOf(await bench.run(reads.find(local)))).toEqual(['a']);
+  const page = await bench.run(store.find(me, { ...query, equal: ['1', '1'] }, local));
+  expect(keysOf(page)).toEqual(found);
 });
 
 describe('a receipt', () => {

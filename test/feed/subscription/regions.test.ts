@@ -6,7 +6,7 @@ import { caller, follow, simulated } from '../simulated.ts';
 const keyspace = 'carts';
 const level = 'LOCAL_QUORUM';
 const args = { keyspace, prefix: '', consistency: level };
-const query = { keyspace, index: 'byOwner', equals: ['"ann"'], consistency: level };
+const query = { keyspace, index: 'byOwner', equal: ['"ann"'], consistency: level };
 const cart = '{"owner":"ann"}';
 
 function inTwoRegions(body) {
