@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { assembleAccess } from '../../src/assembly/access.ts';
+import { Mirrors } from '../../src/assembly/mirrors.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 
@@ -14,6 +15,8 @@ async function setUp(defaultReadLevel: 'QUORUM' | 'LOCAL_QUORUM') {
   });
   await bench.run(bench.store('eu').put(me, { ...member, value: '1' }, { level: 'EACH_QUORUM' }));
   const assembled = bench.gateways.get('us')!;
+  // As in a real gateway, the rules themselves stay available during a cut.
+  await bench.run(new Mirrors(assembled, { credentials: [], maxCutOffMs: 3_600_000 }).start());
   const { store } = assembleAccess({ assembled, store: assembled.store });
   const read = () =>
     bench.run(store.get(user, { keyspace: 'notes', key: 'a' }, { level: 'LOCAL_QUORUM' }));
