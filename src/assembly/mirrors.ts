@@ -1,6 +1,7 @@
 import { repeat, type Loop } from '../runtime/loop.ts';
 import type { RecordMirror } from '../service/system/record-mirror.ts';
 import { RecordSnapshots, type Saveable } from '../service/system/record-snapshots.ts';
+import { isReachable, type RecordStatus } from './readiness.ts';
 import { openSchemas } from './schemas.ts';
 import type { AssembledStore } from './store.ts';
 
@@ -39,8 +40,7 @@ export class Mirrors {
     this.#snapshots = new RecordSnapshots(assembled.deps, assembled.cluster);
   }
 
-  /** `missing`: not loaded yet. `expired`: the gateway has been cut off for longer than `maxCutOffMs`. */
-  get status(): 'current' | 'cutOff' | 'missing' | 'expired' {
+  get status(): RecordStatus {
     const oldestMs = this.#assembled.deps.clock.monotonicMs() - this.#options.maxCutOffMs;
     if (this.#mirrors.some(({ listing }) => !listing)) return 'missing';
     const cutOff = this.#mirrors.filter(({ isCutOff }) => isCutOff);
@@ -68,7 +68,7 @@ export class Mirrors {
     const schemas = openSchemas(this.#assembled);
     const all = [...this.#mirrors, schemas.preloaded];
     // A snapshot may be old, so a gateway that can reach the other regions waits for the records themselves.
-    if (this.#mirrors.some(({ isCutOff }) => isCutOff) && remote.some(({ votes }) => !votes)) {
+    if (this.#mirrors.some(({ isCutOff }) => isCutOff) && !remote.every(isReachable)) {
       const missing = all.filter(({ listing }) => !listing);
       await Promise.all(missing.map((target) => this.#snapshots.restore(target)));
     }

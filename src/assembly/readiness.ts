@@ -1,16 +1,18 @@
 import type { ReadinessDetails } from '../gateway/health.ts';
 import type { GuardedReplica } from '../replica/guard/guarded-replica.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
-import type { Mirrors } from './mirrors.ts';
+
+/** `missing`: not loaded yet. `expired`: the gateway has been cut off for longer than it may trust them. */
+export type RecordStatus = 'current' | 'cutOff' | 'missing' | 'expired';
 
 interface Sources {
   readonly cluster: Cluster;
-  readonly mirrors: Pick<Mirrors, 'status'>;
+  readonly mirrors: { readonly status: RecordStatus };
   /** Whether the configured tenants and keyspaces exist. */
   readonly isBootstrapped: () => boolean;
 }
 
-const recordProblems: Partial<Record<Mirrors['status'], string>> = {
+const recordProblems: Partial<Record<RecordStatus, string>> = {
   missing:
     'The tenants and keyspaces are not loaded: their replicas are unreachable, and this region has no snapshot of them.',
   expired:
@@ -36,7 +38,7 @@ export function readinessDetails(sources: Sources): ReadinessDetails {
   if (region === undefined) return {};
   const unreachableRegions = [...Map.groupBy(members, (member) => member.region)].flatMap(
     ([name, replicas]) => {
-      const reachable = replicas.filter(({ votes }) => votes);
+      const reachable = replicas.filter(isReachable);
       return name === undefined || reachable.length > replicas.length / 2 ? [] : [name];
     },
   );
@@ -47,9 +49,12 @@ export function readinessDetails(sources: Sources): ReadinessDetails {
   };
 }
 
+/** A replica counts as UP before its first response, so this also requires that it has been connected. */
+export function isReachable({ votes, incarnation }: GuardedReplica): boolean {
+  return votes && incarnation !== undefined;
+}
+
 function hasMajority(replicas: readonly GuardedReplica[]): boolean {
-  const available = replicas.filter(
-    ({ votes, acceptsWrites, incarnation }) => votes && acceptsWrites && incarnation !== undefined,
-  );
+  const available = replicas.filter((replica) => isReachable(replica) && replica.acceptsWrites);
   return available.length > replicas.length / 2;
 }

@@ -1,5 +1,4 @@
-import { promisify } from 'node:util';
-import { deflate, inflate } from 'node:zlib';
+import { deflateSync, inflateSync } from 'node:zlib';
 import { createLwwCell, lastWriteWins } from '../../causality/convergence.ts';
 import { emptyCell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
@@ -47,7 +46,7 @@ export class RecordSnapshots {
     const text = saved?.rows === rows ? saved.text : JSON.stringify({ rows, isComplete });
     if (saved?.text === text && readMs - saved.readMs < resaveMs) return void (saved.rows = rows);
     const writtenAtUs = Math.floor(clock.nowMs() - (clock.monotonicMs() - readMs)) * 1_000;
-    const value = JSON.stringify((await promisify(deflate)(text)).toString('base64'));
+    const value = JSON.stringify(deflateSync(text, { level: 1 }).toString('base64'));
     const dot = { actor: gatewayId, counter: writtenAtUs };
     const cell = createLwwCell({ dot, writeId: gatewayId, writtenAtUs, value });
     const next = { cell, stamp: lastWriteWins.stampOf(cell) };
@@ -73,9 +72,7 @@ export class RecordSnapshots {
     );
     const [version] = cells.reduce(lastWriteWins.join, emptyCell).siblings;
     if (cells.length < majority(results.length) || !version?.value) return;
-    const bytes = await promisify(inflate)(
-      Buffer.from(JSON.parse(version.value) as string, 'base64'),
-    );
+    const bytes = inflateSync(Buffer.from(JSON.parse(version.value) as string, 'base64'));
     const saved = JSON.parse(bytes.toString()) as Omit<Listing<unknown>, 'readMs'>;
     const ageMs = Math.max(0, clock.nowMs() - version.writtenAtUs / 1_000);
     target.restore({ ...saved, readMs: clock.monotonicMs() - ageMs });
