@@ -4,6 +4,7 @@ import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { waitUntilHealthy, eventually, openStore } from '../support/store.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
+import { defaultTimeouts } from '../support/timeouts.ts';
 
 const me = { tenant: 'far' };
 const keyspace = 'away';
@@ -23,7 +24,7 @@ beforeAll(async () => {
     ...replica,
     url: proxies[nth]!.url(replica.url),
   }));
-  gateway = openStore(behindProxies, { connectMs: 10_000 });
+  gateway = openStore(behindProxies, { connectMs: 10_000, mintMs: defaultTimeouts.mintMs });
   await waitUntilHealthy(gateway);
   await gateway.store.createKeyspace(me, keyspace, {});
 });

@@ -51,7 +51,7 @@ async function createTenant(eu: Edge): Promise<void> {
     credentials[role] = (await ask(eu, operatorKey, query))['createApiKey'].secret;
   }
   const admin = (query: string, variables = {}) => ask(eu, credentials.admin, query, variables);
-  const rules = '[{ keys: "{user}/**", allow: [READ, CREATE], when: "user == auth.sub" }]';
+  const rules = '[{ keys: "{user}/**", allow: [READ, CREATE, UPDATE], when: "user == auth.sub" }]';
   const inputs = [
     ...policies.map((policy) => `name: "${policy}", conflicts: ${policy}`),
     `name: "notes", rules: ${rules}`,
@@ -143,8 +143,8 @@ async function check(region: string): Promise<{ missing: string[]; state: object
 
 /** Uses a typed model, a user's token with access rules, and a subscription over a WebSocket. */
 async function useEveryEntrance(edge: Edge, id: string): Promise<void> {
-  const create = `mutation { createTask(input: { id: "${id}", title: "t" }, consistency: LOCAL_QUORUM) { id } }`;
-  expect(await ask(edge, credentials.writer, create)).toEqual({ createTask: { id } });
+  const create = `mutation { createTask(input: { title: "${id}" }, consistency: LOCAL_QUORUM) { task { title } } }`;
+  expect(await ask(edge, credentials.writer, create)).toEqual({ createTask: { task: { title: id } } });
   const socket = await connectSocket(edge, bearer(credentials.user));
   const put = (key: string) =>
     `mutation { put(keyspace: "notes", key: "${key}", value: 1) { writeId } }`;

@@ -7,6 +7,7 @@ export function getAdvice(report: StatusReport): readonly string[] {
   const spares = report.replicas.filter(isSpare);
   return [
     ...spares.map((spare) => `${spare.id}: ${spareAdvice(spare, members)}`),
+    ...regionAdvice(members),
     ...(lacksMajority(members) ? [recoveryAdvice(members)] : []),
     ...clockWarnings(report),
   ];
@@ -20,6 +21,14 @@ export function isSpare({ ownedPartitions }: ReplicaStatus): boolean {
 export function formatSkew(ms: number | null): string {
   if (typeof ms !== 'number') return '-';
   return `${ms > 0 ? '+' : ''}${formatOffset(ms)}`;
+}
+
+function regionAdvice(members: readonly ReplicaStatus[]): readonly string[] {
+  return [...Map.groupBy(members, ({ region }) => region)].flatMap(([region, replicas]) =>
+    region !== undefined && replicas.every(({ state }) => state === 'DOWN')
+      ? `Region "${region}" is unreachable from here. If it is only cut off, it may still be taking writes: restore the network, and do not replace its databases`
+      : [],
+  );
 }
 
 function spareAdvice(spare: ReplicaStatus, members: readonly ReplicaStatus[]): string {

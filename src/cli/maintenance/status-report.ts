@@ -12,6 +12,8 @@ import { queryGateway, type GatewayAddress } from '../client/graphql-client.ts';
 /** One row of `quorate status`, with the API's field names. Null means unknown. */
 export interface ReplicaStatus {
   readonly id: string;
+  /** Absent if the cluster has no regions. */
+  readonly region?: string;
   readonly zone: string | null;
   readonly state: string;
   readonly incarnation: string;
@@ -44,6 +46,7 @@ export interface StatusReport {
 export interface StatusTargets {
   readonly replicas: readonly {
     readonly id: string;
+    readonly region?: string | undefined;
     readonly zone?: string | undefined;
     readonly url: string;
   }[];
@@ -57,18 +60,21 @@ const statusQuery = `query status { cluster { epoch partitions replicas {
 /** Fetches the cluster status from a gateway. Throws `RejectedError` or `ConnectionError`. */
 export async function fetchGatewayStatus(gateway: GatewayAddress): Promise<StatusReport> {
   type Response = { readonly cluster: Pick<StatusReport, 'epoch' | 'partitions' | 'replicas'> };
-  const [{ cluster }, ranges, change, clocks, misplaced] = await Promise.all([
+  const [{ cluster }, ranges, change, clocks, misplaced, regions] = await Promise.all([
     queryGateway<Response>(gateway, statusQuery, {}),
     fetchRanges(gateway),
     fetchChange(gateway),
     fetchOptionalFields(gateway, 'clockSkewMs replicas { id clockSkewMs }'),
     fetchOptionalFields(gateway, 'replicas { id strayKeys }'),
+    fetchOptionalFields(gateway, 'replicas { id region }'),
   ]);
   const replicas = cluster.replicas.map((replica) => {
     const isSame = ({ id }: { id: string }): boolean => id === replica.id;
     const strayKeys = misplaced?.replicas.find(isSame)?.strayKeys ?? null;
+    const region = regions?.replicas.find(isSame)?.region;
     return {
       ...replica,
+      ...(region && { region }),
       clockSkewMs: clocks?.replicas.find(isSame)?.clockSkewMs ?? null,
       holdsStrayKeys: strayKeys === null ? null : strayKeys > 0,
     };
@@ -82,6 +88,7 @@ interface OptionalFields {
   readonly replicas: readonly {
     readonly id: string;
     readonly clockSkewMs?: number | null;
+    readonly region?: string | null;
     readonly strayKeys?: number | null;
   }[];
 }
@@ -130,12 +137,13 @@ export async function inspectReplicas(
   const isBootstrapped = reports.some((report) => 'isNew' in report && !report.isNew);
   const isMember = (id = ''): boolean => allMembers(topology).some((member) => member.id === id);
   const skews = clockSkews(reports, { votes: (index) => isMember(replicas[index]?.id), clock });
-  const statuses = replicas.map(({ id, zone }, index): ReplicaStatus => {
+  const statuses = replicas.map(({ id, region, zone }, index): ReplicaStatus => {
     const report = reports[index];
     const hasResponded = report !== undefined && 'incarnation' in report;
     const hasLostData = isBootstrapped && owned.has(id) && isNew(report);
     return {
       id,
+      ...(region && { region }),
       zone: zone ?? null,
       state: hasLostData ? 'REPAIRING' : (report?.state ?? 'DOWN'),
       incarnation: hasResponded ? report.incarnation : '',

@@ -1,0 +1,14 @@
+import { expect, test } from '@jest/globals';
+import { getAdvice } from '../../src/cli/maintenance/status-advice.ts';
+import type { StatusReport } from '../../src/cli/maintenance/status-report.ts';
+
+test('status warns against replacing a region that may only be cut off', () => {
+  const adviceFor = (states: readonly string[]): string => {
+    const replicas = states.map((state, index) => {
+      return { id: `r${index}`, region: index < 2 ? 'eu' : 'us', state, ownedPartitions: 1 };
+    });
+    return getAdvice({ replicas } as unknown as StatusReport).join('\n');
+  };
+  expect(adviceFor(['UP', 'UP', 'DOWN', 'DOWN'])).toMatch(/^Region "us" is unreachable/);
+  expect(adviceFor(['UP', 'DOWN', 'UP', 'DOWN'])).not.toMatch(/Region/);
+});
