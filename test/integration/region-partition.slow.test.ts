@@ -144,7 +144,9 @@ async function check(region: string): Promise<{ missing: string[]; state: object
 /** Uses a typed model, a user's token with access rules, and a subscription over a WebSocket. */
 async function useEveryEntrance(edge: Edge, id: string): Promise<void> {
   const create = `mutation { createTask(input: { title: "${id}" }, consistency: LOCAL_QUORUM) { task { title } } }`;
-  expect(await ask(edge, credentials.writer, create)).toEqual({ createTask: { task: { title: id } } });
+  expect(await ask(edge, credentials.writer, create)).toEqual({
+    createTask: { task: { title: id } },
+  });
   const socket = await connectSocket(edge, bearer(credentials.user));
   const put = (key: string) =>
     `mutation { put(keyspace: "notes", key: "${key}", value: 1) { writeId } }`;
