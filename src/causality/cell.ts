@@ -5,7 +5,7 @@ import { compareDots, formatDot, PI, type Dot } from './dot.ts';
 import type { Intent } from './intent.ts';
 import { mergeOutcomes } from './merge-outcomes.ts';
 import {
-  isFenced,
+  isHiddenByFence,
   isBeingResolved,
   noOutcomes,
   type OutcomeRecord,
@@ -317,7 +317,7 @@ function hasSeenBallot({ past, replaces = [] }: Sibling, register: Sibling): boo
 function withoutFenced(cell: Cell): readonly Sibling[] {
   const { siblings, outcomes } = cell;
   if (!outcomes) return siblings;
-  return siblings.filter(({ dot, writeId }) => dot.actor === PI || !isFenced(cell, writeId));
+  return siblings.filter(({ dot, writeId }) => dot.actor === PI || !isHiddenByFence(cell, writeId));
 }
 
 /**

@@ -5,7 +5,7 @@ import {
   type OutcomeRecord,
   type Outcomes,
 } from './outcomes.ts';
-import { confirmationId, expiredRecords } from './record-retention.ts';
+import { expiredRecords, isConfirmation } from './record-retention.ts';
 
 /**
  * Merges two sets of records and drops the expired ones.
@@ -20,9 +20,7 @@ export function mergeOutcomes(a: Outcomes, b: Outcomes, latestUs: number): Outco
   let merged: Map<string, OutcomeRecord> | undefined;
   for (const [id, record] of smaller) {
     const other = larger.get(id);
-    const joined = other
-      ? (id === confirmationId ? laterRecord : joinRecords)(other, record)
-      : record;
+    const joined = other ? (isConfirmation(id) ? laterRecord : joinRecords)(other, record) : record;
     if (joined !== other) (merged ??= new Map(larger)).set(id, joined);
   }
   const all = merged ?? larger;
@@ -49,7 +47,15 @@ function joinRecords(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
   // digest.
   const { fingerprint, applied, atUs } = winner;
   const attempts = { ...(minted.length > 0 && { minted }), ...(edited.length > 0 && { edited }) };
-  return { fingerprint, applied, atUs, ...attempts, ...(isDisputed && { disputed: true }) };
+  const regional = a.regional ?? b.regional;
+  return {
+    fingerprint,
+    applied,
+    atUs,
+    ...attempts,
+    ...(regional && { regional }),
+    ...(isDisputed && { disputed: true }),
+  };
 }
 
 /** Cheap equality check. It can return false for equal settlement or lineage records. */

@@ -14,6 +14,8 @@ export interface Settlement {
   readonly trace?: SettlementTrace;
   /** The result of searching the change logs. Absent until they are conclusive. */
   readonly verdict?: 'SUPERSEDED' | 'NEVER';
+  /** Set on an LWW fence that rejects further attempts but hides none, because a region may have acknowledged one. */
+  readonly hidesNothing?: true;
 }
 
 /** The part of a cell's state that is needed to decide whether a condemned write was ever applied. */
@@ -44,6 +46,8 @@ export interface OutcomeRecord {
    * whole version based on `minted`, and a document version also contains other writes.
    */
   readonly edited?: Attempts;
+  /** Set if another region may have acknowledged an attempt of its own. See `record-retention`. */
+  readonly regional?: true;
   /** Set if the idempotency key was used concurrently with different arguments. Retries of both are rejected. */
   readonly disputed?: true;
   /** Present only in the record stored under `settlementId`. */
@@ -71,9 +75,14 @@ export function settlementOf(
   return outcomes?.get(settlementId(writeId));
 }
 
-/** A fenced write is never shown or acknowledged. */
+/** A fenced write is never acknowledged. */
 export function isFenced(cell: { readonly outcomes?: Outcomes }, writeId: string): boolean {
   return settlementOf(cell, writeId)?.settlement?.stage === 'fenced';
+}
+
+export function isHiddenByFence(cell: { readonly outcomes?: Outcomes }, writeId: string): boolean {
+  const settlement = settlementOf(cell, writeId)?.settlement;
+  return settlement?.stage === 'fenced' && !settlement.hidesNothing;
 }
 
 /** Reports whether a gateway has started to resolve the write and may still fence it. */

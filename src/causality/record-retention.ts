@@ -7,6 +7,9 @@ import { attemptsOf, isIdempotencyRecord, type OutcomeRecord, type Outcomes } fr
  * Retries need a record only for a limited time. But it also identifies a duplicate attempt on an unreachable replica,
  * however late that replica returns. A record therefore expires only after it is *confirmed*: all primaries held it,
  * and their attempts were merged.
+ *
+ * Regions that are cut off from each other can both acknowledge an attempt. No limit therefore evicts a `regional`
+ * record until it is *shared*: a majority in each region held it. Gateways bound their number by refusing writes.
  */
 
 /** Retries are guaranteed for 10 minutes; the rest allows for clock skew. */
@@ -34,6 +37,13 @@ const maxDuplicates = 100;
 /** The ID of the record whose `atUs` is the time up to which all other records are confirmed. */
 export const confirmationId = 'confirmed';
 
+/** Like `confirmationId`, for the time up to which records are shared. */
+export const sharingId = 'shared';
+
+export function isConfirmation(id: string): boolean {
+  return id === confirmationId || id === sharingId;
+}
+
 type Entry = readonly [id: string, record: OutcomeRecord];
 
 /**
@@ -51,7 +61,7 @@ export function createConfirmation(atUs: number): OutcomeRecord {
 export function expiredRecords(outcomes: Outcomes, latestUs: number): readonly string[] {
   const expired: string[] = [];
   for (const [id, { atUs, settlement }] of outcomes) {
-    const isPermanent = id === confirmationId || settlement?.stage === 'fenced';
+    const isPermanent = isConfirmation(id) || settlement?.stage === 'fenced';
     if (atUs <= latestUs - retentionUs && !isPermanent) expired.push(id);
   }
   if (outcomes.size > maxOutcomes)
@@ -77,6 +87,20 @@ export function unconfirmedRecords(outcomes: Outcomes): readonly Entry[] {
   return unconfirmed;
 }
 
+/** Returns the records that another region may lack, and whose writes it could therefore accept again. */
+export function unsharedRecords(outcomes: Outcomes): readonly Entry[] {
+  const sharedUs = outcomes.get(sharingId)?.atUs ?? 0;
+  return unconfirmedRecords(outcomes).filter(
+    ([, { regional, atUs }]) => regional && atUs > sharedUs,
+  );
+}
+
+export function isSharingDue(outcomes: Outcomes, untilUs: number): boolean {
+  return (
+    unsharedRecords(outcomes).filter(([, { atUs }]) => atUs <= untilUs).length >= confirmThreshold
+  );
+}
+
 /** Reports whether the unconfirmed records up to `untilUs` are numerous or old enough to confirm. */
 export function isConfirmationDue(outcomes: Outcomes, untilUs: number): boolean {
   const candidates = unconfirmedRecords(outcomes).filter(([, { atUs }]) => atUs <= untilUs);
@@ -96,9 +120,13 @@ export function capacityDelayMs(outcomes: Outcomes | undefined, nowUs: number): 
 function protectedRecords(outcomes: Outcomes): readonly Entry[] {
   const unconfirmed = unconfirmedRecords(outcomes).toSorted(oldestFirst);
   const duplicates = [...outcomes].filter(([, record]) => attemptsOf(record).length > 1);
+  duplicates.sort(oldestFirst);
   return [
     ...unconfirmed.slice(0, maxUnconfirmed),
-    ...duplicates.sort(oldestFirst).slice(-maxDuplicates),
+    ...duplicates.slice(-maxDuplicates),
+    ...unsharedRecords(outcomes),
+    // Every write of a cut may have been retried in another region.
+    ...duplicates.filter(([, { regional }]) => regional).slice(-maxUnconfirmed),
   ];
 }
 

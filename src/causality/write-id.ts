@@ -73,6 +73,12 @@ export function parseRetryableId(writeId: string): { id: string; fingerprint: st
   return { id: writeId.slice(0, separator), fingerprint: writeId.slice(separator + 1) };
 }
 
+/** Returns the ID of the idempotency record, given either that ID or the write's. */
+export function recordIdOf(id: string): string {
+  const separator = id.indexOf('-', retryablePrefix.length);
+  return separator < 0 || !id.startsWith(retryablePrefix) ? id : id.slice(0, separator);
+}
+
 /** Returns the ID to report for a write with an unknown outcome. */
 export function uncertainName(
   writeId: string,

@@ -1,5 +1,5 @@
 import { compareDots } from '../causality/dot.ts';
-import { distinctIncrements, latestReset, resetTotalOf } from './counter.ts';
+import { distinctIncrements, isSameIncrement, latestReset, resetTotalOf } from './counter.ts';
 import { sumOf } from './decimal.ts';
 import type { DocumentEditor } from './editor.ts';
 import type { Part, PartOf } from './document.ts';
@@ -58,8 +58,9 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
   if (due.length === 0) return;
   const counted = due.filter((part) => first.has(part));
   // Folding the attempt that counts also removes its duplicates.
-  const foldedIds = new Set(counted.map(({ id }) => id));
-  const remaining = partsHere.filter((part) => part.kind !== 'once' || !foldedIds.has(part.id));
+  const isFolded = (part: PartOf<'once'>): boolean =>
+    !first.has(part) && counted.some(({ id }) => isSameIncrement(id, part.id));
+  const remaining = partsHere.filter((part) => part.kind !== 'once' || !isFolded(part));
   editor.set(
     at,
     remaining.filter((part) => !isDue(part)),

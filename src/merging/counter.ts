@@ -1,4 +1,5 @@
 import { compareDots } from '../causality/dot.ts';
+import { recordIdOf } from '../causality/write-id.ts';
 import { sumOf, differenceOf } from './decimal.ts';
 import type { Part, PartOf, SeenTotal } from './document.ts';
 
@@ -24,7 +25,20 @@ export function distinctIncrements(parts: readonly Part[]): readonly PartOf<'onc
     const other = first.get(part.id);
     if (!other || compareDots(part.dot, other.dot) < 0) first.set(part.id, part);
   }
+  for (const part of first.values()) {
+    const recordId = recordIdOf(part.id);
+    const other = recordId === part.id ? undefined : first.get(recordId);
+    if (other) first.delete(compareDots(part.dot, other.dot) < 0 ? recordId : part.id);
+  }
   return [...first.values()];
+}
+
+/**
+ * Reports whether two `once` parts are attempts of one increment. Their ID is that of the write in a keyspace with
+ * regions and otherwise that of its record, so both forms occur if the keyspace changes between two attempts.
+ */
+export function isSameIncrement(a: string, b: string): boolean {
+  return a === b || recordIdOf(a) === b || recordIdOf(b) === a;
 }
 
 /** Returns a running total minus the amount that resets have observed. */

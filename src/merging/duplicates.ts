@@ -3,6 +3,7 @@ import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import type { OutcomeRecord, Outcomes } from '../causality/outcomes.ts';
 import { covers } from '../causality/version-vector.ts';
 import { parseRetryableId } from '../causality/write-id.ts';
+import { isSameIncrement } from './counter.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { elementsOf } from './json-tree.ts';
 import { nodesOf, viewOf, type Node } from './view.ts';
@@ -76,7 +77,9 @@ function duplicateAttempts(outcomes: Outcomes): ReadonlyMap<string, readonly Dot
 function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
   switch (part.kind) {
     case 'once':
-      return !node?.parts.some((other) => other.kind === 'once' && other.id === part.id);
+      return !node?.parts.some(
+        (other) => other.kind === 'once' && isSameIncrement(other.id, part.id),
+      );
     case 'element':
       return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
     case 'leaf':

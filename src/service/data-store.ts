@@ -57,9 +57,8 @@ import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
 import { transact } from './transactions/transact.ts';
 import type { Claims } from './unique/claims.ts';
-import type { WriteDeps } from './write/consensus-write.ts';
 import { verifyExpectation, prepareWrite } from './write/prepared-write.ts';
-import { compareAndSet, writeVersion } from './write/writer.ts';
+import { compareAndSet, writeVersion, type WriterDeps } from './write/writer.ts';
 
 export interface DataStoreDeps {
   readonly coordinator: Deps;
@@ -88,7 +87,7 @@ interface ServiceDeps extends DataStoreDeps {
 export class DataStore implements Store {
   readonly #deps: ServiceDeps;
   /** Like `#deps`, with a consensus that waits for transactions. */
-  readonly #writeDeps: ServiceDeps & { readonly coordinator: WriteDeps };
+  readonly #writeDeps: ServiceDeps & { readonly coordinator: WriterDeps };
   readonly #confirmer: AttemptConfirmer;
   readonly #sessions: SessionManager;
   readonly #reader: Reader;
@@ -102,7 +101,12 @@ export class DataStore implements Store {
     this.#reader = new Reader({ ...deps, sessions: this.#sessions });
     const parts = { reader: this.#reader, requests: this.#requests, sessions: this.#sessions };
     this.#deps = { ...deps, ...parts, cachedReader: new CachedReader({ ...deps, ...parts }) };
-    const coordinator = { ...deps.coordinator, consensus: deps.intents.consensus, unique: deps };
+    const coordinator = {
+      ...deps.coordinator,
+      consensus: deps.intents.consensus,
+      unique: deps,
+      confirmer: this.#confirmer,
+    };
     this.#writeDeps = { ...this.#deps, coordinator };
     this.#writeResolver = new WriteResolver(this.#writeDeps);
   }

@@ -9,13 +9,13 @@ import {
 import { digestOf } from '../../causality/cell-codec.ts';
 import { PI } from '../../causality/dot.ts';
 import { isResolvedAsNever } from '../../causality/outcomes.ts';
-import { badInput, type StoreError } from '../../errors.ts';
+import { badInput, StoreError } from '../../errors.ts';
 import { noOperation } from '../../paxos/proposer.ts';
 import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
-import type { PlacedKey, Plan } from '../plan.ts';
+import { targetsFor, type PlacedKey, type Plan } from '../plan.ts';
 import type { Receipt } from '../receipt.ts';
 import { cellsOf, isJoined, outcomeOf } from '../attempt.ts';
 import { scatter, type Round } from '../scatter.ts';
@@ -52,11 +52,9 @@ async function replicateVersion(
   key: PlacedKey,
   args: AwaitRequest,
 ): Promise<Receipt | undefined> {
-  const { plan, uncertain, byConsensus } = args;
-  const readRound = await readAfterCommits(deps, key, plan);
-  const cells = cellsOf(readRound.replies);
-  const cell = cells.reduce(key.convergence.join, emptyCell);
-  const actors = await actorsOf(deps, key, { plan, uncertain, readRound, cell });
+  const { plan, byConsensus } = args;
+  const local = plan.staysLocal && (await findLocally(deps, key, args));
+  const { readRound, cell, actors } = local ?? (await findWrite(deps, key, args));
   if (!byConsensus) return replicateCell(deps, key, { plan, cell, readRound });
   if (!actors.includes(PI)) return undefined;
   const { receipt } = await deps.consensus.run(key, {
@@ -65,6 +63,40 @@ async function replicateVersion(
     alwaysAccepts: true,
   });
   return receipt;
+}
+
+interface FoundWrite {
+  readonly readRound: Round<StoredCell>;
+  readonly cell: Cell;
+  readonly actors: readonly string[];
+}
+
+async function findWrite(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, uncertain }: AwaitRequest,
+): Promise<FoundWrite> {
+  const readRound = await readAfterCommits(deps, key, plan);
+  const cell = cellsOf(readRound.replies).reduce(key.convergence.join, emptyCell);
+  const actors = await actorsOf(deps, key, { plan, uncertain, readRound, cell });
+  return { readRound, cell, actors };
+}
+
+/** Searches only the gateway's region. Returns undefined if the write may be elsewhere. */
+async function findLocally(
+  deps: Deps,
+  key: PlacedKey,
+  args: AwaitRequest,
+): Promise<FoundWrite | undefined> {
+  const targets = targetsFor(args.plan, key.targets);
+  const uncertain = { ...args.uncertain, witnesses: targets };
+  try {
+    const found = await findWrite(deps, { ...key, targets }, { ...args, uncertain });
+    return found.actors.length > 0 ? found : undefined;
+  } catch (error) {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
 }
 
 /** Returns the actors that minted the write's versions, whether live or replaced. */

@@ -1,22 +1,19 @@
 import type { Cell, Sibling } from '../../causality/cell.ts';
-import { createLwwCell } from '../../causality/convergence.ts';
-import {
-  noOutcomes,
-  settlementId,
-  settlementOf,
-  type OutcomeRecord,
-} from '../../causality/outcomes.ts';
-import type { WriteName } from '../../causality/write-id.ts';
+import { settlementOf, type Settlement } from '../../causality/outcomes.ts';
+import { parseRetryableId, type WriteName } from '../../causality/write-id.ts';
 import { badInput } from '../../errors.ts';
 import { majority } from '../../placement/quorum.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { ReplicaError } from '../../replica/replica.ts';
 import type { LoggedWrites } from '../../replica/write-history.ts';
 import { maxClockLeadUs } from '../../runtime/hybrid-clock.ts';
-import { cellsOf } from '../attempt.ts';
+import { cellsOf, isJoined, joinedCellsOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
+import { satisfiesGroups } from '../region-quorum.ts';
+import { inEveryRegion } from './every-region.ts';
+import { withFence, withVerdict } from './lww-fence.ts';
 import { replicateCell } from '../read/read-covering.ts';
 import {
   callAll,
@@ -30,6 +27,8 @@ import { scatter } from '../scatter.ts';
 import { withKeyPlacement } from '../topology-retry.ts';
 
 const retryDelayMs = 10;
+const missingLogs =
+  'too few change logs can be read. Call resolveWrite again when more replicas are reachable';
 
 /** The outcome of a write that is not the key's current value. */
 export type Verdict = 'SUPERSEDED' | 'NEVER';
@@ -51,6 +50,9 @@ interface LwwResolveRequest {
  * - APPLIED: a majority has the write as its current version.
  * - NEVER: a majority is fenced and has not logged the write.
  * - SUPERSEDED: too many replicas have logged it for such a majority to exist.
+ *
+ * A region can acknowledge a retry on its own. With regions, NEVER therefore needs such a majority in each of them, and
+ * any attempt found means SUPERSEDED.
  *
  * These outcomes are stable and mutually exclusive until the key moves: its new replicas are not fenced, and a hint can
  * deliver the write. Gateways therefore also agree on the first verdict through `agree`.
@@ -95,8 +97,14 @@ async function tryResolve(
     return (await replicateAndVerify(deps, key, { plan, cell, writeId }))
       ? appliedUnlessExpired(deps, cell, writeId)
       : undefined;
-  const fencedCell = settlement ? cell : withFence(cell, writeId, checkStamp(deps, name));
-  const verdict = await agree(await fenceAndCountLogs(deps, key, { plan, name, fencedCell }));
+  const fence: Settlement = { stage: 'fenced', ...(key.regions && { hidesNothing: true }) };
+  const fencedCell = settlement
+    ? cell
+    : withFence(cell, { writeId, fence }, checkStamp(deps, name));
+  const findVerdict = key.regions ? fenceEveryRegion : fenceAndCountLogs;
+  const found = await findVerdict(deps, key, { plan, name, fencedCell });
+  if (!found) return undefined;
+  const verdict = await agree(found);
   await replicateCell(deps, key, { plan, cell: withVerdict(fencedCell, writeId, verdict) });
   return verdict;
 }
@@ -120,10 +128,8 @@ async function fenceAndCountLogs(
   const targets = key.epoch > 1 ? name.witnesses : key.targets;
   const minority = key.replicationFactor - majority(key.replicationFactor);
   const count = (logs: readonly LoggedWrites[]) => {
-    const hasLogged = ({ versions }: LoggedWrites): boolean =>
-      versions.some((version) => version.writeId === writeId);
-    const loggedCount = logs.filter(hasLogged).length;
-    const notLoggedCount = logs.filter((log) => log.complete && !hasLogged(log)).length;
+    const loggedCount = logs.filter((log) => hasLogged(log, writeId)).length;
+    const notLoggedCount = logs.filter((log) => log.complete && !hasLogged(log, writeId)).length;
     if (targets.length - notLoggedCount <= minority) return 'NEVER';
     return loggedCount > minority ? 'SUPERSEDED' : undefined;
   };
@@ -143,9 +149,51 @@ async function fenceAndCountLogs(
   });
   const verdict = count(replies.flatMap(({ reply }) => reply ?? []));
   if (verdict) return verdict;
-  const reason =
-    'too few change logs can be read. Call resolveWrite again when more replicas are reachable';
-  throw uncertainError(key, name, reason);
+  throw uncertainError(key, name, missingLogs);
+}
+
+/** Like `fenceAndCountLogs`, for a key with regions. Returns undefined if a retry has become the current version. */
+async function fenceEveryRegion(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, name, fencedCell }: Omit<LwwResolveRequest, 'agree'> & { fencedCell: Cell },
+): Promise<Verdict | undefined> {
+  const { writeId, sinceUs } = name;
+  const { id, fingerprint } = parseRetryableId(writeId);
+  const regional = inEveryRegion(key, plan);
+  const round = await scatter(key.targets, {
+    clock: deps.clock,
+    plan: regional,
+    initialCalls: key.targets.length,
+    call: ({ replica }) => joinInto(replica, { ...key, cell: fencedCell }, plan),
+    accepts: isJoined,
+  });
+  if (round.verdict !== 'met')
+    throw readError(round, regional, { verb: 'read', keyspace: key.keyspace });
+  const cell = joinedCellsOf(round.replies).reduce(key.convergence.join);
+  if (cell.siblings[0]?.writeId === writeId) return undefined;
+  // An attempt that lost on arrival is in no log, but leaves its idempotency record.
+  if (cell.outcomes?.get(id)?.fingerprint === fingerprint) return 'SUPERSEDED';
+  const deadlineMs = (deps.clock.monotonicMs() + plan.deadlineMs) / 2;
+  const logs = await callAll(deps, key.epoch > 1 ? name.witnesses : key.targets, {
+    deadlineMs,
+    call: ({ replica }) =>
+      replica.history(key.ref, { writeId, sinceUs, ballots: [] }, { deadlineMs }),
+  });
+  if (logs.replies.some(({ reply }) => reply && hasLogged(reply, writeId))) return 'SUPERSEDED';
+  const complete = logs.replies.flatMap(({ target, reply }) =>
+    reply?.complete ? target.replica.id : [],
+  );
+  const isCleared = (replica: string): boolean =>
+    complete.includes(replica) && round.replies.some(({ target }) => target.replica.id === replica);
+  // After a topology change, the replicas that acknowledged the write may no longer be primaries.
+  const hasAllLogs = key.epoch <= 1 || complete.length === logs.attempts.length;
+  if (hasAllLogs && satisfiesGroups(regional.groups, isCleared)) return 'NEVER';
+  throw uncertainError(key, name, missingLogs);
+}
+
+function hasLogged({ versions }: LoggedWrites, writeId: string): boolean {
+  return versions.some((version) => version.writeId === writeId);
 }
 
 /**
@@ -183,37 +231,4 @@ function checkStamp({ clock }: Deps, { writeId, stamp }: WriteName): Sibling['do
     'writeId',
     { value: writeId.slice(0, 64) },
   );
-}
-
-function isLater(a: Sibling['dot'], b: Sibling['dot']): boolean {
-  return a.counter > b.counter || (a.counter === b.counter && a.actor > b.actor);
-}
-
-/**
- * Returns the cell with a fence record and a stamp above `stamp`. Unless the current version is already later, it is
- * restamped directly after `stamp`: `~` sorts after every character of a gateway ID.
- */
-function withFence(cell: Cell, writeId: string, stamp: Sibling['dot']): Cell {
-  const dot = { actor: `${stamp.actor}~`, counter: stamp.counter };
-  const [currentVersion] = cell.siblings;
-  const deletion = { writeId: `fence of ${writeId}`, writtenAtUs: stamp.counter, value: null };
-  const record: OutcomeRecord = {
-    fingerprint: '',
-    applied: false,
-    atUs: stamp.counter,
-    settlement: { stage: 'fenced' },
-  };
-  const outcomes = new Map(cell.outcomes ?? noOutcomes).set(settlementId(writeId), record);
-  const isAlreadyNewer = currentVersion !== undefined && isLater(currentVersion.dot, stamp);
-  return {
-    ...(isAlreadyNewer ? cell : createLwwCell({ ...(currentVersion ?? deletion), dot })),
-    outcomes,
-  };
-}
-
-function withVerdict(cell: Cell, writeId: string, verdict: Verdict): Cell {
-  const record = settlementOf(cell, writeId);
-  if (!record) return cell;
-  const resolved = { ...record, settlement: { stage: 'fenced', verdict } } as const;
-  return { ...cell, outcomes: new Map(cell.outcomes).set(settlementId(writeId), resolved) };
 }

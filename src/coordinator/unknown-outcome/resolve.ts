@@ -13,6 +13,8 @@ import type { Deps } from '../deps.ts';
 import { replicaTimeoutMs } from '../timeouts.ts';
 import type { PlacedKey, Plan, Target } from '../plan.ts';
 import { replicateCell } from '../read/read-covering.ts';
+import { read } from '../read/read.ts';
+import { exchangeWithRegions, hasLocalWrites, inEveryRegion } from './every-region.ts';
 import { renew } from './renew.ts';
 import { scatter, type Round } from '../scatter.ts';
 import { withKeyPlacement } from '../topology-retry.ts';
@@ -61,7 +63,10 @@ async function resolveOnce(
       throw unresolvedError(key, uncertain, evaluation);
     const state = await condemnWrite(deps, key, { plan, writeId, evaluation, round });
     if (state === 'again') continue;
-    return writeFence(deps, key, { plan, uncertain, state });
+    const verdict = await writeFence(deps, key, { plan, uncertain, state });
+    // The write-back takes the fence to every region, where a retry looks for it.
+    if (hasLocalWrites(key)) await read(deps, key, inEveryRegion(key, plan));
+    return verdict;
   }
 }
 
@@ -123,7 +128,12 @@ async function condemnWrite(
   // The write reached an acceptor before the doubt did, so a read may already have returned it.
   if (round.acceptedCells.some((cell) => isVisibleIn(cell, writeId))) return 'again';
   // Use the acceptors' cells, because the round's result cell must not be stored.
-  const cell = round.acceptedCells.reduce(key.convergence.join, emptyCell);
+  let cell = round.acceptedCells.reduce(key.convergence.join, emptyCell);
+  if (hasLocalWrites(key)) {
+    const cells = await exchangeWithRegions(deps, key, { plan, cell });
+    if (cells.some((held) => isVisibleIn(held, writeId))) return 'again';
+    cell = cells.reduce(key.convergence.join, cell);
+  }
   const renewed = await renew(deps, key, { plan, cell });
   if (renewed.some((cell) => isVisibleIn(cell, writeId))) return 'again';
   const { result } = await runAcceptedRound(deps, key, { plan, operation: condemn(writeId) });

@@ -1,16 +1,21 @@
 import { emptyCell, join, ordinaryPart, withOutcome, type Cell } from '../../causality/cell.ts';
-import { noOutcomes } from '../../causality/outcomes.ts';
+import { noOutcomes, type Outcomes } from '../../causality/outcomes.ts';
 import {
   createConfirmation,
   confirmationId,
   isConfirmationDue,
+  isSharingDue,
+  minRecordAgeUs,
+  sharingId,
   unconfirmedRecords,
+  unsharedRecords,
 } from '../../causality/record-retention.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
-import type { PlacedKey } from '../plan.ts';
+import type { PlacedKey, Target } from '../plan.ts';
+import { satisfiesGroups } from '../region-quorum.ts';
 
 const maxInFlight = 100;
 const timeoutMs = 4_000;
@@ -35,40 +40,64 @@ export class AttemptConfirmer {
   confirmIfDue(key: PlacedKey, { outcomes }: Cell): void {
     if (!outcomes) return;
     const { clock, hints, log } = this.#deps;
-    const untilUs = Math.floor(clock.nowMs() * 1_000) - marginUs;
-    if (!isConfirmationDue(outcomes, untilUs)) return;
-    if (!key.targets.every(({ replica }) => replica.state === 'UP' && replica.votes)) return;
+    // Regions that meet again can together exceed `maxOutcomes` with recent records, which must not be evicted.
+    const untilUs = Math.floor(clock.nowMs() * 1_000) - (key.regions ? minRecordAgeUs : marginUs);
+    const confirmation = dueConfirmation(key, outcomes, untilUs);
+    if (!confirmation) return;
     const name = refName(key.ref);
     if (this.#inFlight.has(name) || this.#inFlight.size >= maxInFlight) return;
     this.#inFlight.add(name);
-    const work = this.#confirm(key, untilUs)
+    const work = this.#confirm(key, confirmation)
       .catch((error: unknown) => log.debug({ error }, 'could not confirm idempotency records'))
       .finally(() => this.#inFlight.delete(name));
     hints.track(work);
   }
 
-  async #confirm(key: PlacedKey, untilUs: number): Promise<void> {
+  async #confirm(key: PlacedKey, confirmation: Confirmation): Promise<void> {
+    const { targets } = confirmation;
     const options = deadlineIn(this.#deps.clock, timeoutMs);
-    const copies = await Promise.all(
-      key.targets.map(({ replica }) => replica.read(key.ref, options)),
-    );
+    const copies = await Promise.all(targets.map(({ replica }) => replica.read(key.ref, options)));
     const cell = withConfirmation(
       copies.map((copy) => copy.cell),
-      untilUs,
+      confirmation,
     );
     await Promise.all(
-      key.targets.map(({ replica }, index) =>
+      targets.map(({ replica }, index) =>
         joinInto(replica, { ...key, cell, guess: copies[index] }, options),
       ),
     );
   }
 }
 
-/** Joins the cells of all primaries, and confirms records up to `untilUs` or the first one that a primary lacks. */
-function withConfirmation(cells: readonly Cell[], untilUs: number): Cell {
+interface Confirmation {
+  readonly id: typeof confirmationId | typeof sharingId;
+  /** The primaries that must hold a record. */
+  readonly targets: readonly Target[];
+  readonly untilUs: number;
+}
+
+/** While a primary is unavailable, records can still be marked as shared if each region has a majority. */
+function dueConfirmation(
+  key: PlacedKey,
+  outcomes: Outcomes,
+  untilUs: number,
+): Confirmation | undefined {
+  if (!isConfirmationDue(outcomes, untilUs)) return undefined;
+  const targets = key.targets.filter(({ replica }) => replica.state === 'UP' && replica.votes);
+  if (targets.length === key.targets.length) return { id: confirmationId, targets, untilUs };
+  const isUp = (id: string): boolean => targets.some(({ replica }) => replica.id === id);
+  const canShare = key.regions && satisfiesGroups(key.regions.each, isUp);
+  return canShare && isSharingDue(outcomes, untilUs)
+    ? { id: sharingId, targets, untilUs }
+    : undefined;
+}
+
+/** Joins the primaries' cells, and confirms records up to `untilUs` or the first one that a primary lacks. */
+function withConfirmation(cells: readonly Cell[], { id, untilUs }: Confirmation): Cell {
   const joined = ordinaryPart(cells.reduce(join, emptyCell));
-  const atUs = unconfirmedRecords(joined.outcomes ?? noOutcomes)
-    .filter(([id]) => !cells.every(({ outcomes }) => outcomes?.has(id)))
+  const pendingIn = id === sharingId ? unsharedRecords : unconfirmedRecords;
+  const atUs = pendingIn(joined.outcomes ?? noOutcomes)
+    .filter(([recordId]) => !cells.every(({ outcomes }) => outcomes?.has(recordId)))
     .reduce((earliest, [, record]) => Math.min(earliest, record.atUs - 1), untilUs);
-  return withOutcome(joined, confirmationId, createConfirmation(atUs));
+  return withOutcome(joined, id, createConfirmation(atUs));
 }

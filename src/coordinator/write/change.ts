@@ -49,6 +49,8 @@ export interface Change {
   readonly dependsOnQuorum?: Sibling['dependsOnQuorum'];
   /** Set if the write has an idempotency key. A second write with this ID changes nothing. */
   readonly retryable?: { readonly id: string; readonly fingerprint: string } | undefined;
+  /** Set with `retryable` if the key has regions, each of which may acknowledge an attempt. */
+  readonly isRegional?: true;
   /** Set if the write is the only one of a transaction. */
   readonly transaction?: string;
   /** If set, the change only gives the version with this dot a new one. See `renew`. */
@@ -68,10 +70,12 @@ export function withIdempotencyRecord(
   if (!change.retryable) return cell;
   const { id, fingerprint } = change.retryable;
   const record = { fingerprint, applied: true, atUs };
-  if (dot && change.merging) return withOutcome(cell, id, { ...record, edited: [dot] });
+  const regional = change.isRegional && { regional: change.isRegional };
+  if (dot && change.merging)
+    return withOutcome(cell, id, { ...record, edited: [dot], ...regional });
   // A duplicate deletion adds no value, so its attempts need no tracking.
   const isPut = dot && change.value !== null;
-  return withOutcome(cell, id, isPut ? { ...record, minted: [dot] } : record);
+  return withOutcome(cell, id, isPut ? { ...record, minted: [dot], ...regional } : record);
 }
 
 /** Reports whether the change's idempotency key was also used with different arguments. */

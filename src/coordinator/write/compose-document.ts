@@ -12,6 +12,7 @@ import {
 import type { Dot } from '../../causality/dot.ts';
 import { nextCounter } from '../../causality/minting.ts';
 import { includes } from '../../causality/version-vector.ts';
+import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import type { MergingDocument } from '../../merging/document.ts';
@@ -101,8 +102,9 @@ export function documentVersion(
   const { merging, retryable, value } = change;
   const by: EditContext = {
     dot: mint.dot,
-    once: retryable?.id,
-    hasRecord: (id) => cell.outcomes?.has(id) === true,
+    // Two regions can acknowledge one idempotency key with different arguments. Both increments must then count.
+    once: change.isRegional ? change.writeId : retryable?.id,
+    hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
   };
   const versions = versionsOf(cell);
   const lifetime = lifetimeOf(versions, cell.outcomes);

@@ -1,7 +1,21 @@
 import type { Clock } from '../../runtime/clock.ts';
 import { countsFor, holdersOf, reportedNeed, type PlacedKey, type Plan } from '../plan.ts';
 import type { Receipt } from '../receipt.ts';
+import { regionDetail } from '../errors.ts';
+import { unmetGroup } from '../region-quorum.ts';
 import { outcomeOf, roundedMs, type Attempt } from '../attempt.ts';
+
+/** Returns the counts for WRITE_UNCERTAIN. They are those of one region if it lacks its majority. */
+export function shortageOf(
+  plan: Plan,
+  acknowledgments: readonly Attempt<unknown>[],
+): { required: number; acknowledged: number; region?: string } {
+  const ids = acknowledgments.map(({ target }) => target.replica.id);
+  const group = unmetGroup(plan.groups, (id) => ids.includes(id));
+  if (!group) return { required: plan.need, acknowledged: ids.length };
+  const acknowledged = ids.filter((id) => group.replicas.includes(id)).length;
+  return { required: group.need, acknowledged, ...regionDetail(group.region) };
+}
 
 export function writeReceipt(
   clock: Clock,

@@ -1,26 +1,23 @@
 import type { Cell } from '../../causality/cell.ts';
-import { createLwwCell } from '../../causality/convergence.ts';
-import { isFenced, isBeingResolved } from '../../causality/outcomes.ts';
-import { uncertainName } from '../../causality/write-id.ts';
-import { idempotencyMismatchError, type StoreError } from '../../errors.ts';
-import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
-import type { KeepResult } from '../../replica/replica.ts';
+import { isFenced, isBeingResolved, isResolvedAsNever } from '../../causality/outcomes.ts';
+import { idempotencyMismatchError } from '../../errors.ts';
+import type { JoinOutcome } from '../../repair/join-into.ts';
 import type { Deps } from '../deps.ts';
-import { quorumUnavailable, checkEnoughReplicas, sloppyNote, writeUncertain } from '../errors.ts';
+import { checkEnoughReplicas, writeUncertain } from '../errors.ts';
 import { heldStatesOf, type HeldStates } from '../find/agreement.ts';
 import { Hinting } from '../hinting.ts';
 import { mintOnAnyReplica } from './mint.ts';
-import { isDisputed, withIdempotencyRecord, versionOf, type Change } from './change.ts';
+import { isDisputed, type Change } from './change.ts';
 import type { Minted } from './minted.ts';
-import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
-import { observeStamp, read } from '../read/read.ts';
+import type { PlacedKey, Plan, Target } from '../plan.ts';
+import { read } from '../read/read.ts';
 import type { Receipt } from '../receipt.ts';
 import { remainingGroups } from '../region-quorum.ts';
-import { joinedCellsOf, outcomeOf, type Attempt } from '../attempt.ts';
-import { scatter, type Round } from '../scatter.ts';
+import { joinedCellsOf, type Attempt } from '../attempt.ts';
+import { scatter } from '../scatter.ts';
 import { traced } from '../traced.ts';
 import { withStaleCause, withKeyPlacement } from '../topology-retry.ts';
-import { writeReceipt } from './write-receipt.ts';
+import { shortageOf, writeReceipt } from './write-receipt.ts';
 
 export interface WriteResult {
   /** The cell on the minting replica right after the write. */
@@ -30,15 +27,10 @@ export interface WriteResult {
   readonly held?: HeldStates;
 }
 
-interface WriteRequest {
+export interface WriteRequest {
   readonly plan: Plan;
   readonly change: Change;
 }
-
-type LwwWriteResult = WriteResult & {
-  /** The cell that beat this write, or `true` if the winner is unknown. */
-  readonly superseded: boolean | Cell;
-};
 
 /**
  * The minimum timeout for forwarding, so that a short request timeout does not limit replication. A replica that is
@@ -127,8 +119,7 @@ async function forward(
   if (round.verdict !== 'met') {
     const error = writeUncertain(all, {
       verdict: round.verdict,
-      required: plan.need,
-      acknowledged: ownAcks + round.replies.length,
+      ...shortageOf(plan, [...first, ...round.replies]),
       writeId: change.writeId,
       keyspace: key.keyspace,
     });
@@ -136,7 +127,7 @@ async function forward(
   }
   const joined = joinedCellsOf(round.replies);
   checkNotDisputed(change, [minted.cell, ...joined]);
-  const cell = hasUnresolvedVersion(minted.cell, joined)
+  const cell = hasUnresolvedVersion(minted.cell, groups ? [minted.cell, ...joined] : joined)
     ? await readResolvedCell(deps, key, { plan, change, attempts: all })
     : minted.cell;
   const held = heldStatesOf(key, plan, {
@@ -165,7 +156,7 @@ function hasUnresolvedVersion({ siblings }: Cell, joined: readonly Cell[]): bool
  * Reads the cell back, which resolves any pending fence. The minted cell is unsafe to return: its context covers
  * versions that a fenced write hides, and the client's next write would replace them unseen.
  *
- * Rejects with WRITE_UNCERTAIN if the read fails.
+ * Rejects with WRITE_UNCERTAIN if the read fails, or if it finds this write fenced.
  */
 async function readResolvedCell(
   deps: Deps,
@@ -173,157 +164,25 @@ async function readResolvedCell(
   request: { plan: Plan; change: Change; attempts: readonly Attempt<unknown>[] },
 ): Promise<Cell> {
   const { plan, change, attempts } = request;
-  try {
-    return (await read(deps, key, { ...plan, writeBack: true })).cell;
-  } catch {
-    throw writeUncertain(attempts, {
-      verdict: 'late',
-      required: plan.need,
-      acknowledged: plan.need,
-      writeId: change.writeId,
-      keyspace: key.keyspace,
-    });
-  }
+  const found = await read(deps, key, { ...plan, writeBack: true }).catch(() => undefined);
+  if (found && !isResolvedAsNever(found.cell, change.writeId)) return found.cell;
+  throw writeUncertain(attempts, {
+    verdict: 'late',
+    required: plan.need,
+    acknowledged: plan.need,
+    writeId: change.writeId,
+    keyspace: key.keyspace,
+  });
 }
 
 /**
- * Detects two gateways that concurrently used one idempotency key with different arguments. Both wait for a majority,
- * so at least one finds the other's record on a shared replica.
+ * Detects two gateways that concurrently used one idempotency key with different arguments. If their majorities
+ * overlap, at least one finds the other's record on a shared replica.
  *
  * Throws BAD_USER_INPUT with outcome UNKNOWN, because the version has been stored.
  */
-function checkNotDisputed(change: Change, cells: readonly Cell[]): void {
+export function checkNotDisputed(change: Change, cells: readonly Cell[]): void {
   if (cells.some((cell) => isDisputed(cell, change))) throw idempotencyMismatchError('UNKNOWN');
-}
-
-/**
- * Writes a version in an LWW keyspace, with one conditional upsert on every primary. A replica that holds a higher
- * stamp also acknowledges, because the write will lose everywhere. A primary that misses the write gets a hint.
- *
- * Rejects with QUORUM_UNAVAILABLE, OVERLOADED or WRITE_UNCERTAIN.
- */
-export function writeLww(
-  deps: Deps,
-  key: PlacedKey,
-  request: WriteRequest,
-): Promise<LwwWriteResult> {
-  return traced(deps, { name: 'write', plan: request.plan }, () =>
-    stampAndStore(deps, key, request),
-  );
-}
-
-async function stampAndStore(
-  deps: Deps,
-  key: PlacedKey,
-  request: WriteRequest,
-): Promise<LwwWriteResult> {
-  // Stamp once, so that a retry after a topology change writes the same version.
-  const cell = stampedCell(deps, request.change);
-  return withKeyPlacement(deps, { key, plan: request.plan }, (placed, plan) =>
-    storeLww(deps, placed, { plan, change: request.change, cell }),
-  );
-}
-
-async function storeLww(
-  deps: Deps,
-  key: PlacedKey,
-  { plan, change, cell }: WriteRequest & { readonly cell: Cell },
-): Promise<LwwWriteResult> {
-  checkEnoughReplicas(key, plan, { verb: 'write', keyspace: key.keyspace });
-  const next = { cell, stamp: key.convergence.stampOf(cell) };
-  const options = { deadlineMs: plan.deadlineMs };
-  const hinting = new Hinting(deps, key, {
-    cell,
-    countsUntilMs: plan.sloppy && plan.deadlineMs,
-    groups: plan.groups,
-  });
-  const deletionOptions = { majority: retirementQuorum(key), isTimed: true };
-  const deletion = deps.deletions.track(key.ref, cell, deletionOptions);
-  const store = async ({ replica }: Target): Promise<KeepResult & { cell?: Cell }> => {
-    if (!cell.outcomes) {
-      const result = await replica.keepNewest(key.ref, next, options);
-      if (result.stored) deletion?.recordHolder(replica);
-      return result;
-    }
-    const joined = await joinInto(replica, { ...key, cell }, options);
-    deletion?.recordJoin(replica, joined);
-    if (joined.status !== 'joined') return { stored: false };
-    return { stored: isWriteOf(joined.cell, change), cell: joined.cell };
-  };
-  const round = await scatter(key.targets, {
-    clock: deps.clock,
-    plan,
-    initialCalls: key.targets.length,
-    call: (target) =>
-      hinting.withSloppyTimeout(
-        hinting.watch(store(target), () => true),
-        deps.mintMs,
-      ),
-    onMissed: hinting.onMissed,
-  });
-  deps.hints.track(round.settled);
-  deps.metrics.quorums.inc({ kind: 'write', verdict: round.verdict });
-  if (round.verdict !== 'met') throw lwwWriteError(key, { plan, cell }, { round, hinting });
-  if (change.retryable)
-    checkNotDisputed(
-      change,
-      round.replies.flatMap(({ reply }) => reply?.cell ?? []),
-    );
-  const losses = round.replies.filter(({ reply }) => reply?.stored === false);
-  const winners = losses.flatMap(({ reply }) => reply?.by ?? []);
-  for (const winner of winners) observeStamp(deps, winner);
-  const areWinnersKnown = losses.length > 0 && winners.length === losses.length;
-  return {
-    cell,
-    superseded: areWinnersKnown ? winners.reduce(key.convergence.join) : losses.length > 0,
-    receipt: writeReceipt(deps.clock, key, {
-      plan,
-      attempts: [...round.attempts, ...hinting.fallbackAttempts],
-    }),
-  };
-}
-
-function isWriteOf({ siblings }: Cell, { writeId }: Change): boolean {
-  return siblings[0]?.writeId === writeId;
-}
-
-/** Creates the cell with a stamp later than any that this gateway or the writer has seen. */
-function stampedCell(deps: Deps, change: Change): Cell {
-  const seenUs = Math.max(0, ...change.seen.context.values());
-  // `max(tick, seen + 1)` would give the same stamp to two writes that saw one version from a faster clock.
-  const counter = deps.hybridClock.stampAfter(seenUs);
-  const version = versionOf(change, { dot: { actor: deps.gatewayId, counter }, nowUs: counter });
-  return withIdempotencyRecord(createLwwCell(version), change, counter);
-}
-
-function lwwWriteError(
-  key: PlacedKey,
-  { plan, cell }: { plan: Plan; cell: Cell },
-  { round, hinting }: { round: Round<KeepResult>; hinting: Hinting },
-): StoreError {
-  const { keyspace } = key;
-  const attempts = [...round.attempts, ...hinting.fallbackAttempts];
-  // A hint that may have been stored also makes the outcome unknown.
-  const isUnapplied = attempts.every(
-    ({ status, error }) => status === 'NOT_ASKED' || error?.maybeApplied === false,
-  );
-  if (isUnapplied) {
-    const perReplica = attempts.map((attempt) => outcomeOf(attempt));
-    const details = { required: plan.need, alive: 0, perReplica };
-    const note = sloppyNote(key, plan.sloppy);
-    return withStaleCause(quorumUnavailable({ verb: 'write', keyspace }, details, note), attempts);
-  }
-  const [version] = cell.siblings;
-  const { dot, writeId } = version ?? { dot: { actor: '', counter: 0 }, writeId: '' };
-  const error = writeUncertain(attempts, {
-    verdict: round.verdict,
-    required: plan.need,
-    acknowledged: round.replies.length,
-    // Include the stamp, which `resolveWrite` needs in order to fence the write.
-    writeId: uncertainName(writeId, { atUs: dot.counter, gateway: dot.actor }),
-    keyspace,
-  });
-  return withStaleCause(error, attempts);
 }
 
 function inPreferenceOrder(

@@ -26,6 +26,11 @@ export async function readCommittedState(
     // Any intent in the second read is newer than this request, so the value beside it is recent enough.
     return isFinished ? (await read(coordinator, key, plan)).cell : cell;
   }
+  if (intent && plan.scope === 'each' && key.regions) {
+    // LOCAL_QUORUM does not look up intents, so it sees what this read returns only once the intent is finished.
+    const isFinished = await intents.finish(key, intent, { plan, abort: false });
+    if (isFinished) return (await read(coordinator, key, plan)).cell;
+  }
   if (level.floor === 'none') return intents.resolve(key, cell, plan);
   // A session may have taken the cell from a single replica, whatever the plan says.
   return withSessionErrors(intents.resolve(key, cell, { ...plan, writeBack: false }));

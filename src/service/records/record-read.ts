@@ -1,17 +1,16 @@
 import type { Cell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { writeBackPlan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
-import { majority } from '../../placement/quorum.ts';
 import { toEntry } from '../entry.ts';
 import type { PreparedWrite } from '../write/prepared-write.ts';
 import { untilGuardDecides } from '../write/write-guard.ts';
+import { globalMajority, isGlobal, nearestMajority } from '../write/write-quorums.ts';
 import { checkExistence } from './record-state.ts';
-import type { RecordWrite } from './record-write.ts';
+import { claimsKey, type RecordWrite } from './record-write.ts';
 
 /**
  * Checks the existence of a plain value before an ordinary write, and returns the state that it checked. `found` was
- * read at the write's level. Only a majority can show that a record is absent.
+ * read at the write's level. Only a majority can show that a record is absent, and a creation needs one of all regions.
  */
 export async function confirmExistence(
   deps: Deps,
@@ -20,10 +19,10 @@ export async function confirmExistence(
 ): Promise<Cell> {
   const entryOf = (cell: Cell) =>
     toEntry(keyspace, key.ref.key, { cell, nowMs: deps.clock.nowMs() });
-  const quorum = majority(key.replicationFactor);
-  const isUnconfirmed = plan.need < quorum && entryOf(found).live.length === 0;
+  const majorityFor = claimsKey(record) ? globalMajority : nearestMajority;
+  const isUnconfirmed = !isGlobal(key, plan) && entryOf(found).live.length === 0;
   const cell = isUnconfirmed
-    ? key.convergence.join(found, (await read(deps, key, writeBackPlan(plan, quorum))).cell)
+    ? key.convergence.join(found, (await read(deps, key, majorityFor(key, plan))).cell)
     : found;
   await untilGuardDecides(guard, async () => {
     checkExistence(record, entryOf(cell), { guard, value: change.value });

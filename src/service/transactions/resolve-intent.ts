@@ -4,21 +4,29 @@ import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { majority } from '../../placement/quorum.ts';
 import { committedView } from '../../transactions/committed-view.ts';
 import { verdictOf } from '../../transactions/record.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Level } from '../levels.ts';
+import { isGlobal } from '../write/write-quorums.ts';
 import { readChosen } from './chosen-cell.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
 
 /**
  * Returns whether a read must look up the cell's intent. A transaction is acknowledged before its intents are finished,
- * so that applies to every session, and to every read that overlaps with a majority.
+ * so that applies to every session, and to every read that overlaps with a majority. LOCAL_QUORUM does not: it
+ * returns the committed value beside the intent, and so never waits for the transaction's record in another region.
  */
 export function needsResolving(
   cell: Cell,
-  { replicationFactor }: Pick<PlacedKey, 'replicationFactor'>,
-  { level, plan }: { readonly level: Pick<Level, 'floor'>; readonly plan: Pick<Plan, 'need'> },
+  { replicationFactor, regions }: Pick<Keyspace, 'replicationFactor' | 'regions'>,
+  {
+    level,
+    plan,
+  }: { readonly level: Pick<Level, 'floor'>; readonly plan: Pick<Plan, 'need' | 'staysLocal'> },
 ): boolean {
   if (!intentOf(cell)?.write) return false;
-  return level.floor !== 'none' || plan.need + majority(replicationFactor) > replicationFactor;
+  if (level.floor !== 'none') return true;
+  if (plan.staysLocal && regions) return false;
+  return plan.need + majority(replicationFactor) > replicationFactor;
 }
 
 /**
@@ -48,6 +56,6 @@ export async function resolveIntent(
 }
 
 /** A minority may hold a proposal that lost, with another value than the one that the attempt committed. */
-function readsChosenCell({ replicationFactor }: PlacedKey, { writeBack, need }: Plan): boolean {
-  return writeBack && need >= majority(replicationFactor);
+function readsChosenCell(key: PlacedKey, plan: Plan): boolean {
+  return plan.writeBack && isGlobal(key, plan);
 }

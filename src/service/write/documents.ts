@@ -9,7 +9,7 @@ import {
 } from '../../causality/cell.ts';
 import { merge } from '../../causality/version-vector.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { writeBackPlan, type PlacedKey, type Plan } from '../../coordinator/plan.ts';
+import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
 import type { Change, MergingChange } from '../../coordinator/write/change.ts';
 import {
@@ -19,11 +19,11 @@ import {
 import { write, type WriteResult } from '../../coordinator/write/write.ts';
 import { StoreError } from '../../errors.ts';
 import type { Draft } from '../../paxos/proposer.ts';
-import { majority } from '../../placement/quorum.ts';
 import { documentOf, versionsOf } from '../../merging/merged-cell.ts';
 import { fingerprintDocument, type DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import { viewOf } from '../../merging/view.ts';
+import { globalMajority, isGlobal, isLocal, nearestMajority } from './write-quorums.ts';
 
 export function documentFingerprints(cell: Cell): DocumentFingerprints {
   return fingerprintDocument(viewOf(documentOf(versionsOf(cell), cell).parts).root);
@@ -31,7 +31,7 @@ export function documentFingerprints(cell: Cell): DocumentFingerprints {
 
 /**
  * Writes one version of a MERGE document. If the minting replica lacks state that the change depends on, reads a
- * majority and retries with that state.
+ * majority and retries with that state. A local write first tries the majority of its own region.
  *
  * Throws BAD_USER_INPUT if an edit does not fit the document, and the errors of `write` and `read`.
  */
@@ -49,10 +49,11 @@ export async function writeDocument(
 ): Promise<WriteResult> {
   const { key, plan, replaced, current } = request;
   let change = replaced ? rebaseOn(request.change, replaced) : request.change;
-  const isOnQuorum = plan.need >= majority(key.replicationFactor) && !plan.sloppy;
+  const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
+  const verifiesExpiry = isOnQuorum || (isLocal(key, plan) && !plan.sloppy);
   // Only a majority read shows that a consensus version was chosen.
   if (current) change = withKnownState(change, isOnQuorum ? current : ordinaryPart(current));
-  else if (isOnQuorum) change = { ...change, ...extendMerging(change, { verifiesExpiry: true }) };
+  else if (verifiesExpiry) change = { ...change, ...extendMerging(change, { verifiesExpiry }) };
   let hasReadMajority = isOnQuorum && current !== undefined;
   for (let next = change; ;) {
     try {
@@ -62,8 +63,14 @@ export async function writeDocument(
       const mayExist =
         !hasReadMajority && error instanceof StoreError && error.code === 'NOT_FOUND';
       if (!(error instanceof QuorumReadRequiredError) && !mayExist) throw error;
+      const readPlan = (hasReadMajority ? globalMajority : nearestMajority)(key, plan);
       hasReadMajority = true;
-      const { cell } = await read(deps, key, writeBackPlan(plan, majority(key.replicationFactor)));
+      const { cell } = await read(deps, key, readPlan);
+      if (isLocal(key, readPlan)) {
+        // One region cannot tell whether a consensus version was chosen, or whether the context is lost.
+        next = withKnownState(next, ordinaryPart(cell));
+        continue;
+      }
       // Drop the context. Anything in it that a majority lacks came from a replica that may never return.
       next = { ...withKnownState(next, cell), seen: { ...next.seen, context: new Map() } };
     }

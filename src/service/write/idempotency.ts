@@ -1,7 +1,13 @@
 import { hash } from 'node:crypto';
 import type { Cell } from '../../causality/cell.ts';
 import { isFenced, isResolvedAsNever, type OutcomeRecord } from '../../causality/outcomes.ts';
-import { maxOutcomes, capacityDelayMs, minRecordAgeUs } from '../../causality/record-retention.ts';
+import {
+  maxOutcomes,
+  maxUnconfirmed,
+  capacityDelayMs,
+  minRecordAgeUs,
+  unsharedRecords,
+} from '../../causality/record-retention.ts';
 import { retryableId } from '../../causality/write-id.ts';
 import { isDisputed } from '../../coordinator/write/change.ts';
 import { fencedRetryError, idempotencyMismatchError, StoreError } from '../../errors.ts';
@@ -34,6 +40,21 @@ export function retryable(
 /** The ID includes the fingerprint, so that writes with different arguments never hide each other. */
 export function writeIdOf({ id, fingerprint }: Retryable): string {
   return `${id}-${fingerprint}`;
+}
+
+/**
+ * Throws LIMIT_EXCEEDED if the cell cannot retain another record until every region has it. Evicting one instead could
+ * let a retry in another region apply twice.
+ */
+export function checkUnsharedRecords({ outcomes }: Cell): void {
+  if (!outcomes || outcomes.size < maxUnconfirmed) return;
+  const used = unsharedRecords(outcomes).length;
+  if (used < maxUnconfirmed) return;
+  throw new StoreError(
+    'LIMIT_EXCEEDED',
+    `Too many writes with an idempotency key to this key have not reached every region (limit ${maxUnconfirmed}). Retry when all regions are reachable, or write without an idempotency key.`,
+    { limit: maxUnconfirmed, used, retryAfterMs: 1_000 },
+  );
 }
 
 /**

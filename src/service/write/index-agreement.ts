@@ -10,7 +10,7 @@ import { indexesNeedingAgreement, mayNeedAgreement } from '../indexes/index-look
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 
 /**
- * Completes a write that a quorum has acknowledged, so that `find` at the same level sees it. Throws WRITE_UNCERTAIN if it
+ * Completes a write that a quorum has acknowledged, so that `find` at its level sees it. Throws WRITE_UNCERTAIN if it
  * cannot: the write is stored, but an index query may miss it.
  */
 export async function agreeForIndexes<Written extends AppliedWrite>(
@@ -18,8 +18,9 @@ export async function agreeForIndexes<Written extends AppliedWrite>(
   prepared: PreparedWrite,
   written: Written,
 ): Promise<Written> {
-  const { key, change, plan } = prepared;
-  const { cell, held, receipt } = written;
+  const { key, change } = prepared;
+  const { cell, held, receipt, raisedTo } = written;
+  const { plan } = raisedTo ?? prepared;
   if (!needsAgreement(prepared, written)) return written;
   try {
     await agreeOnDocument(deps, key, { plan, cell, held });
@@ -41,7 +42,7 @@ function needsAgreement(
   written: AppliedWrite,
 ): boolean {
   const { held, receipt, isRepeated } = written;
-  if (!receipt.isLocal && !isGlobalQuorum(receipt, key.replicationFactor)) return false;
+  if (!plan.scope && !isGlobalQuorum(receipt, key.replicationFactor)) return false;
   if (isRepeated) return mayNeedAgreement(keyspace, key);
   const indexes = indexesNeedingAgreement(keyspace, key);
   if (indexes.length === 0) return false;

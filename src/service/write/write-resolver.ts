@@ -91,7 +91,9 @@ export class WriteResolver {
     const { keyspace, resolved } = await this.#start(caller, args, options);
     const key = cluster.placeKey(keyspace, checkKey(args.key));
     const need = majority(keyspace.replicationFactor);
-    const plan = { ...resolved.plan, need, writeBack: true };
+    // The keyspace's default level may be regional, which must not limit the search.
+    const { startMs, deadlineMs } = resolved.plan;
+    const plan = { startMs, deadlineMs, need, writeBack: true };
     const { name } = args;
     const { merges, mintsDots } = policies[keyspace.conflicts];
     const attempt = parseTransactionWriteId(name.writeId);

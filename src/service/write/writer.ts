@@ -2,36 +2,60 @@ import { join, ordinaryPart, seenOf, type Cell } from '../../causality/cell.ts';
 import { merge } from '../../causality/version-vector.ts';
 import { uncertainDocumentName, uncertainName } from '../../causality/write-id.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { writeBackPlan } from '../../coordinator/plan.ts';
+import type { Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
+import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer.ts';
 import type { Change } from '../../coordinator/write/change.ts';
-import { write, writeLww } from '../../coordinator/write/write.ts';
+import { write } from '../../coordinator/write/write.ts';
+import { writeLww } from '../../coordinator/write/write-lww.ts';
 import { StoreError } from '../../errors.ts';
 import { majority } from '../../placement/quorum.ts';
 import { writeByConsensus, type WriteDeps } from './consensus-write.ts';
 import { writeDocument } from './documents.ts';
-import { firstOutcome } from './idempotency.ts';
+import { checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import { agreeForIndexes } from './index-agreement.ts';
 import { applyKeepExpiry } from './keep-expiry.ts';
+import { readNearby } from './nearby-read.ts';
 import { policies } from '../policies.ts';
 import { confirmExistence } from '../records/record-read.ts';
 import { claimsKey } from '../records/record-write.ts';
 import type { VerifiedExpectation, PreparedWrite, AppliedWrite } from './prepared-write.ts';
 import { levels } from '../levels.ts';
 import { limitToState, SiblingRequired, untilGuardDecides } from './write-guard.ts';
+import { confirmInRegions, gatherRegionalWrites } from './regional-consensus.ts';
+import { globalMajority, isGlobal, isLocal, nearestMajority } from './write-quorums.ts';
+
+export interface WriterDeps extends WriteDeps {
+  readonly confirmer: AttemptConfirmer;
+}
 
 /**
  * Writes one version, by quorum or by consensus as its level requires. Throws the errors of `write`, `writeLww` and
  * `writeByConsensus`.
  */
-export function writeVersion(deps: WriteDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
-  const unguarded = prepared.level.route === 'consensus' ? writeByConsensus : writeOrdinary;
+export function writeVersion(deps: WriterDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
+  const unguarded =
+    prepared.level.route === 'consensus' ? writeByConsensus : ordinaryRoute(prepared);
   const route = mustRaise(prepared) ? writeGuarded : unguarded;
   const writing = route(deps, prepared);
   const completing = policies[prepared.keyspace.conflicts].merges
     ? writing.then((written) => agreeForIndexes(deps, prepared, written))
     : writing;
   return completing.catch((error: unknown) => throwWithWriteId(prepared, error));
+}
+
+function ordinaryRoute({ key, plan }: PreparedWrite): typeof writeOrdinary {
+  return key.regions && !plan.scope ? writeInAnyLayout : writeOrdinary;
+}
+
+/** Starts over if a write chose a local quorum that its level does not require, and a move has taken it away. */
+async function writeInAnyLayout(deps: WriterDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
+  try {
+    return await writeOrdinary(deps, prepared);
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.code !== 'LEVEL_NOT_ALLOWED') throw error;
+    return writeOrdinary(deps, { ...prepared, key: await prepared.key.relocate() });
+  }
 }
 
 /** Without consensus, a guard only hides the record from a typed mutation's existence check. */
@@ -60,13 +84,16 @@ function writeUntilDecided(
 }
 
 /** Writes by consensus. A write that has to become a sibling continues as an ordinary write to a majority. */
-async function writeGuarded(deps: WriteDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
-  const { startMs, deadlineMs, need } = prepared.plan;
+async function writeGuarded(deps: WriterDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
+  const { startMs, deadlineMs, need, scope } = prepared.plan;
   // The plan is rebuilt without `sloppy`, because a later round would not see a hint.
   const quorum = Math.max(need, majority(prepared.keyspace.replicationFactor));
-  const plan = { startMs, deadlineMs, need: quorum, writeBack: true };
+  const roundPlan = { startMs, deadlineMs, need: quorum, writeBack: true };
+  const plan: Plan = scope && prepared.key.regions ? { ...roundPlan, scope } : roundPlan;
+  if (plan.scope) await gatherRegionalWrites(deps, prepared.key, plan);
   try {
-    const written = await writeUntilDecided(deps, { ...prepared, plan });
+    const written = await writeUntilDecided(deps, { ...prepared, plan: roundPlan });
+    if (plan.scope) await confirmInRegions(deps, { ...prepared, plan }, written);
     return { ...written, raisedTo: { plan, name: 'LINEARIZABLE', level: levels.LINEARIZABLE } };
   } catch (error) {
     if (!(error instanceof SiblingRequired)) throw error;
@@ -75,37 +102,81 @@ async function writeGuarded(deps: WriteDeps, prepared: PreparedWrite): Promise<A
   }
 }
 
-async function writeOrdinary(deps: Deps, prepared: PreparedWrite): Promise<AppliedWrite> {
-  const { key, keyspace, retryable } = prepared;
-  const quorumPlan = writeBackPlan(prepared.plan, majority(keyspace.replicationFactor));
-  const plan = needsMajority(prepared)
-    ? { ...prepared.plan, need: quorumPlan.need }
-    : prepared.plan;
+async function writeOrdinary(deps: WriterDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
+  const { key, retryable } = prepared;
+  const nearby = key.regions && (await readNearby(deps, prepared));
+  if (nearby?.repeated) return nearby.repeated;
+  const quorumPlan = globalMajority(key, prepared.plan);
   // The write-back brings a first attempt to a quorum, so that a retry is as durable as its level promises.
-  const before = retryable && (await read(deps, key, quorumPlan));
+  const before = retryable && !nearby ? await read(deps, key, quorumPlan) : undefined;
   const first = before && (await findFirstAttempt(deps, { ...prepared, plan: quorumPlan }, before));
   if (first) return { ...first, isRepeated: true };
-  const current = await readAndCheck(deps, prepared, before?.cell);
+  const found = (nearby ?? before)?.cell;
+  if (found && key.regions) checkCapacity(deps, prepared, found);
+  const majorityCell = nearby?.isLookUpOnly ? undefined : found;
+  const current = await readAndCheck(deps, prepared, majorityCell);
+  return storeOrdinary(deps, prepared, { current, majorityCell, found });
+}
+
+/** The states of a key that were read before a write. */
+interface PriorStates {
+  /** The state that the write builds on. */
+  readonly current: Cell | undefined;
+  /** The result of a read that overlaps with every write at this level. */
+  readonly majorityCell: Cell | undefined;
+  /** The state that the replicas probably hold. */
+  readonly found: Cell | undefined;
+}
+
+async function storeOrdinary(
+  deps: Deps,
+  prepared: PreparedWrite,
+  { current, majorityCell, found }: PriorStates,
+): Promise<AppliedWrite> {
+  const { key, keyspace, retryable } = prepared;
+  const plan = planOf(prepared);
   const replaced = prepared.replacesCurrent ? current : undefined;
   const { merges, mintsDots } = policies[keyspace.conflicts];
+  let { change } = prepared;
+  if (retryable && key.regions) change = { ...change, isRegional: true };
   if (merges) {
-    const found = withoutUnchosen(current, before?.cell);
-    return writeDocument(deps, { key, plan, change: prepared.change, current: found, replaced });
+    const known = withoutUnchosen(current, majorityCell);
+    return writeDocument(deps, { key, plan, change, current: known, replaced });
   }
-  let change = replaced ? extendToReplace(prepared.change, replaced) : prepared.change;
+  if (replaced) change = extendToReplace(change, replaced);
   if (current)
     change = applyKeepExpiry(change, { keyspace, cell: current, nowMs: deps.clock.nowMs() });
   if (mintsDots) return write(deps, key, { plan, change });
-  const result = await writeLww(deps, key, { plan, change });
+  const result = await writeLww(deps, key, { plan, change, expected: key.regions && found });
   if (result.superseded === false) return result;
   // A version with a later stamp won, so the response shows that version.
   const winner = result.superseded === true ? await readOne(deps, prepared) : result.superseded;
   return { ...result, cell: winner ? key.convergence.join(result.cell, winner) : result.cell };
 }
 
-/** Two attempts with one idempotency key, or two creations with one ID, must overlap at every level. */
-function needsMajority({ retryable, record }: PreparedWrite): boolean {
-  return retryable !== undefined || claimsKey(record);
+/**
+ * Two creations with one ID must overlap at every level. So must two attempts with one idempotency key, but at a local
+ * level only within their region.
+ */
+function planOf({ key, plan, retryable, record }: PreparedWrite): Plan {
+  if (!retryable && !claimsKey(record)) return plan;
+  const majorityFor = claimsKey(record) ? globalMajority : nearestMajority;
+  return { ...majorityFor(key, plan), writeBack: plan.writeBack };
+}
+
+/** A refused write starts the confirmation itself, because no other write may be left to do so. */
+function checkCapacity(
+  { confirmer }: WriterDeps,
+  { key, retryable }: PreparedWrite,
+  cell: Cell,
+): void {
+  if (!retryable) return;
+  try {
+    checkUnsharedRecords(cell);
+  } catch (error) {
+    confirmer.confirmIfDue(key, cell);
+    throw error;
+  }
 }
 
 /** Returns the result to repeat if an earlier attempt was applied. `before` comes from a majority read. */
@@ -167,17 +238,21 @@ async function readIfNeeded(
   if (!replacesCurrent && !change.keepExpiry) return majorityCell;
   // At a session level, only the session's own read is certain to cover its token.
   if (majorityCell && level.floor === 'none') return majorityCell;
-  const cell = await readCurrent();
-  const quorum = majority(key.replicationFactor);
-  const mayLackExpiry =
-    change.keepExpiry && plan.need < quorum && !key.convergence.reflects(cell, change.seen.context);
-  if (!mayLackExpiry) return cell;
-  return key.convergence.join(cell, (await read(deps, key, writeBackPlan(plan, quorum))).cell);
+  let cell = await readCurrent();
+  if (!change.keepExpiry || isGlobal(key, plan)) return cell;
+  const nearest = nearestMajority(key, plan);
+  // The expiry is that of the version that the writer saw, which may be on other replicas or in another region.
+  for (const next of isLocal(key, nearest) ? [nearest, globalMajority(key, plan)] : [nearest]) {
+    if (key.convergence.reflects(cell, change.seen.context)) break;
+    cell = key.convergence.join(cell, (await read(deps, key, next)).cell);
+  }
+  return cell;
 }
 
 /** Reads the key from one replica. Returns undefined if none responds. */
 function readOne(deps: Deps, { key, plan }: PreparedWrite): Promise<Cell | undefined> {
-  return read(deps, key, { ...plan, need: 1, writeBack: false }).then(
+  const { startMs, deadlineMs } = plan;
+  return read(deps, key, { startMs, deadlineMs, need: 1, writeBack: false }).then(
     ({ cell }) => cell,
     () => undefined,
   );
