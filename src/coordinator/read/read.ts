@@ -1,5 +1,5 @@
 import { visibleVersions, type Cell } from '../../causality/cell.ts';
-import { isFenced } from '../../causality/outcomes.ts';
+import { isHiddenByFence } from '../../causality/outcomes.ts';
 import { uncertainWriteIds, fence, evaluateWrite } from '../../paxos/settlement.ts';
 import { converge, type ReplicaCopy } from '../../repair/read-repair.ts';
 import { SharedCells, type StoredCell } from '../../replica/replica.ts';
@@ -205,7 +205,7 @@ export function unresolvedWriteIds(cell: Cell, replicaCells: readonly Cell[]): r
     const uncertainIds = uncertainWriteIds(replicaCell);
     return versions
       .map(({ writeId }) => writeId)
-      .filter((writeId) => uncertainIds.includes(writeId) || isFenced(replicaCell, writeId));
+      .filter((writeId) => uncertainIds.includes(writeId) || isHiddenByFence(replicaCell, writeId));
   });
 }
 
