@@ -315,16 +315,11 @@ export class PostgresReplica implements Replica {
   }
 
   #createBatcher(lane: 'read' | 'write', connections: number): Batcher {
-    const { id, clock, metrics, url, connectMs, weightOf } = this.#options;
+    const { id, clock, metrics, url, connectMs, weightOf, isRemote } = this.#options;
     return new Batcher({
-      replica: id,
-      clock,
-      metrics,
-      connections,
+      ...{ replica: id, clock, metrics, connections, weightOf, isDistant: isRemote },
       maxBatchSize: 256,
       maxQueueSize: 20_000,
-      weightOf,
-      isDistant: this.#options.isRemote,
       connect: { url, clock, connectMs, lane },
       prepare: (force) => this.#migration.ensureMigrated(force),
       onConnected: (connection) => this.#onConnected(connection),
