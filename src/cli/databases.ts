@@ -17,6 +17,7 @@ import type { CliContext } from './context.ts';
 export interface Databases {
   readonly replicas: readonly {
     readonly id: string;
+    readonly region?: string | undefined;
     readonly zone?: string | undefined;
     readonly url: string;
   }[];
@@ -70,9 +71,9 @@ export async function openDatabases(
   const assembled = assembleStore({
     ...{ clock, random, log, metrics, partitions },
     replicas: replicas.map(
-      ({ id, zone, url }) =>
+      ({ id, region, zone, url }) =>
         new PostgresReplica({
-          ...{ id, zone, url, clock, log, metrics },
+          ...{ id, region, zone, url, clock, log, metrics },
           connectMs: timeoutMs,
           readConnections: 2,
           writeConnections: 2,

@@ -175,6 +175,7 @@ export type ConsistencyLevel =
   | 'SESSION';
 
 export type ConsistencyLevelOperation =
+  | 'BOUNDED_READ'
   | 'CACHED_READ'
   | 'READ'
   | 'WRITE';

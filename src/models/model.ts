@@ -1,3 +1,4 @@
+import type { RegionCopies } from '../placement/regions.ts';
 import type { Rule } from '../rules/rule.ts';
 
 export const scalarNames = ['ID', 'String', 'Int', 'Float', 'Boolean', 'DateTime', 'JSON'] as const;
@@ -67,7 +68,9 @@ export interface ModelNames {
 }
 
 /** The arguments of `@model`, with the values of the keyspace settings of the same names. */
-export type ModelSettings = Readonly<Record<string, string | number | boolean>>;
+export type ModelSettings = Readonly<Record<string, string | number | boolean>> & {
+  readonly regions?: readonly RegionCopies[];
+};
 
 /** A type with `@model`. Its records are stored in the keyspace of the same name. */
 export interface Model {

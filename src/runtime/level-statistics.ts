@@ -3,7 +3,7 @@ import { BoundedLabels } from './bounded-labels.ts';
 import type { Counter, Histogram } from './instruments.ts';
 import { RecentActivity, type ActivitySummary } from './recent-activity.ts';
 
-export type LevelOperation = 'READ' | 'CACHED_READ' | 'WRITE';
+export type LevelOperation = 'READ' | 'CACHED_READ' | 'BOUNDED_READ' | 'WRITE';
 
 /** A keyspace that is dropped and created again has another `storageName`, so its statistics restart. */
 interface KeyspaceRef {

@@ -274,6 +274,7 @@ browserTest(
     expect(await page.getByRole('navigation').getByRole('link').allInnerTexts()).toEqual([
       'Keys',
       'Conflicts',
+      'Levels',
       'Indexes',
       'Tenants',
     ]);

@@ -85,6 +85,14 @@ describe('level statistics', () => {
     expect(await row('READ', 'ONE')).toMatchObject({ comparedReads: 1, staleReads: 0 });
   });
 
+  it('keep bounded reads apart from the level that they name', async () => {
+    const { get, row } = await setUp();
+    for (let read = 0; read < 3; read += 1) await get('a', { maxStalenessMs: 5_000 });
+    expect(await row('BOUNDED_READ', 'ONE')).toMatchObject({ requests: 1, staleShare: null });
+    expect(await row('CACHED_READ', 'ONE')).toMatchObject({ requests: 2, latencyP99Ms: 0 });
+    expect(await row('READ', 'ONE')).toBeUndefined();
+  });
+
   it('report an unknown share as null', async () => {
     const { bench, gateway, get, row } = await setUp();
     await bench.run(gateway.store.put(me, { keyspace: 'carts', key: 'a', value: '1' }, {}));

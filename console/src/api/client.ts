@@ -94,6 +94,8 @@ async function post<Data, Variables extends Readonly<Record<string, unknown>>>(
     headers: {
       'content-type': 'application/json',
       accept: 'application/graphql-response+json',
+      // Live lists and the reads before a write must not use a keyspace's default staleness bound.
+      'cache-control': 'no-cache',
       ...(secret !== null && { authorization: `Bearer ${secret}` }),
     },
     body: serializeRequest(document.toString(), variables),

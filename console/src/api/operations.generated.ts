@@ -96,6 +96,17 @@ export type ConsistencyLevel =
    */
   | 'SESSION';
 
+/** A kind of request in `Keyspace.levelStatistics`. */
+export type ConsistencyLevelOperation =
+  /** A read with a staleness bound that went to the replicas, usually to a quorum. */
+  | 'BOUNDED_READ'
+  /** A read that the gateway served from memory, within a staleness bound. */
+  | 'CACHED_READ'
+  /** A read without a staleness bound. */
+  | 'READ'
+  /** A write, delete or transaction. */
+  | 'WRITE';
+
 /** The precondition of `compareAndSet` or of a check in `transact`. Set exactly one field. */
 export type Expectation =
   {   /** If true, the key must not exist. If false, it must exist. */
@@ -412,7 +423,7 @@ export type AuditQuery = { readonly auditLog: { readonly nodes: ReadonlyArray<{ 
 export type ClusterQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
+export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
 
 export type RangesQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -479,7 +490,7 @@ export type FindQueryVariables = Exact<{
 }>;
 
 
-export type FindQuery = { readonly find: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly inConflict: boolean, readonly updatedAt: string | null, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type FindQuery = { readonly find: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly inConflict: boolean, readonly updatedAt: string | null, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type IndexesQueryVariables = Exact<{
   keyspace: string;
@@ -565,7 +576,7 @@ export type HistoryQuery = { readonly history: { readonly complete: boolean, rea
 export type KeyspacesQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type KeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null }> };
+export type KeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null, readonly regions: ReadonlyArray<{ readonly region: string }> }> };
 
 export type PolicyQueryVariables = Exact<{
   keyspace: string;
@@ -599,11 +610,11 @@ export type KeyQueryVariables = Exact<{
 }>;
 
 
-export type KeyQuery = { readonly get: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type KeyQuery = { readonly get: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type StateFragment = { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> };
 
-export type ReceiptFragment = { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> };
+export type ReceiptFragment = { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> };
 
 export type CopiesQueryVariables = Exact<{
   keyspace: string;
@@ -611,7 +622,7 @@ export type CopiesQueryVariables = Exact<{
 }>;
 
 
-export type CopiesQuery = { readonly copies: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null, readonly incarnation: string, readonly versions: ReadonlyArray<{ readonly dot: string, readonly deleted: boolean, readonly writtenAt: string }> | null, readonly seen: ReadonlyArray<{ readonly actor: string, readonly counter: number }> | null }> };
+export type CopiesQuery = { readonly copies: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null, readonly incarnation: string, readonly versions: ReadonlyArray<{ readonly dot: string, readonly deleted: boolean, readonly writtenAt: string }> | null, readonly seen: ReadonlyArray<{ readonly actor: string, readonly counter: number }> | null }> };
 
 export type PutMutationVariables = Exact<{
   keyspace: string;
@@ -625,7 +636,7 @@ export type PutMutationVariables = Exact<{
 }>;
 
 
-export type PutMutation = { readonly put: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type PutMutation = { readonly put: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type CompareAndSetMutationVariables = Exact<{
   keyspace: string;
@@ -638,7 +649,7 @@ export type CompareAndSetMutationVariables = Exact<{
 }>;
 
 
-export type CompareAndSetMutation = { readonly compareAndSet: { readonly applied: boolean, readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type CompareAndSetMutation = { readonly compareAndSet: { readonly applied: boolean, readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type DeleteMutationVariables = Exact<{
   keyspace: string;
@@ -649,7 +660,7 @@ export type DeleteMutationVariables = Exact<{
 }>;
 
 
-export type DeleteMutation = { readonly delete: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type DeleteMutation = { readonly delete: { readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type ChangesSubscriptionVariables = Exact<{
   keyspace: string;
@@ -677,6 +688,15 @@ export type ResolveWriteMutationVariables = Exact<{
 
 
 export type ResolveWriteMutation = { readonly resolveWrite: WriteResolution };
+
+export type LevelStatisticsQueryVariables = Exact<{
+  keyspace: string;
+}>;
+
+
+export type LevelStatisticsQuery = { readonly keyspace: { readonly name: string, readonly replicationFactor: number, readonly leaderRegion: string | null, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }>, readonly targetRegions: ReadonlyArray<{ readonly region: string, readonly copies: number }> | null, readonly levelStatistics: ReadonlyArray<{ readonly operation: ConsistencyLevelOperation, readonly level: ConsistencyLevel | null, readonly requests: number, readonly latencyP50Ms: number, readonly latencyP99Ms: number, readonly comparedReads: number, readonly staleReads: number, readonly staleShare: number | null }> } | null };
+
+export type LevelRowFragment = { readonly operation: ConsistencyLevelOperation, readonly level: ConsistencyLevel | null, readonly requests: number, readonly latencyP50Ms: number, readonly latencyP99Ms: number, readonly comparedReads: number, readonly staleReads: number, readonly staleShare: number | null };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -857,6 +877,8 @@ export const StateFragmentDoc = new TypedDocumentString(`
 export const ReceiptFragmentDoc = new TypedDocumentString(`
     fragment Receipt on Receipt {
   level
+  region
+  stalenessMs
   replicationFactor
   required
   answered
@@ -868,6 +890,7 @@ export const ReceiptFragmentDoc = new TypedDocumentString(`
   elapsedMs
   replicas {
     replica
+    region
     zone
     role
     status
@@ -876,6 +899,18 @@ export const ReceiptFragmentDoc = new TypedDocumentString(`
   }
 }
     `, {"fragmentName":"Receipt"}) as unknown as TypedDocumentString<ReceiptFragment, unknown>;
+export const LevelRowFragmentDoc = new TypedDocumentString(`
+    fragment LevelRow on ConsistencyLevelStatistics {
+  operation
+  level
+  requests
+  latencyP50Ms
+  latencyP99Ms
+  comparedReads
+  staleReads
+  staleShare
+}
+    `, {"fragmentName":"LevelRow"}) as unknown as TypedDocumentString<LevelRowFragment, unknown>;
 export const RuleFragmentDoc = new TypedDocumentString(`
     fragment Rule on AccessRule {
   keys
@@ -972,6 +1007,7 @@ export const ClusterDocument = new TypedDocumentString(`
     clockSkewMs
     replicas {
       id
+      region
       zone
       state
       isMember
@@ -1159,6 +1195,8 @@ export const FindDocument = new TypedDocumentString(`
 }
     fragment Receipt on Receipt {
   level
+  region
+  stalenessMs
   replicationFactor
   required
   answered
@@ -1170,6 +1208,7 @@ export const FindDocument = new TypedDocumentString(`
   elapsedMs
   replicas {
     replica
+    region
     zone
     role
     status
@@ -1313,6 +1352,9 @@ export const KeyspacesDocument = new TypedDocumentString(`
     conflicts
     partitioner
     replicationFactor
+    regions {
+      region
+    }
     defaultReadLevel
     defaultWriteLevel
     minimumReadLevel
@@ -1395,6 +1437,8 @@ export const KeyDocument = new TypedDocumentString(`
 }
 fragment Receipt on Receipt {
   level
+  region
+  stalenessMs
   replicationFactor
   required
   answered
@@ -1406,6 +1450,7 @@ fragment Receipt on Receipt {
   elapsedMs
   replicas {
     replica
+    region
     zone
     role
     status
@@ -1417,6 +1462,7 @@ export const CopiesDocument = new TypedDocumentString(`
     query Copies($keyspace: String!, $key: String!) {
   copies(keyspace: $keyspace, key: $key) {
     replica
+    region
     zone
     status
     elapsedMs
@@ -1472,6 +1518,8 @@ export const PutDocument = new TypedDocumentString(`
 }
 fragment Receipt on Receipt {
   level
+  region
+  stalenessMs
   replicationFactor
   required
   answered
@@ -1483,6 +1531,7 @@ fragment Receipt on Receipt {
   elapsedMs
   replicas {
     replica
+    region
     zone
     role
     status
@@ -1528,6 +1577,8 @@ export const CompareAndSetDocument = new TypedDocumentString(`
 }
 fragment Receipt on Receipt {
   level
+  region
+  stalenessMs
   replicationFactor
   required
   answered
@@ -1539,6 +1590,7 @@ fragment Receipt on Receipt {
   elapsedMs
   replicas {
     replica
+    region
     zone
     role
     status
@@ -1581,6 +1633,8 @@ export const DeleteDocument = new TypedDocumentString(`
 }
 fragment Receipt on Receipt {
   level
+  region
+  stalenessMs
   replicationFactor
   required
   answered
@@ -1592,6 +1646,7 @@ fragment Receipt on Receipt {
   elapsedMs
   replicas {
     replica
+    region
     zone
     role
     status
@@ -1623,6 +1678,37 @@ export const ResolveWriteDocument = new TypedDocumentString(`
   resolveWrite(keyspace: $keyspace, key: $key, writeId: $writeId)
 }
     `) as unknown as TypedDocumentString<ResolveWriteMutation, ResolveWriteMutationVariables>;
+export const LevelStatisticsDocument = new TypedDocumentString(`
+    query LevelStatistics($keyspace: String!) {
+  keyspace(name: $keyspace) {
+    name
+    replicationFactor
+    regions {
+      region
+      copies
+    }
+    targetRegions {
+      region
+      copies
+    }
+    leaderRegion
+    defaultReadLevel
+    defaultWriteLevel
+    levelStatistics {
+      ...LevelRow
+    }
+  }
+}
+    fragment LevelRow on ConsistencyLevelStatistics {
+  operation
+  level
+  requests
+  latencyP50Ms
+  latencyP99Ms
+  comparedReads
+  staleReads
+  staleShare
+}`) as unknown as TypedDocumentString<LevelStatisticsQuery, LevelStatisticsQueryVariables>;
 export const RulesDocument = new TypedDocumentString(`
     query Rules($keyspace: String!) {
   keyspace(name: $keyspace) {

@@ -36,6 +36,7 @@ export function ClusterPage() {
           Topology epoch {cluster.epoch}, as seen by this gateway. Gateway clock skew:{' '}
           <Skew ms={cluster.clockSkewMs} />
         </p>
+        <Regions {...cluster} />
         <ClockWarning {...cluster} />
       </div>
       {error && <ErrorMessage error={error} />}
@@ -61,6 +62,15 @@ export function ClusterPage() {
       {ranges && <Ranges ranges={ranges} />}
     </div>
   );
+}
+
+function Regions({ replicas }: ClusterQuery['cluster']) {
+  const members = replicas.filter(({ isMember, region }) => isMember && region !== null);
+  const regions = [...Map.groupBy(members, ({ region }) => region ?? '')].map(([region, all]) => {
+    const responding = all.filter(({ state }) => state !== 'DOWN' && state !== 'SUSPECT');
+    return `${region} (${responding.length} of ${all.length} responding)`;
+  });
+  return regions.length === 0 ? null : <p class="muted">Regions: {listFormat.format(regions)}.</p>;
 }
 
 /** Returns the ranges of each range-partitioned keyspace, keyed by `tenant/keyspace`. */

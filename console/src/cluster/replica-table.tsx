@@ -32,7 +32,7 @@ interface ReplicaTableProps {
 
 export function ReplicaTable({ replicas, latencies, onHover }: ReplicaTableProps) {
   const columns: readonly Column<Replica>[] = [
-    { title: 'Replica', cell: ({ id, zone }) => <ReplicaName id={id} zone={zone} /> },
+    { title: 'Replica', cell: ({ id, region, zone }) => <ReplicaName {...{ id, region, zone }} /> },
     { title: 'State', cell: (replica) => <State {...replica} /> },
     {
       title: 'Read p50',

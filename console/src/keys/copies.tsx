@@ -35,7 +35,7 @@ export function Copies({ keyspace, name, refreshCount }: CopiesProps) {
               <th scope="col">Version</th>
               {copies.map((copy) => (
                 <th key={copy.replica} scope="col">
-                  <ReplicaName id={copy.replica} zone={copy.zone} />
+                  <ReplicaName id={copy.replica} region={copy.region} zone={copy.zone} />
                 </th>
               ))}
             </tr>

@@ -6,6 +6,7 @@ import { ClusterPage } from '../cluster/cluster-page.tsx';
 import { ConflictsPage } from '../conflicts/conflicts-page.tsx';
 import { IndexesPage } from '../indexes/indexes-page.tsx';
 import { KeysPage } from '../keys/keys-page.tsx';
+import { LevelsPage } from '../levels/levels-page.tsx';
 import { RulesPage } from '../rules/rules-page.tsx';
 import { TenantsPage } from '../tenants/tenants-page.tsx';
 import { WritePage } from '../write/write-page.tsx';
@@ -27,6 +28,7 @@ const pages: Readonly<Record<string, Page>> = {
   keys: { title: 'Keys', role: 'READER', allowsUsers: true, View: KeysPage },
   conflicts: { title: 'Conflicts', role: 'READER', allowsUsers: true, View: ConflictsPage },
   write: { title: 'Write', role: 'WRITER', allowsUsers: true, View: WritePage },
+  levels: { title: 'Levels', role: 'READER', View: LevelsPage },
   indexes: { title: 'Indexes', role: 'READER', View: IndexesPage },
   rules: { title: 'Rules', role: 'ADMIN', View: RulesPage },
   tenants: { title: 'Tenants', role: 'READER', View: TenantsPage },

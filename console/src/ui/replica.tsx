@@ -11,14 +11,16 @@ function hash(text: string): number {
 
 interface ReplicaNameProps {
   readonly id: string;
+  readonly region?: string | null | undefined;
   readonly zone?: string | null | undefined;
 }
 
-export function ReplicaName({ id, zone }: ReplicaNameProps) {
+export function ReplicaName({ id, region, zone }: ReplicaNameProps) {
+  const location = [region, zone].filter(Boolean).join(' / ');
   return (
     <span class="replica" style={{ '--hue': hueOf(id) }}>
       <span class="name">{id}</span>
-      {zone && <span class="zone">{zone}</span>}
+      {location && <span class="zone">{location}</span>}
     </span>
   );
 }

@@ -30,7 +30,9 @@ interface ReceiptProps {
 
 /** Draws a receipt with one bar per replica, scaled to its response time. */
 export function Receipt({ receipt, operation }: ReceiptProps) {
-  const { replicas, elapsedMs } = receipt;
+  const { replicas, elapsedMs, answered, stalenessMs } = receipt;
+  if (answered === 0 && stalenessMs !== null)
+    return <CachedReceipt {...{ receipt, stalenessMs }} />;
   const maxMs = Math.max(elapsedMs, ...replicas.map((entry) => entry.elapsedMs ?? 0), 0.001);
   return (
     <figure class="receipt">
@@ -38,7 +40,7 @@ export function Receipt({ receipt, operation }: ReceiptProps) {
       <ul>
         {replicas
           .toSorted(compareByReplica)
-          .map(({ replica, status, elapsedMs: ms, reason, role }) => {
+          .map(({ replica, region, status, elapsedMs: ms, reason, role }) => {
             const [label, tone] = statusLabels[status];
             const hasNoResponse = ms === null || noResponseStatuses.has(status);
             const fraction = hasNoResponse ? 1 : Math.max(0.015, ms / maxMs);
@@ -50,6 +52,7 @@ export function Receipt({ receipt, operation }: ReceiptProps) {
               >
                 <span class="name">
                   {replica}
+                  {region !== null && <small> {region}</small>}
                   {role === 'FALLBACK' && <small> fallback</small>}
                   {replica === receipt.leader && <small> leader</small>}
                 </span>
@@ -76,6 +79,25 @@ export function Receipt({ receipt, operation }: ReceiptProps) {
   );
 }
 
+function CachedReceipt(props: { readonly receipt: ReceiptFragment; readonly stalenessMs: number }) {
+  const { receipt, stalenessMs } = props;
+  return (
+    <figure class="receipt">
+      <figcaption>
+        {titleOf(receipt)}: served from the gateway’s memory in {formatDuration(receipt.elapsedMs)}.
+      </figcaption>
+      <p class="muted">
+        No replica was contacted. The result can lack the writes of the last{' '}
+        {formatDuration(stalenessMs)}.
+      </p>
+    </figure>
+  );
+}
+
+function titleOf({ level, region }: ReceiptFragment): string {
+  return `${level ?? 'Custom quorum'}${region === null ? '' : ` from ${region}`}`;
+}
+
 /** Orders replicas by name, as other pages do, rather than by the key's preference list. */
 export function compareByReplica(
   a: { readonly replica: string },
@@ -85,7 +107,7 @@ export function compareByReplica(
 }
 
 function summarize(receipt: ReceiptFragment, operation: 'read' | 'write'): string {
-  const { level, answered, required, elapsedMs, stale, repaired, hinted } = receipt;
+  const { answered, required, elapsedMs, stale, repaired, hinted } = receipt;
   const verb = operation === 'read' ? 'responded' : 'acknowledged';
   const notes = [
     stale > 0 && plural(stale, 'stale replica'),
@@ -93,5 +115,5 @@ function summarize(receipt: ReceiptFragment, operation: 'read' | 'write'): strin
     hinted > 0 && `${plural(hinted, 'hint')} stored for unavailable replicas`,
   ].filter((note) => note !== false);
   const more = notes.length === 0 ? '' : ` ${listFormat.format(notes)}.`;
-  return `${level ?? 'Custom quorum'}: ${plural(answered, 'replica')} ${verb} in ${formatDuration(elapsedMs)} (${required} required).${more}`;
+  return `${titleOf(receipt)}: ${plural(answered, 'replica')} ${verb} in ${formatDuration(elapsedMs)} (${required} required).${more}`;
 }

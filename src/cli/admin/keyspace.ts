@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
 import { keyspaceSchema } from '../../config/keyspaces.ts';
+import { totalCopies, type RegionCopies } from '../../placement/regions.ts';
 import type { Rule } from '../../rules/rule.ts';
 import { plural } from '../../runtime/plural.ts';
 import { type Flags, UsageError, stringFlag } from '../args.ts';
@@ -8,9 +10,11 @@ import { newField } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
 import { formatFields } from '../indexes/format.ts';
 import { summaryFields, type IndexData } from '../indexes/index-client.ts';
+import { formatRegions } from '../output/regions.ts';
 import { formatTable } from '../output/table.ts';
 import { type RuleData, formatRules, ruleFields } from '../rules/format.ts';
 import { readRules, withRuleErrors } from '../rules/rules-file.ts';
+import { parseRegionSettings } from './keyspace-regions.ts';
 
 interface KeyspaceData {
   readonly name: string;
@@ -21,6 +25,10 @@ interface KeyspaceData {
   /** Older gateways return neither this field nor `strictContext`. */
   readonly targetReplicationFactor?: number | null;
   readonly strictContext?: boolean;
+  /** Older gateways have no regions. */
+  readonly regions?: readonly RegionCopies[];
+  readonly targetRegions?: readonly RegionCopies[] | null;
+  readonly leaderRegion?: string | null;
   readonly defaultReadLevel: string;
   readonly defaultWriteLevel: string;
 }
@@ -35,7 +43,7 @@ interface RulesInput {
   readonly rules: readonly Rule[];
 }
 
-const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('defaultMaxStalenessMs')} ${newField('targetReplicationFactor')}`;
+const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('defaultMaxStalenessMs')} ${newField('targetReplicationFactor')} ${newField('regions', 'region copies')} ${newField('targetRegions', 'region copies')} ${newField('leaderRegion')}`;
 
 const immutableOptions = ['conflicts', 'partitioner', 'split-keys'];
 
@@ -80,7 +88,7 @@ const actions = {
     query: `mutation ($input: CreateKeyspaceInput!) { createKeyspace(input: $input) { ${fields} } }`,
     variables: { input: { name, ...parseSettings(flags), ...rules } },
     format: ({ createKeyspace }) =>
-      `Created keyspace "${name}" (${createKeyspace.conflicts}, ${plural(createKeyspace.replicationFactor, 'copy', 'copies')} of each key${createKeyspace.replication === 'LEADER' ? ', LEADER replication' : ''}${createKeyspace.strictContext ? ', strict context' : ''}${rules ? `, ${plural(rules.rules.length, 'rule')}` : ''}).\n`,
+      `Created keyspace "${name}" (${createKeyspace.conflicts}, ${describeCopies(createKeyspace.replicationFactor, createKeyspace.regions)}${createKeyspace.replication === 'LEADER' ? ', LEADER replication' : ''}${createKeyspace.strictContext ? ', strict context' : ''}${rules ? `, ${plural(rules.rules.length, 'rule')}` : ''}).\n`,
     confirm: async (sendQuery) => {
       const existing = await findKeyspace(sendQuery, name);
       return existing && { createKeyspace: existing };
@@ -127,18 +135,32 @@ async function findKeyspace(sendQuery: SendQuery, name: string): Promise<Keyspac
 
 function hasSettings(keyspace: KeyspaceData, input: Readonly<Record<string, unknown>>): boolean {
   const replicationFactor = keyspace.targetReplicationFactor ?? keyspace.replicationFactor;
-  const actual: Record<string, unknown> = { ...keyspace, replicationFactor };
-  return Object.entries(input).every(([field, value]) => actual[field] === value);
+  const actual: Record<string, unknown> = {
+    ...keyspace,
+    replicationFactor,
+    regions: keyspace.targetRegions ?? keyspace.regions,
+    leaderRegion: keyspace.leaderRegion ?? '',
+  };
+  return Object.entries(input).every(([field, value]) => isDeepStrictEqual(actual[field], value));
 }
 
-function formatMoveNotice({ targetReplicationFactor: target }: KeyspaceData): string {
+function describeCopies(total: number, regions: readonly RegionCopies[] = []): string {
+  const where = regions.length === 0 ? '' : ` as ${formatRegions(regions)}`;
+  return `${plural(total, 'copy', 'copies')} of each key${where}`;
+}
+
+function formatMoveNotice({ targetReplicationFactor, targetRegions }: KeyspaceData): string {
+  const target = targetRegions?.[0] ? totalCopies(targetRegions) : targetReplicationFactor;
   return typeof target === 'number'
-    ? `Started moving to ${plural(target, 'copy', 'copies')} of each key. Run "quorate topology watch" to follow the progress.\n`
+    ? `Started moving to ${describeCopies(target, targetRegions ?? [])}. Run "quorate topology watch" to follow the progress.\n`
     : '';
 }
 
 function formatDetails({ rules = [], indexes = [], ...settings }: KeyspaceDetails): string {
-  const lines = Object.entries<unknown>(settings)
+  const [regions, targetRegions] = [settings.regions, settings.targetRegions].map((list) =>
+    list?.[0] ? formatRegions(list) : null,
+  );
+  const lines = Object.entries<unknown>({ ...settings, regions, targetRegions })
     .filter(([, value]) => value !== null)
     .map(([setting, value]) => `${setting}: ${String(value)}\n`);
   for (const { name, fields: paths, unique, state } of indexes)
@@ -147,9 +169,12 @@ function formatDetails({ rules = [], indexes = [], ...settings }: KeyspaceDetail
 }
 
 function toRow(keyspace: KeyspaceData): readonly string[] {
-  const { name, conflicts, partitioner, replicationFactor: copies } = keyspace;
+  const { name, conflicts, partitioner, regions, targetRegions } = keyspace;
   const { defaultReadLevel, defaultWriteLevel, replication } = keyspace;
-  const target = keyspace.targetReplicationFactor ?? copies;
+  const copies = regions?.[0] ? formatRegions(regions) : keyspace.replicationFactor;
+  const target = targetRegions?.[0]
+    ? formatRegions(targetRegions)
+    : (keyspace.targetReplicationFactor ?? copies);
   return [
     name,
     conflicts,
@@ -200,7 +225,7 @@ function parseSettings(flags: Flags): Readonly<Record<string, unknown>> {
   const fieldValues = Object.fromEntries(
     parsed.map(([option, value]) => [toCamelCase(option), value]),
   );
-  return { ...fieldValues, ...parseStrictContext(flags) };
+  return { ...fieldValues, ...parseStrictContext(flags), ...parseRegionSettings(flags) };
 }
 
 function describeIssue(issue: z.core.$ZodIssue): string {

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringifyResult, type RawJson } from '../../graphql/execution/raw-json.ts';
-import { UsageError, stringFlag, type Flags } from '../args.ts';
+import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';
 import { getGatewayAddress } from '../client/action.ts';
 import { sendRequest, newField, withNewFields } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
@@ -34,6 +34,9 @@ export interface ReceiptData {
   readonly replicationFactor: number;
   readonly answered: number;
   readonly elapsedMs: number;
+  /** Absent in responses from older gateways. */
+  readonly region?: string | null;
+  readonly stalenessMs?: number | null;
 }
 
 export interface KeyResult {
@@ -44,7 +47,7 @@ export interface KeyResult {
 
 export const entryFields = `keyspace key current { exists value inConflict siblings { value deleted writtenAt ${newField('expiresAt')} } context updatedAt expiresAt }`;
 export const keyResultFields = `entry { ${entryFields} }
-  receipt { level replicationFactor required answered stale repaired hinted elapsedMs replicas { replica role status elapsedMs reason } }
+  receipt { level replicationFactor required answered stale repaired hinted elapsedMs ${newField('region')} ${newField('stalenessMs')} replicas { replica role status elapsedMs reason ${newField('region')} } }
   session`;
 
 /** A gateway client bound to the level and session given on the command line. */
@@ -60,11 +63,12 @@ export interface DataClient {
 export function createDataClient(flags: Flags, ctx: CliContext): DataClient {
   const address = getGatewayAddress(flags, ctx);
   const consistency = parseLevel(flags);
+  const boundMs = integerFlag(flags, 'max-staleness-ms', { min: 0, max: maxBoundMs });
   const file = stringFlag(flags, 'session', ctx.env['QUORATE_SESSION']);
   let session = file === undefined ? undefined : readSession(file);
   return {
     request: (query, variables) =>
-      withNewFields(query, (text) =>
+      withNewFields(withBound(query, boundMs), (text) =>
         sendRequest(address, stringifyResult({ query: text, variables }), parseWithRawValues),
       ),
     commonVariables: () => ({ consistency, session }),
@@ -74,6 +78,14 @@ export function createDataClient(flags: Flags, ctx: CliContext): DataClient {
       writeFileSync(file, `${token}\n`, { mode: 0o600 });
     },
   };
+}
+
+const maxBoundMs = 3_600_000;
+
+/** Adds the argument to a read only if it is set, because older gateways reject it on `range` and `find`. */
+function withBound(query: string, boundMs: number | undefined): string {
+  if (boundMs === undefined) return query;
+  return query.replace('session: $session', (session) => `${session}, maxStalenessMs: ${boundMs}`);
 }
 
 /** Parses `--level`. Returns undefined if the keyspace's default applies. */

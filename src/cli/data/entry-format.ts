@@ -61,11 +61,15 @@ export function formatValue(value: RawJson | null): string {
   return value === null ? 'null' : printableJson(value.text);
 }
 
-/** Formats a receipt as `QUORUM, 2 of 3 replicas, 4 ms`. */
+/** Formats a receipt as `QUORUM, 2 of 3 replicas, 4 ms` or `QUORUM via eu, from memory, at most 250 ms old, 1 ms`. */
 export function formatReceipt(receipt: ReceiptData): string {
-  const { level, answered, replicationFactor, elapsedMs } = receipt;
-  const prefix = level === null ? '' : `${level}, `;
-  return `${prefix}${answered} of ${plural(replicationFactor, 'replica')}, ${Math.max(1, Math.round(elapsedMs))} ms`;
+  const { level, answered, replicationFactor, elapsedMs, region, stalenessMs } = receipt;
+  const title = [level, region && `via ${region}`].filter(Boolean).join(' ');
+  const source =
+    answered === 0 && typeof stalenessMs === 'number'
+      ? `from memory, at most ${Math.ceil(stalenessMs)} ms old`
+      : `${answered} of ${plural(replicationFactor, 'replica')}`;
+  return `${title && `${title}, `}${source}, ${Math.max(1, Math.round(elapsedMs))} ms`;
 }
 
 /** Formats a timestamp as `2026-01-31 12:00:00 UTC`. */

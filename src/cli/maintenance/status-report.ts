@@ -1,5 +1,6 @@
+import { defaultPlacement } from '../../placement/default-placement.ts';
 import { createTopology, allMembers } from '../../placement/membership.ts';
-import { createPlacement, ownedPartitions } from '../../placement/preference-list.ts';
+import { ownedPartitions } from '../../placement/preference-list.ts';
 import { inspect, type ReplicaReport } from '../../replica/postgres/inspect.ts';
 import { estimateOffset, medianOffset } from '../../runtime/clock-median.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -132,8 +133,7 @@ export async function inspectReplicas(
     ? topologyOf(record)
     : createTopology({ epoch: 1, members: replicas, partitions });
   const factor = Math.min(replicationFactor, topology.members.length);
-  const rules = { partitioner: 'CONSISTENT_HASH', replicationFactor: factor } as const;
-  const owned = ownedPartitions(createPlacement(topology, rules));
+  const owned = ownedPartitions(defaultPlacement(topology, factor));
   const isBootstrapped = reports.some((report) => 'isNew' in report && !report.isNew);
   const isMember = (id = ''): boolean => allMembers(topology).some((member) => member.id === id);
   const skews = clockSkews(reports, { votes: (index) => isMember(replicas[index]?.id), clock });

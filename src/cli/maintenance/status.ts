@@ -30,7 +30,6 @@ const columns: readonly Column[] = [
   alignRight('P99'),
   alignRight('CLOCK'),
 ];
-const stateColumn = 2;
 /** `quorate topology ranges` shows the full list. */
 const maxRangesShown = 20;
 
@@ -98,12 +97,22 @@ export function formatStatus(report: StatusReport, color: boolean): string {
     ...(epoch === null ? [] : [`epoch ${epoch}`]),
     source === 'gateway' ? 'as seen by this gateway' : 'queried directly',
   ].join(', ');
-  const colorCell = (cell: string, column: number): string =>
-    color && column === stateColumn ? colorState(cell) : cell;
-  const replicaTable = formatTable(columns, replicas.map(toRow), colorCell);
+  const replicaTable = formatReplicas(replicas, color);
   const changeLines = change ? [formatChange(change)] : [];
   const rangeSection = ranges.length === 0 ? '' : `\n${formatRanges(ranges, maxRangesShown)}`;
   return `${replicaTable}\n${[summary, ...reasons, ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
+}
+
+/** The REGION column appears only in a cluster with regions. */
+function formatReplicas(replicas: readonly ReplicaStatus[], color: boolean): string {
+  const hasRegions = replicas.some(({ region }) => region);
+  const header = hasRegions ? columns.toSpliced(1, 0, 'REGION') : columns;
+  const rows = replicas.map((replica) =>
+    hasRegions ? toRow(replica).toSpliced(1, 0, replica.region ?? '-') : toRow(replica),
+  );
+  return formatTable(header, rows, (cell, column) =>
+    color && header[column] === 'STATE' ? colorState(cell) : cell,
+  );
 }
 
 function formatChange({ plan, paused }: NonNullable<StatusReport['change']>): string {

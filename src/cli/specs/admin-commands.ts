@@ -38,6 +38,14 @@ export const adminCommands = {
         help: 'Copies of each key. Changing it moves data; "quorate topology watch" shows the progress',
         default: "the cluster's replication factor",
       },
+      regions: {
+        value: 'A=N,B=N',
+        help: 'Copies of each key in each region. Changing them moves data',
+        default: 'the default factor in every region, unless --replication-factor is given',
+      },
+      'no-regions': { help: 'Place the copies without regard to regions' },
+      'leader-region': { value: 'REGION', help: 'Region whose replicas lead a LEADER keyspace' },
+      'no-leader-region': { help: 'Let any region lead. This is the default' },
       replication: {
         value: 'KIND',
         help: 'Replication mode: LEADERLESS or LEADER',
@@ -83,6 +91,7 @@ export const adminCommands = {
     examples: [
       'quorate keyspace create carts --conflicts MERGE',
       'quorate keyspace update carts --default-ttl-seconds 86400',
+      'quorate keyspace create orders --regions eu=3,us=3',
     ],
   },
   tenant: {

@@ -25,6 +25,12 @@ const equal = {
 const textConditions = {
   help: 'Treat --equal, --from and --to as strings instead of parsing them as JSON',
 };
+const staleness = {
+  'max-staleness-ms': {
+    value: 'MS',
+    help: 'Accept a result that is at most this old, which the gateway may serve from memory',
+  },
+};
 const limit = { value: 'N', help: 'Maximum number of keys', default: 'no limit' };
 
 export const dataCommands = {
@@ -35,6 +41,7 @@ export const dataCommands = {
       value: { help: 'Print only the value, exactly as stored' },
       text: { help: 'Print only the contents of a string value, without quotes' },
       level,
+      ...staleness,
       ...common,
     },
     examples: ['quorate get demo name', 'quorate get demo name --level LINEARIZABLE --text'],
@@ -163,6 +170,7 @@ export const dataCommands = {
       limit,
       reverse: { help: 'List keys in descending order' },
       level,
+      ...staleness,
       ...common,
     },
     examples: ['quorate range demo --prefix user/ --limit 10'],
@@ -183,6 +191,7 @@ export const dataCommands = {
       limit,
       reverse: { help: 'List entries in descending order' },
       level,
+      ...staleness,
       ...common,
     },
     examples: [

@@ -1,3 +1,4 @@
+import { newField } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
 import { entryFields, type EntryData, type ReceiptData } from '../data/data-client.ts';
 import { flattenEntry, formatValue, keyLabel, printJson } from '../data/entry-format.ts';
@@ -10,7 +11,7 @@ export interface KeysResult {
 }
 
 export const keysResultFields = `entries { ${entryFields} }
-  receipt { level replicationFactor required answered elapsedMs }
+  receipt { level replicationFactor required answered elapsedMs ${newField('region')} }
   session`;
 
 export function printKeysJson(result: KeysResult, ctx: CliContext): void {

@@ -3,7 +3,7 @@ import { levels, type LevelName } from '../../service/levels.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { ConsistencyLevelStatistics } from '../resolver-types.generated.ts';
 
-const operationOrder = ['CACHED_READ', 'READ', 'WRITE'];
+const operationOrder = ['CACHED_READ', 'BOUNDED_READ', 'READ', 'WRITE'];
 
 export function levelStatisticsOf(
   keyspace: Keyspace,

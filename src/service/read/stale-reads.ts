@@ -1,23 +1,25 @@
 import { isTombstone, visibleVersions, type Cell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import type { Plan } from '../../coordinator/plan.ts';
 import type { Comparison } from '../../coordinator/read/comparison.ts';
-import type { LevelName } from '../levels.ts';
 import { policies } from '../policies.ts';
+import type { ResolvedLevel } from '../request/request-plan.ts';
 import type { Entry } from '../store.ts';
 
 type Returned = { readonly entry: Entry };
 
 /**
  * Records whether a read was stale, once read repair has compared its replicas. It evaluates the entry that the client
- * gets, which a session or a staleness bound may have made newer than the first responses.
+ * gets, which a session may have made newer than the first responses.
  */
 export function recordComparison(
   { clock, metrics }: Pick<Deps, 'clock' | 'metrics'>,
-  { name: level, plan }: { readonly name?: LevelName | undefined; readonly plan: Plan },
+  options: Partial<ResolvedLevel> & Pick<ResolvedLevel, 'plan'>,
   returned: Returned | Promise<Returned>,
   comparison: Comparison,
 ): void {
+  const { name: level, side, bound, plan } = options;
+  // A bounded read does not show how its level behaves. A read that fills the cache is no request, and has no side.
+  if (bound || !side) return;
   const startedAtMs = clock.nowMs() - (clock.monotonicMs() - plan.startMs);
   const record = async (): Promise<void> => {
     const [{ entry }, others] = await Promise.all([returned, comparison]);

@@ -195,8 +195,8 @@ export class RequestLifecycle {
   /** Adds a successful request to the level statistics. */
   record({ keyspace, resolved }: RequestScope, receipt: ClientReceipt): void {
     const { metrics, clock } = this.#deps.coordinator;
-    const isCached = receipt.answered === 0 && receipt.stalenessMs !== undefined;
-    const readOperation = isCached ? 'CACHED_READ' : 'READ';
+    const boundedOperation = receipt.answered === 0 ? 'CACHED_READ' : 'BOUNDED_READ';
+    const readOperation = resolved.bound ? boundedOperation : 'READ';
     const operation = resolved.side === 'write' ? 'WRITE' : readOperation;
     const kind = { operation, level: receipt.level } as const;
     metrics.levels.addRequest(keyspace, kind, resolved.plan.startMs, clock.monotonicMs());

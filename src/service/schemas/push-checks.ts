@@ -1,7 +1,9 @@
 import { StoreError } from '../../errors.ts';
 import type { CompiledSchema } from '../../models/model.ts';
+import type { Topology } from '../../placement/membership.ts';
 import { checkCanAdd } from '../indexes/catalog-changes.ts';
 import { checkSettings } from '../keyspaces/keyspace-record.ts';
+import { checkLeaderRegion, checkRegions } from '../keyspaces/keyspace-regions.ts';
 import { checkLevelKept } from '../unique/required-level.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
 import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
@@ -14,8 +16,10 @@ export interface PushScope {
   readonly targets: readonly KeyspaceTarget[];
 }
 
-/** Returns what the directory would refuse. `replicas` is the number of cluster members. */
-export function findSettingsProblems(target: KeyspaceTarget, replicas: number): ModelProblem[] {
+/** Returns what the directory would refuse. */
+export function findSettingsProblems(target: KeyspaceTarget, topology: Topology): ModelProblem[] {
+  const regionProblem = findRegionChange(target);
+  if (regionProblem) return [regionProblem];
   const { name, existing, settings, droppedIndexes, addedIndexes } = target;
   const fixed = (['conflicts', 'partitioner', 'replicationFactor'] as const).flatMap((setting) => {
     if (!existing || existing[setting] === settings[setting]) return [];
@@ -29,7 +33,10 @@ export function findSettingsProblems(target: KeyspaceTarget, replicas: number): 
   });
   if (fixed.length > 0 || !hasChanges(target)) return fixed;
   try {
-    checkSettings(name, settings, replicas);
+    if (!existing) checkRegions(name, settings, topology);
+    if (settings.leaderRegion !== existing?.leaderRegion)
+      checkLeaderRegion(name, settings, topology);
+    checkSettings(name, settings, topology.members.length);
     const indexes = (existing?.indexes ?? []).filter((index) => !droppedIndexes.includes(index));
     checkLevelKept(name, settings, indexes);
     for (const index of addedIndexes) {
@@ -41,6 +48,18 @@ export function findSettingsProblems(target: KeyspaceTarget, replicas: number): 
     if (!(error instanceof StoreError)) throw error;
     return [{ model: name, message: error.message, hint: 'Change the model or its keyspace.' }];
   }
+}
+
+/** Changing the regions moves data, which a push does not do. */
+function findRegionChange({ name, existing, settings }: KeyspaceTarget): ModelProblem | undefined {
+  if (!existing || isSameJson(existing.regions, settings.regions)) return undefined;
+  const wanted = settings.regions?.map(({ region, copies }) => `${region}=${copies}`).join();
+  const option = wanted ? `--regions ${wanted}` : '--no-regions --replication-factor N';
+  return {
+    model: name,
+    message: `Keyspace "${name}" has other regions than its model, and a push cannot change them.`,
+    hint: `Remove "regions" from @model, or run "quorate keyspace update ${name} ${option}" first.`,
+  };
 }
 
 export async function findDataProblems(

@@ -69,8 +69,7 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
     );
   };
   const targets = await findTargets(deps, caller, request);
-  const replicas = deps.cluster.topology.members.length;
-  refuse(targets.flatMap((target) => findSettingsProblems(target, replicas)));
+  refuse(targets.flatMap((target) => findSettingsProblems(target, deps.cluster.topology)));
   // A rule could otherwise reveal the contents of a keyspace that the caller cannot read.
   for (const name of targets.flatMap(({ settings }) => lookupsOf(settings)))
     request.authorize(name);

@@ -6,6 +6,8 @@ directive @model(
   resolve: ResolveRule
   partitioner: Partitioner
   replicationFactor: Int
+  regions: [RegionCopiesInput!]
+  leaderRegion: String
   replication: Replication
   strictContext: Boolean
   defaultReadLevel: ConsistencyLevel
@@ -28,9 +30,10 @@ directive @belongsTo(field: String!) on FIELD_DEFINITION
 
 scalar DateTime
 scalar JSON
+input RegionCopiesInput { region: String! copies: Int! }
 enum AccessOperation { READ CREATE UPDATE DELETE }
 enum ConflictPolicy { SIBLINGS LAST_WRITE_WINS MERGE }
-enum ConsistencyLevel { ONE QUORUM ALL READ_YOUR_WRITES SESSION CAUSAL LINEARIZABLE }
+enum ConsistencyLevel { ONE QUORUM LOCAL_QUORUM EACH_QUORUM ALL READ_YOUR_WRITES SESSION CAUSAL LINEARIZABLE }
 enum Partitioner { CONSISTENT_HASH MODULO_HASH RANGE }
 enum Replication { LEADERLESS LEADER }
 enum ResolveRule { NONE NEWEST LARGEST SMALLEST UNION }

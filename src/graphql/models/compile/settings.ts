@@ -61,9 +61,12 @@ function checkMerges(object: ObjectDeclaration, conflicts: string, problems: Pro
 /** `checkSettings` stops at the first refusal, so this removes the refused setting and checks again. */
 function findRefusals(settings: ModelSettings): readonly { field: string; message: string }[] {
   const without = (field: string): ModelSettings =>
-    Object.fromEntries(Object.entries(settings).filter(([name]) => name !== field));
-  // Only a push knows how many replicas there are.
+    Object.fromEntries(
+      Object.entries(settings).filter(([name]) => name !== field),
+    ) as ModelSettings;
+  // Only a push knows how many replicas there are, and in which regions.
   const field = 'replicationFactor';
+  if ('regions' in settings) return findRefusals(without('regions'));
   const factor = Number(settings[field] ?? 1);
   if (factor < 1) {
     const message = `${field} must be at least 1; got ${factor}.`;
