@@ -2,7 +2,7 @@ import { seenNothing } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { prefixBounds } from '../../placement/key-bounds.ts';
 import { range } from '../../coordinator/range/range.ts';
-import { writeLww } from '../../coordinator/write/write.ts';
+import { writeLww } from '../../coordinator/write/write-lww.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { systemPlan, registerSystemKeyspace } from './system-keyspace.ts';
