@@ -151,9 +151,11 @@ async function useEveryEntrance(edge: Edge, id: string): Promise<void> {
   const put = (key: string) =>
     `mutation { put(keyspace: "notes", key: "${key}", value: 1) { writeId } }`;
   await ask(edge, credentials.user, put(`ada/${id}`));
-  const query = `subscription { changes(keyspace: "notes", key: "ada/${id}", snapshot: true) { __typename } }`;
+  const query = `subscription { changes(keyspace: "notes", key: "ada/${id}", snapshot: true, consistency: LOCAL_QUORUM) { __typename } }`;
   socket.send({ type: 'subscribe', id: '1', payload: { query } });
-  await eventually(async () => expect((await socket.next()).text).toContain('EntryChanged'), 5_000);
+  let message = await socket.next();
+  while (message.text.includes('FeedBookmark')) message = await socket.next();
+  expect(message.text).toContain('EntryChanged');
   await socket.close();
   const denied = await send(edge, put(`bob/${id}`), { headers: bearer(credentials.user) });
   expect(denied.code).toBe('FORBIDDEN');
@@ -171,7 +173,8 @@ test(
         await eventually(async () =>
           expect(await readiness(restarted)).toMatchObject({ status: 200 }),
         );
-        await useEveryEntrance(restarted, 'restarted');
+        restartMs = performance.now() - startMs;
+      await useEveryEntrance(restarted, 'restarted');
         await restarted.close();
       }),
     ]);
@@ -210,7 +213,7 @@ test(
     );
     if (process.env['QUORATE_TEST_CUT_SECONDS'])
       process.stderr.write(
-        `Cut for ${Math.round(healedMs - startMs)} ms: ${acknowledged.length} writes in ${sorted.length} requests, p50 ${p50} ms, p99 ${p99} ms, max ${max} ms. Caught up in ${Math.round(caughtUpMs)} ms.\n`,
+        `Cut for ${Math.round(healedMs - startMs)} ms: ${acknowledged.length} writes in ${sorted.length} requests, p50 ${p50} ms, p99 ${p99} ms, max ${max} ms. A new gateway was ready after ${Math.round(restartMs)} ms. Caught up in ${Math.round(caughtUpMs)} ms.\n`,
       );
   },
   cutMs + 180_000,
