@@ -20,6 +20,7 @@ import { majority } from '../../placement/quorum.ts';
 import type { Level } from '../levels.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
+import { batchSizeOf } from './batch-size.ts';
 import { readCommittedState, type IntentOptions } from './committed-state.ts';
 import { withSessionErrors } from './session-errors.ts';
 import { recordComparison } from './stale-reads.ts';
@@ -27,8 +28,6 @@ import { StalenessTracker } from './staleness.ts';
 import type { ConsistencyOptions, Entry } from '../store.ts';
 import type { Intents } from '../transactions/intents.ts';
 import { needsResolving } from '../transactions/resolve-intent.ts';
-
-const minBatchSize = 64;
 
 export interface EntryRead {
   readonly entry: Entry;
@@ -103,7 +102,7 @@ export class Reader {
   }
 
   /**
-   * Reads each distinct key once, in batches that fit in one page but have at least `minBatchSize` keys. Each batch
+   * Reads each distinct key once, in batches of `batchSizeOf` keys. Each batch
    * takes one statement per replica, and counts toward the response size before the next one starts.
    */
   async readMany(
@@ -347,10 +346,6 @@ export class Reader {
       ? result
       : this.#readUntilCovered(target, { readOptions: next, plan: quorumPlan, found: result });
   }
-}
-
-export function batchSizeOf(keyspace: Keyspace, { pageBytes }: Pick<Deps, 'pageBytes'>): number {
-  return Math.max(minBatchSize, Math.floor(pageBytes / keyspace.maxValueBytes));
 }
 
 function isResolved(read: EntryRead | Promise<EntryRead>): read is EntryRead {
