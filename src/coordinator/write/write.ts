@@ -114,8 +114,7 @@ async function forward(
   deps.hints.track(round.settled);
   deps.metrics.quorums.inc({ kind: 'write', verdict: round.verdict });
   const first = mintAttempt && ownAcks > 0 ? [mintAttempt] : [];
-  const primaryAttempts = inPreferenceOrder(key, [...first, ...round.attempts]);
-  const all = [...primaryAttempts, ...hinting.fallbackAttempts];
+  const all = inPreferenceOrder(key, [...first, ...round.attempts], hinting.fallbackAttempts);
   if (round.verdict !== 'met') {
     const error = writeUncertain(all, {
       verdict: round.verdict,
@@ -187,10 +186,11 @@ export function checkNotDisputed(change: Change, cells: readonly Cell[]): void {
 
 function inPreferenceOrder(
   key: PlacedKey,
-  attempts: readonly Attempt<unknown>[],
+  primaries: readonly Attempt<unknown>[],
+  fallbacks: readonly Attempt<unknown>[],
 ): readonly Attempt<unknown>[] {
   const positions = new Map<Target, number>(key.targets.map((target, index) => [target, index]));
-  return [...attempts].sort(
-    (a, b) => (positions.get(a.target) ?? 0) - (positions.get(b.target) ?? 0),
-  );
+  return primaries
+    .toSorted((a, b) => (positions.get(a.target) ?? 0) - (positions.get(b.target) ?? 0))
+    .concat(fallbacks);
 }

@@ -50,7 +50,7 @@ export async function writeDocument(
   const { key, plan, replaced, current } = request;
   let change = replaced ? rebaseOn(request.change, replaced) : request.change;
   const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
-  const verifiesExpiry = isOnQuorum || (isLocal(key, plan) && !plan.sloppy);
+  const verifiesExpiry = isOnAnyQuorum(key, plan);
   // Only a majority read shows that a consensus version was chosen.
   if (current) change = withKnownState(change, isOnQuorum ? current : ordinaryPart(current));
   else if (verifiesExpiry) change = { ...change, ...extendMerging(change, { verifiesExpiry }) };
@@ -75,6 +75,10 @@ export async function writeDocument(
       next = { ...withKnownState(next, cell), seen: { ...next.seen, context: new Map() } };
     }
   }
+}
+
+function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {
+  return !plan.sloppy && (isGlobal(key, plan) || isLocal(key, plan));
 }
 
 function withKnownState(change: Change, cell: Cell): Change {

@@ -25,9 +25,8 @@ export async function readNearby(
   deps: Deps,
   prepared: PreparedWrite,
 ): Promise<NearbyRead | undefined> {
-  const { key, plan, retryable, record, guard, replacesCurrent, change } = prepared;
-  const isRaised = claimsKey(record) || (guard !== undefined && !key.convergence.isLww);
-  if (isRaised || record?.needsConsensus) return undefined;
+  const { key, plan, retryable, replacesCurrent, change } = prepared;
+  if (isRaised(prepared)) return undefined;
   if (isLocal(key, nearestMajority(key, plan))) return retryable && lookUpLocally(deps, prepared);
   const needsState = replacesCurrent || change.keepExpiry === true;
   if (!retryable && !needsState) return undefined;
@@ -37,6 +36,12 @@ export async function readNearby(
   const canMissAttempt = !key.convergence.isLww || plan.scope === 'each';
   if (needsState || !canMissAttempt || !hasLocalMajority(key)) return undefined;
   return lookUpBeforeForward(deps, prepared);
+}
+
+/** Such a write needs a global majority at every level. */
+function isRaised({ key, record, guard }: PreparedWrite): boolean {
+  if (claimsKey(record) || record?.needsConsensus) return true;
+  return guard !== undefined && !key.convergence.isLww;
 }
 
 async function lookUpLocally(deps: Deps, prepared: PreparedWrite): Promise<NearbyRead | undefined> {
