@@ -34,6 +34,8 @@ export interface ClientOptions {
   readonly places?: readonly number[];
   /** Whether some reads fetch a range page, which may or may not contain the key. */
   readonly pages?: boolean;
+  /** Limits those pages to keys with this prefix. */
+  readonly prefix?: string;
   /** Whether every read is a range that starts at the key. */
   readonly ranges?: boolean;
   /** Extra keys for some reads and writes. Together they do not fit in a token. */
@@ -124,7 +126,7 @@ export class Client {
     // Keys are in order of first use, so the key can be at any position.
     const keys = [...this.#keysRead, ...this.#bulk()];
     const isOnPage = this.options.pages && this.#batchRandom.next() < 1 / 3;
-    const { index, ranges } = this.options;
+    const { index, ranges, prefix } = this.options;
     const isFound = index !== undefined && this.#batchRandom.next() < 1 / 5;
     const via = isFound
       ? 'find'
@@ -136,7 +138,7 @@ export class Client {
     return this.#perform(
       { op: 'read', key, level, ...(via && { via }) },
       async (store, options) => {
-        const page = { keyspace, ...(ranges ? { first: 1, from: key } : { first: 20 }) };
+        const page = { keyspace, ...(ranges ? { first: 1, from: key } : { first: 20, prefix }) };
         if (isFound)
           return this.#entryOn(await store.find(this.caller, { ...page, index }, options), key);
         if (via === 'range')

@@ -1,4 +1,5 @@
 import { assembleAccess } from '../../../src/assembly/access.ts';
+import { Mirrors } from '../../../src/assembly/mirrors.ts';
 import {
   assembleStore,
   type AssembledStore,
@@ -96,6 +97,7 @@ export class Gateway {
       },
     });
     this.store = defects.store?.(this.assembled, world) ?? this.assembled.store;
+    void new Mirrors(this.assembled, { credentials: [], maxCutOffMs: 3_600_000 }).start();
     const feed = this.#openFeed(world, random);
     this.feed = defects.feed?.(feed, world) ?? feed;
     this.#gone.promise.catch(() => undefined);

@@ -25,22 +25,28 @@ export async function serveAlone(world: World, space: Space): Promise<readonly O
 
 async function work(world: World, keyspace: Space, region: string): Promise<Operation[]> {
   const gateways = world.gateways.filter((item) => item.region === region).map(({ name }) => name);
-  // A page of `threads` has versions by other regions' partial sessions. A session that reads them needs those regions.
-  const scans = keyspace === 'threads' ? {} : { index, pages: true };
-  const client = new Client(world, {
-    ...{ keyspace, ...scans, gateways, read: 'LOCAL_QUORUM', write: 'LOCAL_QUORUM' },
-    ...{ session: true, retries: 1, isSoleWriter: keyspace === 'lww' },
-  });
   const key = aloneKey(keyspace, region);
+  const local = {
+    keyspace,
+    gateways,
+    read: 'LOCAL_QUORUM',
+    write: 'LOCAL_QUORUM',
+    pages: true,
+  } as const;
+  // The session scans only its own key. After reading a version by another region's partial session, it needs that region.
+  const client = new Client(world, {
+    ...{ ...local, prefix: key, session: true, retries: 1 },
+    isSoleWriter: keyspace === 'lww',
+  });
+  const visitor = new Client(world, { ...local, index });
   // On some seeds, the partition outlasts every cache of system records.
   const pauseMs = world.options.seed % 25 === 0 ? 25_000 : 1_000;
   const operations: (Operation | undefined)[] = [];
   for (let round = 0; round < 4; round += 1) {
     if (round > 0) await world.sleep(pauseMs);
     operations.push(await client.write(key, world.newValue(), client.pick(localLevels)));
-    // A token does not record a read at ONE, so that read must not change the client's context.
     operations.push(await client.read(key, client.pick(localLevels.slice(1))));
+    operations.push(await visitor.read(key, visitor.pick(localLevels)));
   }
-  operations.push(await client.read(key, 'ONE'));
   return operations.filter((operation) => operation !== undefined);
 }
