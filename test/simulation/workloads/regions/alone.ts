@@ -46,7 +46,7 @@ async function work(world: World, keyspace: Space, region: string): Promise<Oper
     if (round > 0) await world.sleep(pauseMs);
     operations.push(await client.write(key, world.newValue(), client.pick(localLevels)));
     operations.push(await client.read(key, client.pick(localLevels.slice(1))));
-    operations.push(await visitor.read(key, visitor.pick(localLevels)));
+    operations.push(await visitor.read(key, visitor.pick(['ONE', 'LOCAL_QUORUM'])));
   }
   return operations.filter((operation) => operation !== undefined);
 }
