@@ -92,6 +92,7 @@ export interface AssembledStore {
   readonly indexBuilder: IndexBuilder;
   readonly claims: Claims;
   readonly intents: Intents;
+  readonly cache: ReadCache;
   readonly sweeper: IntentSweeper;
   readonly handoff: HintedHandoff;
   readonly admission: Readmission;
@@ -188,7 +189,7 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const cache = new ReadCache(coordinator, options.readCache);
   const store = new DataStore({ ...deps, ...indexing, cache, onIndexBuilding });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
-  return { store, directory, signer, timeouts, ...indexing, sweeper, intents };
+  return { store, directory, signer, timeouts, ...indexing, sweeper, intents, cache };
 }
 
 function openCluster(

@@ -23,7 +23,7 @@ export interface ResolvedLevel {
   /** The gateway's region. */
   readonly region?: string | undefined;
   /** Set for a read with a staleness bound. */
-  readonly bound?: Bound;
+  readonly bound?: Bound | undefined;
   /** See `ConsistencyOptions.finishesIntents`. */
   readonly finishesIntents?: true;
   /** The quorum that holds the request's keys afterward, if its session token does not list them. */
