@@ -6,6 +6,7 @@ import { parseRetryableId } from '../causality/write-id.ts';
 import { isSameIncrement } from './counter.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { elementsOf } from './json-tree.ts';
+import type { Basis } from './put.ts';
 import { nodesOf, viewOf, type Node } from './view.ts';
 
 /**
@@ -32,6 +33,26 @@ export function withoutUndoneAttempts(
     parts: parts.filter((part) => !isUndone(part)),
     seen,
   }));
+}
+
+/**
+ * Extends a basis to the other attempts of the writes that it saw. Otherwise their parts would survive a `put` or
+ * delete on a replica that already has both attempts.
+ */
+export function withDuplicateAttempts(
+  basis: Basis | undefined,
+  outcomes: Outcomes | undefined,
+): Basis | undefined {
+  if (!basis || !outcomes) return basis;
+  const attempts = duplicateAttempts(outcomes);
+  if (attempts.size === 0) return basis;
+  return {
+    ...basis,
+    // As in `wasRemoved`, these three kinds also carry the effects of other writes.
+    isDuplicate: ({ kind, dot }) =>
+      !['total', 'taken', 'gone'].includes(kind) &&
+      attempts.get(formatDot(dot))?.some((other) => covers(basis.seen, other)) === true,
+  };
 }
 
 export function isDuplicate(version: Sibling, outcomes: Outcomes | undefined): boolean {

@@ -11,6 +11,8 @@ import { kindOfText, nodesOf, viewOf, type Node } from './view.ts';
 /** The state of the document that the writer of a `put` had read. */
 export interface Basis extends DocumentFingerprints {
   readonly seen: VersionVector;
+  /** Reports whether the part belongs to another attempt of a write that the writer saw. */
+  readonly isDuplicate?: ((part: Part) => boolean) | undefined;
 }
 
 /**
@@ -33,7 +35,8 @@ export function applyPut(
   }
   const nodes = nodesOf(viewOf(editor.parts).root);
   const positionsOf = basis ? positionsIn(basis) : () => [];
-  const hasSeen = (part: Part): boolean => !basis || covers(basis.seen, part.dot);
+  const hasSeen = (part: Part): boolean =>
+    !basis || covers(basis.seen, part.dot) || basis.isDuplicate?.(part) === true;
   if (basis || value === null)
     removeOmitted(editor, { nodes, submitted, basis, hasSeen, positionsOf });
   for (const [at, text] of submitted) {

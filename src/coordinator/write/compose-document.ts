@@ -16,6 +16,7 @@ import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import type { MergingDocument } from '../../merging/document.ts';
+import { withDuplicateAttempts } from '../../merging/duplicates.ts';
 import { applyEdits, type Edit } from '../../merging/edit.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
@@ -116,7 +117,7 @@ export function documentVersion(
   const edits = merging.isWhole && value !== null ? setAll(value) : merging.edits;
   // No writer removed the expired content, so ignore the basis and write the put in full.
   const hasExpired = isEmpty && versions.every((version) => version.value !== null);
-  const basis = hasExpired ? undefined : merging.basis;
+  const basis = hasExpired ? undefined : withDuplicateAttempts(merging.basis, cell.outcomes);
   const { schema } = merging;
   const step = { edits, value, by, basis };
   const after = schema

@@ -1,0 +1,34 @@
+import { expect, test } from '@jest/globals';
+import { me } from '../../support/bench.ts';
+import { RegionBench } from '../../support/region-bench.ts';
+
+const ref = { keyspace: 'profiles', key: 'ann' };
+const local = { level: 'LOCAL_QUORUM' } as const;
+const all = { level: 'ALL' } as const;
+
+test.each([
+  ['put', '{"name":"Ann"}', { name: 'Ann', unseen: 1 }],
+  ['delete', undefined, { unseen: 1 }],
+])(
+  'a %s that saw one attempt of a write also removes the other, and nothing else',
+  async (_, value, expected) => {
+    const bench = new RegionBench();
+    await bench.keyspace('profiles', { conflicts: 'MERGE' });
+    const [eu, us] = [bench.store('eu'), bench.store('us')];
+    const draft = { ...ref, value: '{"draft":"yes"}', idempotencyKey: 'once' };
+    bench.isolated.add('us');
+    await bench.run(eu.put(me, { ...ref, value: '{"unseen":1}' }, local));
+    await bench.run(eu.put(me, draft, local));
+    const context = us.contextOf((await bench.run(us.put(me, draft, local))).entry, me);
+    await bench.run(bench.clock.sleep(5_000));
+    bench.isolated.clear();
+    await bench.run(bench.clock.sleep(5_000));
+    // This read gives every replica both attempts.
+    await bench.run(us.get(me, ref, all));
+
+    const args = { ...ref, context };
+    await bench.run(value ? us.put(me, { ...args, value }, all) : us.delete(me, args, all));
+    const { entry } = await bench.run(eu.get(me, ref, all));
+    expect(entry.live.map((version) => JSON.parse(version.value!))).toEqual([expected]);
+  },
+);
