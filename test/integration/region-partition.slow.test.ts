@@ -174,7 +174,7 @@ test(
           expect(await readiness(restarted)).toMatchObject({ status: 200 }),
         );
         restartMs = performance.now() - startMs;
-      await useEveryEntrance(restarted, 'restarted');
+        await useEveryEntrance(restarted, 'restarted');
         await restarted.close();
       }),
     ]);
