@@ -19,15 +19,15 @@ import { median } from './harness/table.ts';
  */
 const [rounds = 8, requests = 30_000] = process.argv.slice(2, 4).map(Number);
 const only = process.argv[4];
-const level = process.argv[5] ? `QUORUM, maxStalenessMs: ${process.argv[5]}` : 'QUORUM';
+const level = process.argv[5] ? `maxStalenessMs: ${process.argv[5]}` : 'consistency: QUORUM';
 const seed = 1;
 const connections = 64;
 const keys = 2_000;
 const fields = 'entry { key current { value } }';
 const documents = {
-  get: `query Get($k: String!) { get(keyspace: "newest", key: $k, consistency: ${level}) { ${fields} } }`,
-  getMany: `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: ${level}) { entries { key current { value } } } }`,
-  gets: `query Gets(${Array.from({ length: 20 }, (_, index) => `$k${index}: String!`).join()}) { ${Array.from({ length: 20 }, (_, index) => `g${index}: get(keyspace: "newest", key: $k${index}, consistency: ${level}) { ${fields} }`).join(' ')} }`,
+  get: `query Get($k: String!) { get(keyspace: "newest", key: $k, ${level}) { ${fields} } }`,
+  getMany: `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, ${level}) { entries { key current { value } } } }`,
+  gets: `query Gets(${Array.from({ length: 20 }, (_, index) => `$k${index}: String!`).join()}) { ${Array.from({ length: 20 }, (_, index) => `g${index}: get(keyspace: "newest", key: $k${index}, ${level}) { ${fields} }`).join(' ')} }`,
   put: `mutation Put($k: String!, $v: JSON!) { put(keyspace: "newest", key: $k, value: $v, consistency: QUORUM) { ${fields} } }`,
 } as const;
 

@@ -141,32 +141,33 @@ function templates(headers: Readonly<Record<string, string>>): Running['operatio
     body: `{"query":${JSON.stringify(query)},"variables":${variables}}`,
     answer: { pair, pairs },
   });
-  const get = (level: string): Template =>
+  const getWith = (options: string): Template =>
     make(
-      `query Get($k: String!) { get(keyspace: "newest", key: $k, consistency: ${level}) { ${entry} } }`,
+      `query Get($k: String!) { get(keyspace: "newest", key: $k, ${options}) { ${entry} } }`,
       '{"k":"{{key}}"}',
     );
+  const get = (level: string): Template => getWith(`consistency: ${level}`);
   const put = (level: string, keyspace = 'newest'): Template =>
     make(
       `mutation Put($k: String!, $v: JSON!) { put(keyspace: "${keyspace}", key: $k, value: $v, consistency: ${level}) { ${entry} } }`,
       '{"k":"{{key}}","v":"{{value}}"}',
     );
   const many = Array.from({ length: 20 }, () => '"{{key}}"').join(',');
-  const reads = (level: string) => ({
-    get: get(level),
+  const reads = (options: string) => ({
+    get: getWith(options),
     getMany: make(
-      `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, consistency: ${level}) { entries { key current { value } } } }`,
+      `query Many($k: [String!]!) { getMany(keyspace: "newest", keys: $k, ${options}) { entries { key current { value } } } }`,
       `{"k":[${many}]}`,
       20,
     ),
     range: make(
-      `query Range($k: String!) { range(keyspace: "newest", from: $k, first: 50, consistency: ${level}) { nodes { key current { value } } } }`,
+      `query Range($k: String!) { range(keyspace: "newest", from: $k, first: 50, ${options}) { nodes { key current { value } } } }`,
       '{"k":"{{key}}"}',
     ),
   });
-  const cached = reads('QUORUM, maxStalenessMs: 1000');
+  const cached = reads('maxStalenessMs: 1000');
   return {
-    ...reads('QUORUM'),
+    ...reads('consistency: QUORUM'),
     getCached: cached.get,
     getManyCached: cached.getMany,
     rangeCached: cached.range,

@@ -14,7 +14,6 @@ import { CachedReader } from './cache/cached-reader.ts';
 import type { ReadCache } from './cache/read-cache.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import { readCopies } from './read/copies.ts';
-import { shouldOmitValues } from './entry.ts';
 import { findConflicts } from './read/conflicts.ts';
 import type { Directory } from './keyspaces/directory.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
@@ -23,7 +22,7 @@ import { deleteMany, deleteRange } from './write/deletions.ts';
 import { getEach } from './read/get-each.ts';
 import { getMany } from './read/get-many.ts';
 import { find, listSkippedKeys, type FindDeps } from './read/find.ts';
-import { readRange } from './read/range-page.ts';
+import { range } from './read/range.ts';
 import { Reader } from './read/reader.ts';
 import { withLevel, requestTimes, type TimeoutRules } from './request/request-plan.ts';
 import { RequestLifecycle } from './request/request-lifecycle.ts';
@@ -45,8 +44,6 @@ import type {
   KeyRef,
   PutArguments,
   PutManyArguments,
-  RangeResult,
-  RangeArguments,
   Store,
   UpdateArguments,
   StoreWriteResult,
@@ -123,10 +120,8 @@ export class DataStore implements Store {
     });
     checkKey(key);
     const { keyspace, resolved, session } = scope;
-    const { entry, receipt } = await this.#deps.cachedReader.read(
-      { keyspace, key },
-      { ...resolved, session },
-    );
+    const reading = this.#deps.cachedReader.read({ keyspace, key }, { ...resolved, session });
+    const { entry, receipt } = await reading;
     if (!options.omitValues) options.responseSize?.add(valueBytes(entry.cell));
     const after = this.#sessions.afterRead(session, entry, { ...resolved, receipt });
     const next = this.#requests.fitSession(scope, after, entry);
@@ -140,32 +135,7 @@ export class DataStore implements Store {
 
   getMany: Store['getMany'] = (...request) => getMany(this.#deps, request);
 
-  async range(
-    caller: Caller,
-    args: RangeArguments,
-    options: ConsistencyOptions,
-  ): Promise<RangeResult> {
-    const scope = await this.#requests.start(caller, args.keyspace, {
-      options,
-      path: 'range',
-      mayBeStale: true,
-    });
-    const { keyspace, resolved } = scope;
-    const { coordinator, cluster, signer, cache } = this.#deps;
-    const readOptions = { ...resolved, session: scope.session };
-    const omitValues = shouldOmitValues(keyspace, options);
-    const { session, ...page } = await readRange(
-      { deps: coordinator, cluster, signer, cache, reader: this.#reader },
-      keyspace,
-      { args, readOptions, omitValues },
-    );
-    if (!omitValues)
-      for (const { entry } of page.edges) options.responseSize?.add(valueBytes(entry.cell));
-    return this.#requests.finish(scope, await this.#requests.fitSession(scope, session), {
-      ...page,
-      receipt: withLevel(keyspace, resolved, page.receipt),
-    });
-  }
+  range: Store['range'] = (...request) => range(this.#deps, request);
 
   async put(
     caller: Caller,

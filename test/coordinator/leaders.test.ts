@@ -270,7 +270,7 @@ describe('a read with maxStalenessMs', () => {
 
 describe('a keyspace', () => {
   test('can switch to leaders while an outdated gateway continues to write', async () => {
-    const { bench, put, get, second, calls } = await written({ minimumWriteLevel: 'LINEARIZABLE' });
+    const { bench, put, second, calls } = await written({ minimumWriteLevel: 'LINEARIZABLE' });
     await bench.run(bench.store.updateKeyspace(me, at.keyspace, { replication: 'LEADER' }));
     await put('1');
     expect((await put('2', second)).receipt.leader).toBeUndefined();

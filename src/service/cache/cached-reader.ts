@@ -67,15 +67,20 @@ export class CachedReader {
     const omitValues = shouldOmitValues(all.keyspace, options);
     const batchSize = batchSizeOf(all.keyspace, this.#deps.coordinator);
     const remaining = [...new Set(all.keys)];
-    const found: Reads = new Map();
+    let found: Reads | undefined;
     while (remaining.length > 0) {
       const reads = await this.#readBatch({ ...all, keys: remaining.splice(0, batchSize) });
+      let bytes = 0;
       for (const [key, read] of reads) {
-        found.set(key, omitValues ? { ...read, entry: withoutValues(read.entry) } : read);
-        if (!omitValues) options.responseSize?.add(valueBytes(read.entry.cell));
+        if (omitValues) reads.set(key, { ...read, entry: withoutValues(read.entry) });
+        else bytes += valueBytes(read.entry.cell);
       }
+      if (!omitValues) options.responseSize?.add(bytes);
+      // Most requests have one batch, whose map needs no copy.
+      if (found) for (const [key, read] of reads) found.set(key, read);
+      else found = reads;
     }
-    return found;
+    return found ?? new Map();
   }
 
   #readBatch(batch: Batch): Promise<Reads> {
