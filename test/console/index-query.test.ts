@@ -111,10 +111,13 @@ describe('a query', () => {
   });
 
   test('is never offered at LINEARIZABLE', () => {
-    const keyspace = { minimumReadLevel: 'QUORUM', defaultReadLevel: 'LINEARIZABLE' };
+    const keyspace = { minimumReadLevel: 'QUORUM', defaultReadLevel: 'LINEARIZABLE', regions: [] };
     const names = (operation) => levelsFor(keyspace, operation).map(({ name }) => name);
     expect(names('read')).toContain('LINEARIZABLE');
-    expect([names('range'), defaultRangeLevel(keyspace)]).toEqual([['QUORUM', 'ALL'], 'QUORUM']);
+    expect([names('range'), defaultRangeLevel(keyspace)]).toEqual([
+      ['QUORUM', 'EACH_QUORUM', 'ALL'],
+      'QUORUM',
+    ]);
   });
 });
 
