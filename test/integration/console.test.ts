@@ -238,7 +238,16 @@ browserTest("editing one limit keeps another operator's concurrent change", asyn
   const { tenants } = data as never as { tenants: { name: string; quota: unknown }[] };
   expect(tenants.find(({ name }) => name === 'shop')?.quota).toEqual({
     ...{ keys: null, valueBytes: 500, sockets: 7, requestsPerSecond: 250, weight: null },
-    allowedLevels: ['ONE', 'READ_YOUR_WRITES', 'SESSION', 'CAUSAL', 'QUORUM', 'ALL'],
+    allowedLevels: [
+      'ONE',
+      'READ_YOUR_WRITES',
+      'SESSION',
+      'CAUSAL',
+      'LOCAL_QUORUM',
+      'QUORUM',
+      'EACH_QUORUM',
+      'ALL',
+    ],
   });
   await close();
 });
