@@ -2,12 +2,13 @@ import {
   emptyCell,
   join,
   ordinaryPart,
+  pastOf,
   seenOf,
   type Cell,
   type Seen,
   type Sibling,
 } from '../../causality/cell.ts';
-import { merge } from '../../causality/version-vector.ts';
+import { includes, merge } from '../../causality/version-vector.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
@@ -71,10 +72,22 @@ export async function writeDocument(
         next = withKnownState(next, ordinaryPart(cell));
         continue;
       }
-      // Drop the context. Anything in it that a majority lacks came from a replica that may never return.
-      next = { ...withKnownState(next, cell), seen: { ...next.seen, context: new Map() } };
+      next = await withGlobalState(deps, key, { change: next, cell, plan: readPlan });
+      // Drop the context. Anything in it that every quorum lacks came from a replica that may never return.
+      next = { ...next, seen: { ...next.seen, context: new Map() } };
     }
   }
+}
+
+/** Adds the result of a global majority read. That can miss a local quorum, so a context beyond it needs every region. */
+async function withGlobalState(
+  deps: Deps,
+  key: PlacedKey,
+  { change, cell, plan }: { change: Change; cell: Cell; plan: Plan },
+): Promise<Change> {
+  const known = withKnownState(change, cell);
+  if (!key.regions || includes(pastOf(cell), change.seen.context)) return known;
+  return withKnownState(known, (await read(deps, key, { ...plan, scope: 'each' })).cell);
 }
 
 function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {

@@ -1,5 +1,6 @@
 import { leftovers } from '../../final-state.ts';
 import type { Scenario } from '../../scenario.ts';
+import type { World } from '../../world/world.ts';
 import { clientsOf, keysOf, type Space } from './clients.ts';
 import { geographyOf } from './geography.ts';
 import { Operator } from './operator.ts';
@@ -30,6 +31,8 @@ const scripts: readonly Script[] = [
     run: (operator) => operator.removeRegion('ap', ['eu', 'us']),
   },
 ];
+/** The runs in which faults kept every change from starting. The operator tries again after they end. */
+const postponed = new WeakSet<World>();
 const spaces = Object.keys(keysOf) as readonly Space[];
 const scriptOf = (seed: number): Script => scripts[seed % scripts.length]!;
 const spaceOf = (seed: number): Space => spaces[seed % spaces.length]!;
@@ -56,7 +59,16 @@ export const regionsMoving: Scenario = {
       .run(operator)
       .finally(() => (state.isChanging = false));
     await Promise.all([changes, ...clientsOf(world, spaceOf(seed), () => state.isChanging)]);
-    if (operator.started === 0) world.problems.push('no change of the regions was accepted');
+    if (operator.started === 0) postponed.add(world);
+  },
+  async afterwards(world) {
+    if (postponed.has(world)) {
+      const { seed } = world.options;
+      const operator = new Operator(world, spaceOf(seed));
+      await scriptOf(seed).run(operator);
+      if (operator.started === 0) world.problems.push('no change of the regions was accepted');
+    }
+    await regions.afterwards?.(world);
   },
   check: (world) => [
     ...regions.check(world),

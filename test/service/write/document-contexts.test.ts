@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { me } from '../../support/bench.ts';
+import { me, rejectionOf } from '../../support/bench.ts';
 import { RegionBench } from '../../support/region-bench.ts';
 
 const ref = { keyspace: 'profiles', key: 'ann' };
@@ -32,3 +32,20 @@ test.each([
     expect(entry.live.map((version) => JSON.parse(version.value!))).toEqual([expected]);
   },
 );
+
+test('a delete is refused, not ignored, while only an unreachable region has what its context saw', async () => {
+  const bench = new RegionBench({ eu: 3, us: 2 });
+  await bench.keyspace('profiles', { conflicts: 'MERGE' });
+  const [eu, us] = [bench.store('eu'), bench.store('us')];
+  bench.isolated.add('us');
+  const written = await bench.run(us.put(me, { ...ref, value: '{"draft":"yes"}' }, local));
+  const args = { ...ref, context: us.contextOf(written.entry, me) };
+  // The three replicas in eu are a majority of all five.
+  expect((await rejectionOf(bench.run(eu.delete(me, args, local)))).outcome).toBe('NONE');
+
+  await bench.run(bench.clock.sleep(5_000));
+  bench.isolated.clear();
+  await bench.run(bench.clock.sleep(5_000));
+  await bench.run(eu.delete(me, args, local));
+  expect((await bench.run(us.get(me, ref, all))).entry.live).toEqual([]);
+});
