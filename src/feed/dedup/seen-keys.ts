@@ -190,11 +190,17 @@ export class SeenKeys {
     if (isWarmUp) return mayBeEvicted || existing?.isEmitted ? nothing : undefined;
     if (isAfterLookup || existing?.isEmitted) return undefined;
     if (!existing && storedAtUs(cell) < this.#options.ignoreBeforeUs) return nothing;
-    // An earlier connection delivered this report's newest write, possibly with more than the warm-up found. Emitting
-    // the report as it is could move the key backward.
-    const isBehind =
-      existing !== undefined && covers(existing.confirmed.context, newestDotOf(cell));
+    const isBehind = existing !== undefined && this.#mayRegress(key, existing, cell);
     return mayBeEvicted || isBehind ? { kind: 'lookup' } : undefined;
+  }
+
+  /**
+   * Reports whether an earlier connection may have delivered more than this report. It may have delivered the report's
+   * newest write with more than the warm-up found, or a warm-up state when the region's quorum was smaller.
+   */
+  #mayRegress(key: string, { confirmed, pending }: KeyState, cell: Cell): boolean {
+    if (covers(confirmed.context, newestDotOf(cell))) return true;
+    return pending.some(({ live }) => !live) && this.#options.groups?.(key) !== undefined;
   }
 
   lastEmitted(key: string): Cell | undefined {

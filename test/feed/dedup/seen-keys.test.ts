@@ -158,6 +158,13 @@ describe('SeenKeys', () => {
     expect(transcript(quorum, [['B', 'x', v1]])).toEqual(['x=v1(2)']);
   });
 
+  test('looks up a key whose warm-up states a smaller regional quorum may have delivered', () => {
+    const groups = () => [{ region: 'eu', replicas: ['A', 'B', 'C'], need: 2 }];
+    const seen = new SeenKeys({ ...options, need: () => 2, groups });
+    for (const cell of [v1, v2]) seen.offer('A', 'x', { cell, isWarmUp: true });
+    expect(transcript(seen, [['B', 'x', v3]])).toEqual(['x?']);
+  });
+
   test('looks up a new state whose newest write was delivered before resuming', () => {
     // Covers `isBehind`: a sibling delivered with that write may be older than the warm-up window.
     const seen = new SeenKeys(options);
