@@ -4,6 +4,7 @@ import type { OriginRule } from './origins.ts';
 const allowedRequestHeaders = [
   'content-type',
   'authorization',
+  'cache-control',
   consistencyHeader,
   sessionHeader,
   'traceparent',

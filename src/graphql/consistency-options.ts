@@ -36,14 +36,17 @@ export function resolveConsistency(
   return side === 'read' && !selectsValues(info) ? { ...options, omitValues: true } : options;
 }
 
-type InheritedBound = Pick<ConsistencyOptions, 'maxStalenessMs' | 'allowsDefaultBound'>;
+type InheritedBound = Pick<
+  ConsistencyOptions,
+  'maxStalenessMs' | 'allowsDefaultBound' | 'bypassesCache'
+>;
 
 /** Returns the staleness options that a read inherits from its operation. */
 export function inheritedBound(
   { maxStalenessMs }: Directive,
-  { isNoCache }: Preferences,
+  { isNoCache, bypassesCache }: Preferences,
 ): InheritedBound {
-  return { maxStalenessMs, allowsDefaultBound: !isNoCache };
+  return { maxStalenessMs, allowsDefaultBound: !isNoCache, bypassesCache };
 }
 
 /** Combines the arguments of a field or a store call with the options that it inherits. */
@@ -66,6 +69,7 @@ export function applyDefaults(
     timeoutMs: args.timeoutMs ?? defaults.timeoutMs,
     maxStalenessMs,
     allowsDefaultBound: defaults.allowsDefaultBound,
+    bypassesCache: defaults.bypassesCache,
     responseSize: defaults.responseSize,
   };
 }

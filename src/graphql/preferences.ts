@@ -18,12 +18,13 @@ export function parsePreferences(
   header: (name: string) => string | undefined,
   extensions: unknown,
 ): Preferences {
+  const { session, noCache } = (extensions ?? {}) as Readonly<Record<string, unknown>>;
   const preferences = {
     ...parseLevels(header(consistencyHeader)),
     ...parseTraceContext(header, extensions),
     ...(header('cache-control')?.includes('no-cache') && { isNoCache: true }),
+    ...(noCache === true && { isNoCache: true, bypassesCache: true }),
   };
-  const session = (extensions as { readonly session?: unknown } | null | undefined)?.session;
   if (session === undefined) return { ...preferences, session: header(sessionHeader) || undefined };
   if (typeof session !== 'string')
     throw badInput('Extension "session" must be a string.', 'extensions.session');

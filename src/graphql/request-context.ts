@@ -41,6 +41,8 @@ export interface Services {
 export interface Preferences {
   /** Set by `Cache-Control: no-cache`. The default staleness bounds of keyspaces then do not apply. */
   readonly isNoCache?: boolean;
+  /** Set by `extensions.noCache`. Reads that name a staleness bound then go to the replicas too. */
+  readonly bypassesCache?: boolean;
   readonly read?: LevelName | undefined;
   readonly write?: LevelName | undefined;
   readonly session?: string | undefined;

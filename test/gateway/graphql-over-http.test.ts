@@ -204,6 +204,7 @@ describe('cross-origin pages', () => {
         'traceparent',
         'tracestate',
         'baggage',
+        'cache-control',
         'apollographql-client-name',
         'apollographql-client-version',
         'quorate-session',

@@ -54,7 +54,7 @@ export async function readVisibleRange(
     firstBatchSize: Math.max(limit + 1, isDecided ? 0 : minFilteredBatchSize),
     async readPage(page) {
       const pageArgs = { ...page, keyspace: keyspace.name };
-      const pageOptions = { ...reads.options(), bypassesCache: !isDecided };
+      const pageOptions = { ...reads.options(), ...(!isDecided && { bypassesCache: true }) };
       return reads.record(await deps.store.range(caller, pageArgs, pageOptions));
     },
   });

@@ -20,8 +20,16 @@ export interface RelationField {
  * model is read at its own default.
  */
 export function relationOptions(parent: RecordOptions, field: RelationField): RecordOptions {
-  const { session, timeoutMs, responseSize, maxStalenessMs, allowsDefaultBound } = parent;
-  const options = { session, timeoutMs, responseSize, allowsDefaultBound, isRelated: true };
+  const { session, timeoutMs, responseSize, maxStalenessMs, allowsDefaultBound, bypassesCache } =
+    parent;
+  const options = {
+    session,
+    timeoutMs,
+    responseSize,
+    allowsDefaultBound,
+    bypassesCache,
+    isRelated: true,
+  };
   if (field.level) return { ...options, level: field.level };
   if (maxStalenessMs !== undefined) {
     const { minimumReadLevel = 'ONE' } = field.target.settings;
