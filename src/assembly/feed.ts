@@ -43,6 +43,7 @@ export function openFeed(deps: {
       cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
     regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
     isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
+    localOutages: () => cluster.localOutages,
     sessionAfter: (caller, entry) => signSessionForEntry(signer, caller.tenant, entry),
     settings: {
       queueEvents: config.limits.subscriptionQueue,

@@ -66,14 +66,15 @@ export class Mirrors {
     if (this.#mirrors.length === 0 && remote.length > 0) await this.#open();
     if (this.#mirrors.length === 0) return;
     const schemas = openSchemas(this.#assembled);
-    const all = [...this.#mirrors, schemas.preloaded];
     // A snapshot may be old, so a gateway that can reach the other regions waits for the records themselves.
     if (this.#mirrors.some(({ isCutOff }) => isCutOff) && !remote.every(isReachable)) {
-      const missing = all.filter(({ listing }) => !listing);
+      const missing = [...this.#mirrors, schemas.preloaded].filter(({ listing }) => !listing);
       await Promise.all(missing.map((target) => this.#snapshots.restore(target)));
     }
+    // Saved first, so that a schema that cannot be read does not keep a revocation out of the snapshots.
+    await Promise.all(this.#mirrors.map((mirror) => this.#snapshots.save(mirror)));
     await schemas.preloaded.update();
-    await Promise.all(all.map((source) => this.#snapshots.save(source)));
+    await this.#snapshots.save(schemas.preloaded);
   }
 
   async #open(): Promise<void> {

@@ -22,7 +22,7 @@ export function assembleSchemas(
   return {
     getFresh: (tenant) => schemas.getFresh(tenant),
     find: (tenant, deadlineMs) => schemas.find(tenant, deadlineMs),
-    reload: (tenant) => schemas.reload(tenant),
+    reload: (tenant) => schemas.reloadUnlessCutOff(tenant),
     push: (caller, request) => pushSchema(deps, caller, request),
   };
 }

@@ -27,6 +27,8 @@ export interface FeedDeps {
   readonly regionsOf?: (keyspace: Keyspace, key: string) => RegionQuorums | undefined;
   /** Reports whether a replica is in another region than this gateway. Default: false. */
   readonly isRemote?: (replica: string) => boolean;
+  /** Returns how many members of this gateway's region cannot serve reads. Default: always 0. */
+  readonly localOutages?: () => number;
   /** Default: always 0. */
   readonly epoch?: () => number;
   /** Registers a listener for topology changes after which data may be on other replicas. */

@@ -50,7 +50,7 @@ export class UsageReport {
     const local = currentDemand(admission.of(tenant));
     const [peers, keyspaces] = await Promise.all([
       exchange?.peerDemand(tenant),
-      store.keyspaces({ tenant }),
+      store.keyspaces({ tenant }, { mayBeStale: true }),
       sizes.refresh(tenant, countTimeoutMs),
     ]);
     const stored = sizes.lastCount(tenant);

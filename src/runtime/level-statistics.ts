@@ -1,5 +1,4 @@
 import { LRUCache } from 'lru-cache';
-import { BoundedLabels } from './bounded-labels.ts';
 import type { Counter, Histogram } from './instruments.ts';
 import { RecentActivity, type ActivitySummary } from './recent-activity.ts';
 
@@ -19,22 +18,21 @@ export interface RequestKind {
 
 interface Row extends RequestKind {
   readonly activity: RecentActivity;
-  readonly labels: Readonly<Record<'keyspace' | 'operation' | 'level', string>>;
+  readonly labels: Readonly<Record<'operation' | 'level', string>>;
 }
 
+/** These have no keyspace label, because `/metrics` is public by default. */
 interface LevelInstruments {
-  readonly seconds: Histogram<'keyspace' | 'operation' | 'level'>;
-  readonly comparisons: Counter<'keyspace' | 'level' | 'result'>;
+  readonly seconds: Histogram<'operation' | 'level'>;
+  readonly comparisons: Counter<'level' | 'result'>;
 }
 
 /** About 20 MB when full. The rows of the least recently used keyspaces are dropped first. */
 export const maxLevelRows = 4_000;
-const maxKeyspaceLabels = 50;
 
 /** This process's recent latency and stale reads, by keyspace, operation and level. Times are monotonic. */
 export class LevelStatistics {
   readonly #instruments: LevelInstruments;
-  readonly #labels = new BoundedLabels(maxKeyspaceLabels);
   readonly #rows = new LRUCache<string, readonly Row[]>({
     maxSize: maxLevelRows,
     sizeCalculation: (rows) => rows.length,
@@ -58,7 +56,7 @@ export class LevelStatistics {
     const { activity, labels } = this.#row(keyspace, { operation: 'READ', level });
     activity.addComparison(isStale, nowMs);
     const result = isStale ? 'stale' : 'current';
-    this.#instruments.comparisons.inc({ keyspace: labels.keyspace, level: labels.level, result });
+    this.#instruments.comparisons.inc({ level: labels.level, result });
   }
 
   /** Returns one summary for each kind of request that the keyspace has served recently. */
@@ -73,11 +71,7 @@ export class LevelStatistics {
     const name = nameOf(keyspace);
     const rows = this.#rows.get(name) ?? [];
     for (const row of rows) if (row.level === level && row.operation === operation) return row;
-    const labels = {
-      keyspace: this.#labels.labelFor(name),
-      operation: operation.toLowerCase(),
-      level: level ?? 'replicas',
-    };
+    const labels = { operation: operation.toLowerCase(), level: level ?? 'replicas' };
     const row = { operation, level, labels, activity: new RecentActivity() };
     this.#rows.set(name, [...rows, row]);
     return row;

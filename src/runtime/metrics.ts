@@ -116,13 +116,13 @@ function levelStatistics({ counter, histogram }: Pick<Instruments, 'counter' | '
   return new LevelStatistics({
     seconds: histogram(
       'quorate_level_seconds',
-      'Latency of successful requests, by keyspace and the level that served them',
-      { names: ['keyspace', 'operation', 'level'], buckets: secondsBuckets },
+      'Latency of successful requests, by the level that served them',
+      { names: ['operation', 'level'], buckets: secondsBuckets },
     ),
     comparisons: counter(
       'quorate_compared_reads_total',
       'Keys read and then compared with other replicas, by whether the result was stale',
-      ['keyspace', 'level', 'result'],
+      ['level', 'result'],
     ),
   });
 }

@@ -17,6 +17,7 @@ import { readCopies } from './read/copies.ts';
 import { findConflicts } from './read/conflicts.ts';
 import type { Directory } from './keyspaces/directory.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
+import { listKeyspaces } from './keyspaces/mirrored-keyspaces.ts';
 import { signContext } from './signing/signed-values.ts';
 import { deleteMany, deleteRange } from './write/deletions.ts';
 import { getEach } from './read/get-each.ts';
@@ -268,7 +269,8 @@ export class DataStore implements Store {
     const { deadlineMs } = requestTimes({}, coordinator.clock, timeouts);
     return directory.find(caller.tenant, name, deadlineMs);
   }
-  keyspaces: Store['keyspaces'] = ({ tenant }) => this.#deps.directory.list(tenant);
+  keyspaces: Store['keyspaces'] = ({ tenant }, options) =>
+    listKeyspaces(this.#deps.directory, tenant, options);
   createKeyspace: Store['createKeyspace'] = ({ tenant }, name, settings) =>
     this.#deps.directory.create(tenant, name, settings);
   updateKeyspace: Store['updateKeyspace'] = ({ tenant }, name, changes) =>

@@ -361,7 +361,11 @@ export interface Store extends IndexAdministration, Transactions {
   ): Promise<ClientReceipt>;
 
   keyspace(caller: Caller, name: string): Promise<Keyspace | undefined>;
-  keyspaces(caller: Caller): Promise<readonly Keyspace[]>;
+  /** With `mayBeStale`, a region that is cut off returns the keyspaces that it last knew instead of failing. */
+  keyspaces(
+    caller: Caller,
+    options?: { readonly mayBeStale?: boolean },
+  ): Promise<readonly Keyspace[]>;
   createKeyspace(
     caller: Caller,
     name: string,

@@ -125,7 +125,7 @@ describe('the table of level statistics', () => {
     expect(levels.summarize({ ...carts, storageName: 'carts@2' }, 1)).toEqual([]);
   });
 
-  it('bounds its rows and its metric labels', async () => {
+  it('bounds its rows, and names no keyspace or tenant in the metrics', async () => {
     const { levels, registry } = createMetrics();
     const keyspaces = Array.from({ length: maxLevelRows + 500 }, (_, index) => ({
       tenant: 'shop',
@@ -135,8 +135,9 @@ describe('the table of level statistics', () => {
     expect(keyspaces.flatMap((keyspace) => levels.summarize(keyspace, 1))).toHaveLength(
       maxLevelRows,
     );
-    const counts = (await registry.metrics()).match(/^quorate_level_seconds_count.*/gm);
-    expect(counts).toHaveLength(51);
-    expect(counts.at(-1)).toContain('keyspace="(others)"');
+    levels.addComparison(keyspaces[0], { level: 'ONE', isStale: true }, 1);
+    const text = await registry.metrics();
+    expect(text.match(/^quorate_(level_seconds_count|compared_reads_total).*/gm)).toHaveLength(2);
+    expect(text).not.toMatch(/shop|k0/);
   });
 });

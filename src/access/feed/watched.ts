@@ -37,7 +37,8 @@ export function parseWatched(keyspace: Keyspace, args: ChangesArguments): Watche
       readRows: (request) =>
         scanIndex(query, {
           firstBatchSize,
-          find: (page) => request.deps.unlimitedStore.find(request.caller, page, quorum(request)),
+          find: (page) =>
+            request.deps.unlimitedStore.find(request.caller, page, ruleReadOptions(request)),
         }),
     };
   }
@@ -54,7 +55,11 @@ function readRanges(request: UserRequest, candidates: readonly Candidate[]): Row
   return scanRanges({
     ...{ ranges: rangesOf(candidates), reverse: false, firstBatchSize },
     readPage: (page) =>
-      deps.unlimitedStore.range(caller, { ...page, keyspace: keyspace.name }, quorum(request)),
+      deps.unlimitedStore.range(
+        caller,
+        { ...page, keyspace: keyspace.name },
+        ruleReadOptions(request),
+      ),
   });
 }
 
@@ -64,7 +69,7 @@ async function* readKeys(request: UserRequest, candidates: readonly Candidate[])
   const remaining = [...new Set(candidates.flatMap(({ bounds }) => bounds.from ?? []))];
   while (remaining.length > 0) {
     const batch = { keyspace: keyspace.name, keys: remaining.splice(0, keysPerRead) };
-    const { entries } = await deps.unlimitedStore.getMany(caller, batch, quorum(request));
+    const { entries } = await deps.unlimitedStore.getMany(caller, batch, ruleReadOptions(request));
     yield {
       entries: entries.filter(({ live }) => live.length > 0),
       isLast: remaining.length === 0,
@@ -72,6 +77,6 @@ async function* readKeys(request: UserRequest, candidates: readonly Candidate[])
   }
 }
 
-function quorum({ deps, keyspace }: UserRequest) {
+function ruleReadOptions({ deps, keyspace }: UserRequest) {
   return { level: deps.lookupCache.levelFor(keyspace) };
 }

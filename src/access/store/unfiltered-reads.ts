@@ -62,7 +62,10 @@ export class UnfilteredReads {
   }
 }
 
-/** Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. A cache hit or miss would show who else had read or written a hidden key. */
+/**
+ * Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. A
+ * cache hit or miss would show who else had read or written a hidden key.
+ */
 export function unfilteredOptions(options: ConsistencyOptions): ConsistencyOptions {
   return {
     ...options,

@@ -10,7 +10,13 @@ import type { BookmarkScheduler } from './bookmarks.ts';
 import type { ChangeEvent, ChangesArguments } from '../change-event.ts';
 import { encodeFeedCursor, type FeedCursor } from '../resume/feed-cursor.ts';
 import { feedLevelOf, readLevelOf, type FeedLevel } from './feed-level.ts';
-import { confirmingGroups, lostQuorumError, staysLocal } from './regional-scope.ts';
+import {
+  cannotStayRaisedError,
+  confirmingGroups,
+  lostQuorumError,
+  servingLevel,
+  staysLocal,
+} from './regional-scope.ts';
 import type { FeedDeps, FeedSettings } from '../feed-options.ts';
 import { verifyFeedCursor } from '../keyspaces/generations.ts';
 import type { Hub } from '../hub/hub.ts';
@@ -62,12 +68,13 @@ export function createSubscription(
   const { store, clock, log } = deps;
   const { caller, keyspace, args } = request;
   const { name, storageName } = keyspace;
-  const level = feedLevelOf(keyspace, args);
-  const isLocal = staysLocal(deps, keyspace, level);
-  const hub = isLocal ? shared.localHub : shared.hub;
+  const requested = feedLevelOf(keyspace, args);
   const selector = selectorOf(request);
   const resumed = resumedCursor(deps, request, selector);
   const after = resumed === 'replaced' ? replayCursor(clock.nowMs(), epoch()) : resumed;
+  const level = servingLevel(deps, keyspace, { requested, after });
+  const isLocal = staysLocal(deps, keyspace, level);
+  const hub = isLocal ? shared.localHub : shared.hub;
   const subscribedAtMs = after?.subscribedAtMs ?? clock.nowMs();
   const latest = (): Keyspace => generation.keyspace;
   const common: CommonOptions = {
@@ -87,6 +94,7 @@ export function createSubscription(
       : createKeySubscription(shared, parts),
     check: (found) =>
       (selection && droppedIndexError(selection.index, { known: keyspace, latest: found })) ??
+      (level === requested ? undefined : cannotStayRaisedError(deps, found)) ??
       (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
   };
   return generation;
@@ -128,7 +136,8 @@ function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscript
   const { store } = deps;
   const level = readLevelOf(parts.level);
   // Allow for writes in flight and for clock skew. Another region's writes can arrive at any age, after a partition.
-  const ignoreBeforeUs = isLocal ? 0 : (common.subscribedAtMs - settings.skewMs) * 1000;
+  const acceptsAnyAge = isLocal || (parts.level === 'ONE' && keyspace.regions !== undefined);
+  const ignoreBeforeUs = acceptsAnyAge ? 0 : (common.subscribedAtMs - settings.skewMs) * 1000;
   // Clearing started with the transition into the current epoch.
   const isClearing = (): boolean =>
     deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1);

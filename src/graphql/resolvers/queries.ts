@@ -63,7 +63,9 @@ export const queryResolvers: Pick<Resolvers, 'Query' | 'Node'> = {
     keyspace: async (_root, { name }, { store, principal }) =>
       (await store.keyspace(principal, name)) ?? null,
     keyspaces: async (_root, _args, { store, principal }) =>
-      (await store.keyspaces(principal)).filter(({ name }) => canAccessKeyspace(principal, name)),
+      (await store.keyspaces(principal, { mayBeStale: true })).filter(({ name }) =>
+        canAccessKeyspace(principal, name),
+      ),
     cluster: (_root, _args, { store }) => store.cluster(),
     ...topologyQueries,
     ...indexQueries,

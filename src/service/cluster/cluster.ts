@@ -107,6 +107,11 @@ export class Cluster {
     this.#claimQuorum = undefined;
   }
 
+  /** The number of members in this gateway's region that cannot serve reads. */
+  get localOutages(): number {
+    return this.members.filter((member) => !member.votes && !this.isRemote(member)).length;
+  }
+
   /** Reports whether the replica is known to be in another region than this gateway. */
   isRemote({ region }: Pick<Member, 'region'>): boolean {
     return region !== undefined && this.region !== undefined && region !== this.region;

@@ -1,3 +1,4 @@
+import { readOrUseMirror } from '../system/record-mirror.ts';
 import type { Directory } from './directory.ts';
 import { keyspaceOf } from './keyspace-record.ts';
 import type { Keyspace } from './keyspace.ts';
@@ -15,5 +16,18 @@ export function mirroredKeyspaces(
     const slash = key.indexOf('/');
     const owner = key.slice(0, slash);
     return (tenant ?? owner) === owner ? [keyspaceOf(owner, key.slice(slash + 1), record)] : [];
+  });
+}
+
+/** Lists a tenant's keyspaces at QUORUM. With `mayBeStale`, a region that is cut off uses its mirror. */
+export function listKeyspaces(
+  directory: Pick<Directory, 'mirror' | 'list'>,
+  tenant: string,
+  { mayBeStale = false } = {},
+): Promise<readonly Keyspace[]> {
+  if (!mayBeStale || !directory.mirror) return directory.list(tenant);
+  return readOrUseMirror(directory.mirror, {
+    read: () => directory.list(tenant),
+    useMirror: () => mirroredKeyspaces(directory, tenant) ?? directory.list(tenant),
   });
 }

@@ -4,7 +4,7 @@ import { StoreError } from '../../errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { SystemRecords } from '../system/system-records.ts';
-import type { RecordMirror } from '../system/record-mirror.ts';
+import { readOrUseMirror, type RecordMirror } from '../system/record-mirror.ts';
 import { PreloadedSchemas } from './preloaded-schemas.ts';
 import { PushLease } from './push-lease.ts';
 import {
@@ -27,7 +27,7 @@ export interface SchemaLookup {
    * version keeps its object identity while it is cached. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT.
    */
   find(tenant: string, deadlineMs?: number): Promise<PushedSchema | null>;
-  /** Returns the schema from a read that starts after this call. */
+  /** Returns the schema from a read that starts after this call. A region that is cut off may return its last one. */
   reload(tenant: string): Promise<PushedSchema | null>;
 }
 
@@ -86,6 +86,14 @@ export class SchemaDirectory implements SchemaLookup {
     }
   }
 
+  reloadUnlessCutOff(tenant: string): Promise<PushedSchema | null> {
+    return readOrUseMirror(this.#heads.mirror, {
+      read: () => this.reload(tenant),
+      useMirror: () => this.find(tenant),
+    });
+  }
+
+  /** Returns the schema from a read that starts after this call. */
   async reload(tenant: string): Promise<PushedSchema | null> {
     return this.#resolve(tenant, await this.#heads.reload(tenant));
   }

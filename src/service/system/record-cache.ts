@@ -20,7 +20,7 @@ export interface CachePolicy {
 
 /** What a `RecordMirror` knows about all records of a cache. */
 export interface MirrorState {
-  /** Every cached record counts as read at this time, unless it was read later. */
+  /** Every record that the mirror has counts as read at this time, unless it was read later. */
   readonly confirmedMs: number;
   /** While true, callers do not wait for a reload. */
   readonly isCutOff: boolean;
@@ -30,6 +30,7 @@ export interface MirrorState {
 }
 
 interface CacheEntry<R> {
+  readonly key: string;
   readonly record: R;
   readonly readMs: number;
   /** Results of reads that started before this time are outdated. */
@@ -192,6 +193,7 @@ export class RecordCache<R extends object> {
     const isSame = before && JSON.stringify(before.record) === JSON.stringify(record);
     const canonical = isSame ? before.record : record;
     this.#entries.set(key, {
+      key,
       record: canonical,
       readMs,
       validAtMs,
@@ -222,8 +224,10 @@ export class RecordCache<R extends object> {
     return entry.record;
   }
 
-  #ageMs({ readMs }: CacheEntry<R>): number {
-    return this.#clock.monotonicMs() - Math.max(readMs, this.#mirror?.confirmedMs ?? readMs);
+  /** The mirror does not confirm an unlisted record, which may come from one replica that missed its removal. */
+  #ageMs({ key, readMs }: CacheEntry<R>): number {
+    const confirmedMs = this.#mirror?.has(key) ? this.#mirror.confirmedMs : readMs;
+    return this.#clock.monotonicMs() - Math.max(readMs, confirmedMs);
   }
 
   #maxAgeMs({ maxAgeMs }: CachePolicy): number {

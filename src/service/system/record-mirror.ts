@@ -1,3 +1,4 @@
+import { StoreError } from '../../errors.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { FailureLog } from '../../runtime/failure-log.ts';
 import type { Log } from '../../runtime/log.ts';
@@ -44,7 +45,7 @@ const relistMs = 60_000;
 /**
  * Keeps all records of one kind in a cache, so that no request waits for another region.
  *
- * Each poll fetches one digest per replica. If none has changed, every cached record counts as read at that time;
+ * Each poll fetches one digest per replica. If none has changed, every listed record counts as read at that time;
  * otherwise the records are listed again. While polls fail, the cache serves what it has without waiting.
  */
 export class RecordMirror<R extends object> {
@@ -84,7 +85,7 @@ export class RecordMirror<R extends object> {
     return this.#hasFailed || this.#deps.clock.monotonicMs() - this.#waitingSinceMs >= overdueMs;
   }
 
-  /** The time as of which every cached record is current. */
+  /** The time as of which every listed record is current. */
   get confirmedMs(): number {
     return this.#listing?.isComplete ? this.#listing.readMs : -Infinity;
   }
@@ -145,5 +146,23 @@ export class RecordMirror<R extends object> {
     this.#keys = new Set(listing.rows.map(([key]) => key));
     this.#deps.cache.fill(listing, (key) => this.#keys.has(key));
     this.#listing = listing;
+  }
+}
+
+/**
+ * Reads from the replicas, unless the gateway is cut off and has a complete mirror. It also uses the mirror if the cut
+ * starts during the read.
+ */
+export async function readOrUseMirror<T>(
+  mirror: Pick<RecordMirror<object>, 'isCutOff' | 'listing'> | undefined,
+  { read, useMirror }: { read: () => Promise<T>; useMirror: () => T | Promise<T> },
+): Promise<T> {
+  const canUseMirror = (): boolean => mirror?.listing?.isComplete === true && mirror.isCutOff;
+  if (canUseMirror()) return useMirror();
+  try {
+    return await read();
+  } catch (error) {
+    if (error instanceof StoreError && canUseMirror()) return useMirror();
+    throw error;
   }
 }

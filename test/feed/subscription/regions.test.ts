@@ -21,16 +21,18 @@ function inTwoRegions(body) {
     for (const { store } of [eu, us]) await store.keyspace(caller, keyspace);
     const put = ({ store }, key, at = level) =>
       store.put(caller, { keyspace, key, value: cart }, { level: at });
-    await body({ eu, us, sleep, put, cut: () => world.network.cutRegion('eu', 'both') });
+    await body({ world, eu, us, sleep, put, cut: () => world.network.cutRegion('eu', 'both') });
   }, options);
 }
 
 const keysOf = ({ lines }) => lines.map((line) => line.split('=')[0]);
 
 test.each([
-  ['a subscription', args],
-  ['a live query', query],
-])('%s at LOCAL_QUORUM works while its region is cut off, and catches up', (_, selected) =>
+  ['a subscription at LOCAL_QUORUM', args],
+  ['a live query at LOCAL_QUORUM', query],
+  ['a subscription at ONE', { ...args, consistency: 'ONE' }],
+  ['a live query without a level', { ...query, consistency: undefined }],
+])('%s works while its region is cut off, and catches up', (_, selected) =>
   inTwoRegions(async ({ eu, us, sleep, put, cut }) => {
     await put(eu, 'before');
     const global = await follow(eu, { ...args, consistency: 'QUORUM' });
@@ -55,6 +57,27 @@ test.each([
     expect(keysOf(resumed)).toEqual(['missed', 'remote']);
   }),
 );
+
+test('ONE follows all regions once its own has lost its majority, and then stays there', () =>
+  inTwoRegions(async ({ world, eu, us, sleep, put }) => {
+    const one = { ...args, consistency: 'ONE' };
+    const raised = await follow(eu, one);
+    const links = world.servers.slice(0, 2).map(({ id }) => [eu.process.name, id]);
+    for (const link of links) world.network.cut(...link);
+    await sleep(15_000);
+    expect(raised.lines).toEqual(['QUORUM_UNAVAILABLE']);
+    await put(us, 'missed');
+    const resumed = await follow(eu, { ...one, after: raised.cursor });
+    await sleep(5_000);
+    expect(keysOf(resumed)).toContain('missed');
+    await resumed.events.return();
+    world.network.heal();
+    await sleep(15_000);
+    const again = await follow(eu, { ...one, after: resumed.cursor });
+    for (const link of links) world.network.cut(...link);
+    await sleep(15_000);
+    expect(again.error).toBeUndefined();
+  }));
 
 test('EACH_QUORUM waits for a majority in each region', () =>
   inTwoRegions(async ({ eu, sleep, put, cut }) => {

@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { Mirrors } from '../../../src/assembly/mirrors.ts';
 import { readinessDetails, whyNotReady } from '../../../src/assembly/readiness.ts';
+import { assembleSchemas, openSchemas } from '../../../src/assembly/schemas.ts';
+import { RecordCache } from '../../../src/service/system/record-cache.ts';
 import { SystemRecords } from '../../../src/service/system/system-records.ts';
 import { apiKeyRecords, issuerRecords } from '../../../src/tenancy/tenant-record.ts';
 import { me } from '../../support/bench.ts';
@@ -94,6 +96,44 @@ describe('a gateway with a region', () => {
     bench.isolated.add('eu');
     const { readiness } = await restart();
     expect(whyNotReady(readiness)).toMatch(/no snapshot/);
+  });
+
+  test('lists keyspaces and reloads schemas from its mirror, but only where asked to', async () => {
+    const { bench, eu } = await open();
+    const list = () => eu.store.keyspaces(me, { mayBeStale: true });
+    bench.isolated.add('eu');
+    expect(await bench.run(list())).toMatchObject([{ name: 'notes' }]);
+    const schemas = assembleSchemas(eu);
+    const others = () =>
+      eu.store.keyspaces({ tenant: me.tenant.slice(0, -1) }, { mayBeStale: true });
+    expect(
+      await bench.timed(() => Promise.all([list(), others(), schemas.reload('shop')])),
+    ).toMatchObject({
+      result: [[{ name: 'notes' }], [], null],
+      crossings: 0,
+    });
+    await expect(bench.run(eu.store.keyspaces(me))).rejects.toMatchObject({ name: 'StoreError' });
+  });
+
+  test('saves a revocation although a schema cannot be read', async () => {
+    const { bench, eu, us, restart } = await open();
+    openSchemas(eu).preloaded.update = () => Promise.reject(new Error('unreadable'));
+    await bench.run(us.keys.change('k', () => ({ ...key, revokedAtMs: 1 })));
+    await bench.clock.advance(10_000);
+    bench.isolated.add('eu');
+    const restarted = await restart();
+    await bench.clock.advance(8_000);
+    expect(restarted.keys.peek('k')).toMatchObject({ revokedAtMs: 1 });
+  });
+
+  test('does not keep a record fresh that its mirror has not listed', async () => {
+    const { bench, eu } = await open();
+    const cache = new RecordCache(bench.clock, apiKeyRecords.cache);
+    cache.follow(eu.keys.mirror!);
+    for (const name of ['k', 'removed']) await cache.find(name, async () => key);
+    await bench.clock.advance(5_000);
+    await bench.run(eu.keys.mirror!.poll());
+    expect([cache.getFresh('k'), cache.getFresh('removed')]).toEqual([key, undefined]);
   });
 
   test('does not report distant replicas as slow', async () => {

@@ -145,6 +145,7 @@ export class Gateway {
         cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
       regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
       isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
+      localOutages: () => cluster.localOutages,
       sessionAfter: () => '',
       settings: {
         ...{ pollMs: 120, readyMs: 600, lingerMs: 300, bookmarkMs: 400, skewMs: 500 },
