@@ -2,6 +2,7 @@ import { emptyCell } from '../causality/cell.ts';
 import { StoreError, withoutStack } from '../errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { ClientReceipt, Entry } from '../service/store.ts';
+import { cutOffAdvice } from '../service/write/cut-off-advice.ts';
 
 /** Returns the entry of a key that was never written. A user sees this for every key that a rule on values hides. */
 export function absentEntry({ keyspace, key }: Pick<Entry, 'keyspace' | 'key'>): Entry {
@@ -78,5 +79,8 @@ const publicMessages: Readonly<Record<string, string>> = {
 };
 
 export function redactMessage({ code, message }: { code: string; message: string }): string {
-  return publicMessages[code] ?? message;
+  const replacement = publicMessages[code];
+  if (replacement === undefined) return message;
+  const advice = Object.values(cutOffAdvice).find((text) => message.endsWith(text));
+  return advice === undefined ? replacement : `${replacement} ${advice}`;
 }

@@ -11,6 +11,7 @@ import { writeLww } from '../../coordinator/write/write-lww.ts';
 import { StoreError } from '../../errors.ts';
 import { majority } from '../../placement/quorum.ts';
 import { writeByConsensus, type WriteDeps } from './consensus-write.ts';
+import { withCutOffAdvice } from './cut-off-advice.ts';
 import { writeDocument } from './documents.ts';
 import { checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import { agreeForIndexes } from './index-agreement.ts';
@@ -41,7 +42,9 @@ export function writeVersion(deps: WriterDeps, prepared: PreparedWrite): Promise
   const completing = policies[prepared.keyspace.conflicts].merges
     ? writing.then((written) => agreeForIndexes(deps, prepared, written))
     : writing;
-  return completing.catch((error: unknown) => throwWithWriteId(prepared, error));
+  return completing.catch((error: unknown) =>
+    throwWithWriteId(prepared, withCutOffAdvice(prepared, error)),
+  );
 }
 
 function ordinaryRoute({ key, plan }: PreparedWrite): typeof writeOrdinary {
