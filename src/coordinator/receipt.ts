@@ -40,8 +40,8 @@ export interface Receipt {
   readonly leader?: string | undefined;
   readonly term?: number | undefined;
   /**
-   * For a read with a bound or a leader: the result includes every write acknowledged at least this long before the read started.
-   * Absent if unknown.
+   * For a read with a bound or a leader: the result includes everything that its quorum held this long before the read
+   * started. Absent if unknown.
    */
   readonly stalenessMs?: number | undefined;
   readonly elapsedMs: number;
@@ -80,8 +80,8 @@ function maxHolders(receipts: readonly Receipt[]): Pick<Receipt, 'holders'> {
 }
 
 /**
- * Combines the receipts of several keys conservatively. `answered` is the minimum, each replica gets its worst status,
- * and `stale`, `repaired` and `hinted` are summed.
+ * Combines the receipts of several keys conservatively. `required` and `answered` are the minimum, each replica gets its
+ * worst status, and `stale`, `repaired` and `hinted` are summed.
  */
 export function combineReceipts(receipts: readonly Receipt[]): Receipt {
   const [first, ...rest] = receipts;
@@ -102,8 +102,7 @@ export function combineReceipts(receipts: readonly Receipt[]): Receipt {
     isLocal: receipts.find(({ isLocal }) => isLocal)?.isLocal,
     leader: rest.every(({ leader }) => leader === first.leader) ? first.leader : undefined,
     stalenessMs: maxStalenessMs === Infinity ? undefined : maxStalenessMs,
-    // A key that came from the cache required no replica.
-    required: receipts.some(({ required }) => required === 0) ? 0 : first.required,
+    required: Math.min(...receipts.map(({ required }) => required)),
     answered: Math.min(...receipts.map(({ answered }) => answered)),
     stale: sum(({ stale }) => stale),
     repaired: sum(({ repaired }) => repaired),

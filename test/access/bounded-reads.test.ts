@@ -30,3 +30,16 @@ test("a user's own range stays in memory when a hidden key is written", () =>
     const page = await here.range(ada, { prefix: 'users/ada/' }, bounded);
     expect([keysOf(page), page.receipt.answered]).toEqual([['users/ada/note'], 0]);
   }));
+
+test('a range that comes partly from memory does not claim to overlap with writes', () => {
+  const rules = ['a', 'b'].map((name) => ({ keys: `${name}/**`, allow: ['READ'] }));
+  return withAccess(
+    async ({ here }) => {
+      const read = async () => (await here.range(ada, {}, { ...bounded, level: 'QUORUM' })).receipt;
+      expect(await read()).toMatchObject({ required: 2, overlapping: true });
+      await here.put(admin, 'a/note', 1);
+      expect(await read()).toMatchObject({ answered: 0, overlapping: false });
+    },
+    { rules },
+  );
+});

@@ -188,3 +188,21 @@ test('a replica count meets a minimum of EACH_QUORUM only if it includes each ma
   expect((await rejectionOf(bench.run(reads.get({ replicas: 4 })))).code).toBe('LEVEL_NOT_ALLOWED');
   expect((await bench.run(reads.get({ replicas: 5 }))).receipt.required).toBe(5);
 });
+
+test('a document that matches only with the writes of two regions is found once they have met', async () => {
+  const { bench, store, put } = await setUp({ eu: 3, us: 3 }, { conflicts: 'MERGE' });
+  await put('a', 'ALL', '{"owner":0,"status":0}');
+  bench.isolated.add('eu');
+  for (const [region, path] of Object.entries({ eu: '/owner', us: '/status' })) {
+    const changes = [{ kind: 'increment', path, value: '1' }];
+    await bench.run(bench.store(region).update(me, { ...ref, changes }, local));
+  }
+  await bench.clock.advance(100);
+  bench.isolated.clear();
+  const each = { level: 'EACH_QUORUM' };
+  const find = async (equal) => keysOf(await bench.run(store.find(me, { ...query, equal }, each)));
+  expect(await find(['1', '1'])).toEqual([]);
+  // One region lists the key under its owner, so this query reads and repairs it.
+  expect(await find(['1'])).toEqual(['a']);
+  expect(await find(['1', '1'])).toEqual(['a']);
+});

@@ -37,8 +37,8 @@ export class UnfilteredReads {
   }
 
   get receipt(): ClientReceipt {
-    const [first] = this.#receipts;
-    const { level, overlapping = false } = first ?? {};
+    const level = this.#receipts[0]?.level;
+    const overlapping = this.#receipts.every((receipt) => receipt.overlapping);
     return withoutRepairCounts({ ...combineReceipts(this.#receipts), level, overlapping });
   }
 

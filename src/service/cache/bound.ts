@@ -62,6 +62,8 @@ function defaultBound(
 /** A bound without a level counts as ONE, unless that would drop a promise or undo more than the default bound. */
 function impliedLevel(keyspace: Keyspace, ms: number): LevelName {
   const { defaultReadLevel, minimumReadLevel, replication } = keyspace;
+  // A result that may be stale is never linearizable.
+  if (ms > 0 && levels[defaultReadLevel].route === 'consensus') return minimumReadLevel;
   const keepsDefault =
     minimumReadLevel !== 'ONE' ||
     levels[defaultReadLevel].floor !== 'none' ||
@@ -69,9 +71,12 @@ function impliedLevel(keyspace: Keyspace, ms: number): LevelName {
   return keepsDefault ? defaultReadLevel : 'ONE';
 }
 
-function fillLevelOf({ defaultReadLevel }: Keyspace, level: LevelName): LevelName {
+/** A level without a quorum of its own uses the one that the keyspace relies on to see its writes. */
+function fillLevelOf({ defaultReadLevel, replication }: Keyspace, level: LevelName): LevelName {
   if (levels[level].strength >= levels.LOCAL_QUORUM.strength) return level;
-  if (defaultReadLevel === 'EACH_QUORUM') return defaultReadLevel;
+  // A leader commits every write to a majority of all replicas, which a local quorum can miss.
+  if (replication === 'LEADER') return 'QUORUM';
+  if (defaultReadLevel === 'EACH_QUORUM' || defaultReadLevel === 'ALL') return defaultReadLevel;
   return defaultReadLevel === 'LOCAL_QUORUM' && level !== 'CAUSAL' ? defaultReadLevel : 'QUORUM';
 }
 

@@ -7,9 +7,9 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels } from '../levels.ts';
 import { policies } from '../policies.ts';
 import { batchSizeOf } from '../read/batch-size.ts';
-import type { EntryRead, Reader, ReadOptions } from '../read/reader.ts';
+import type { EntryRead, KeyInKeyspace } from '../read/entry-read.ts';
+import type { Reader, ReadManyOptions, ReadOptions } from '../read/reader.ts';
 import { emptySession } from '../sessions/session.ts';
-import type { ConsistencyOptions } from '../store.ts';
 import { freshPlan, quorumName, type Bound } from './bound.ts';
 import { asFresh, type Lookup, type ReadCache } from './read-cache.ts';
 import { cellBytes, nextExpiryMs } from './sizes.ts';
@@ -21,8 +21,7 @@ interface CachedReaderDeps {
   readonly cache: ReadCache;
 }
 
-type ReadManyOptions = Pick<ConsistencyOptions, 'responseSize' | 'omitValues'> & {
-  readonly readOptions: ReadOptions;
+type CachedReadManyOptions = ReadManyOptions & {
   /** If true, the keys that are found in the cache share the receipt of the oldest one. */
   readonly sharesReceipt?: boolean;
 };
@@ -45,7 +44,7 @@ export class CachedReader {
     this.#deps = deps;
   }
 
-  read(target: { keyspace: Keyspace; key: string }, readOptions: ReadOptions): Promise<EntryRead> {
+  read(target: KeyInKeyspace, readOptions: ReadOptions): Promise<EntryRead> {
     const { bound } = readOptions;
     if (!bound) return this.#deps.reader.read(target, readOptions);
     const { keyspace, key } = target;
@@ -55,7 +54,7 @@ export class CachedReader {
 
   readMany(
     target: { keyspace: Keyspace; keys: readonly string[] },
-    options: ReadManyOptions,
+    options: CachedReadManyOptions,
   ): Promise<ReadonlyMap<string, EntryRead>> {
     const { bound } = options.readOptions;
     if (!bound) return this.#deps.reader.readMany(target, options);

@@ -1,13 +1,7 @@
 import { emptyCell, intentOf, type Cell, type UnlistedQuorum } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
-import {
-  reachesMajority,
-  writeBackPlan,
-  type PlacedKey,
-  type Plan,
-} from '../../coordinator/plan.ts';
-import { readCovering } from '../../coordinator/read/read-covering.ts';
+import { writeBackPlan, type Plan } from '../../coordinator/plan.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
 import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
@@ -22,26 +16,15 @@ import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
 import { batchSizeOf } from './batch-size.ts';
 import { readCommittedState, type IntentOptions } from './committed-state.ts';
+import type { EntryRead, KeyInKeyspace, LocatedKey } from './entry-read.ts';
+import { SessionCoverage } from './session-coverage.ts';
 import { withSessionErrors } from './session-errors.ts';
 import { recordComparison } from './stale-reads.ts';
 import { StalenessTracker } from './staleness.ts';
 import type { ConsistencyOptions, Entry } from '../store.ts';
 import type { Intents } from '../transactions/intents.ts';
 import { needsResolving } from '../transactions/resolve-intent.ts';
-
-export interface EntryRead {
-  readonly entry: Entry;
-  readonly receipt: Receipt;
-}
-
-interface KeyInKeyspace {
-  readonly keyspace: Keyspace;
-  readonly key: string;
-}
-
-interface LocatedKey extends KeyInKeyspace {
-  readonly placed: PlacedKey;
-}
+import { isGlobal } from '../write/write-quorums.ts';
 
 export interface ReadOptions {
   readonly level: Level;
@@ -62,7 +45,7 @@ interface InitialRead {
   readonly result: ReadResult | undefined;
 }
 
-type ReadManyOptions = Pick<ConsistencyOptions, 'responseSize' | 'omitValues'> & {
+export type ReadManyOptions = Pick<ConsistencyOptions, 'responseSize' | 'omitValues'> & {
   readonly readOptions: ReadOptions;
 };
 
@@ -79,10 +62,12 @@ interface ReaderDeps {
  */
 export class Reader {
   readonly #deps: ReaderDeps;
+  readonly #coverage: SessionCoverage;
   readonly #staleness = new StalenessTracker();
 
   constructor(deps: ReaderDeps) {
     this.#deps = deps;
+    this.#coverage = new SessionCoverage(deps);
   }
 
   async read({ keyspace, key }: KeyInKeyspace, readOptions: ReadOptions): Promise<EntryRead> {
@@ -102,8 +87,8 @@ export class Reader {
   }
 
   /**
-   * Reads each distinct key once, in batches of `batchSizeOf` keys. Each batch
-   * takes one statement per replica, and counts toward the response size before the next one starts.
+   * Reads each distinct key once, in batches of `batchSizeOf` keys. Each batch takes one statement per replica, and
+   * counts toward the response size before the next one starts.
    */
   async readMany(
     { keyspace, keys }: { keyspace: Keyspace; keys: readonly string[] },
@@ -135,10 +120,11 @@ export class Reader {
   ): Promise<Entry | undefined> {
     const found = { entry: this.entry(target, cell ?? emptyCell), receipt };
     const { plan } = readOptions;
-    const isCovered = cell !== undefined && this.#coversSession(target, readOptions, found, plan);
+    const isCovered =
+      cell !== undefined && this.#coverage.isCovered(target, { readOptions, plan, found });
     if (isCovered) return undefined;
     const located = this.#locate(target.keyspace, target.key);
-    const covered = await this.#readUntilCovered(located, { readOptions, plan, found });
+    const covered = await this.#coverage.readUntilCovered(located, { readOptions, plan, found });
     return (await this.#withCommitted(target, readOptions, covered)).entry;
   }
 
@@ -171,7 +157,7 @@ export class Reader {
     return { keyspace, key, placed: this.#deps.cluster.placeClientKey(keyspace, key) };
   }
 
-  entry({ keyspace, key }: { keyspace: Keyspace; key: string }, cell: Cell): Entry {
+  entry({ keyspace, key }: KeyInKeyspace, cell: Cell): Entry {
     return toEntry(keyspace, key, { cell, nowMs: this.#deps.coordinator.clock.nowMs() });
   }
 
@@ -232,7 +218,7 @@ export class Reader {
     const { ref, lead } = target.placed;
     const { entry, receipt } = await this.#enforceLevel(target, attempt);
     const quorum = majority(target.keyspace.replicationFactor);
-    const isCurrent = reachesMajority(plan, target.keyspace.replicationFactor);
+    const isCurrent = isGlobal(target.placed, plan);
     if (isCurrent) this.#staleness.confirm(ref, entry.cell, plan.startMs);
     // An intent may have committed at any time since it was prepared.
     const boundMs = (): number =>
@@ -268,9 +254,9 @@ export class Reader {
     if (!result) return this.#readByConsensus(target, plan);
     const found = this.#entryRead(target, result);
     if (readOptions.level.route === 'consensus') return found;
-    return this.#coversSession(target, readOptions, found, plan)
+    return this.#coverage.isCovered(target, { readOptions, plan, found })
       ? found
-      : this.#readUntilCovered(target, { readOptions, plan, found });
+      : this.#coverage.readUntilCovered(target, { readOptions, plan, found });
   }
 
   #entryRead(target: KeyInKeyspace, { cell, receipt }: ReadResult): EntryRead {
@@ -282,69 +268,6 @@ export class Reader {
     const { coordinator } = this.#deps;
     const result = await coordinator.consensus.run(target.placed, { plan, operation: noOperation });
     return this.#entryRead(target, result);
-  }
-
-  /** Returns whether the result reflects the session's floor and its own versions' dependencies. */
-  #coversSession(
-    target: KeyInKeyspace,
-    readOptions: ReadOptions,
-    found: EntryRead,
-    plan: Plan,
-  ): boolean {
-    const { sessions } = this.#deps;
-    const { level, session } = readOptions;
-    if (level.floor === 'none') return true;
-    const floor = sessions.floor(session, level, target);
-    return (
-      sessions.isCovered(found.entry, floor, level) &&
-      !this.#hasUnlistedDependencies(readOptions, found, plan)
-    );
-  }
-
-  /**
-   * Returns whether a version's writer had seen more than the version lists, which the minting replica may lack. A
-   * quorum that holds the version also holds everything its writer had seen.
-   */
-  #hasUnlistedDependencies(
-    { level, session }: ReadOptions,
-    { entry, receipt }: EntryRead,
-    plan: Plan,
-  ): boolean {
-    const { sessions } = this.#deps;
-    return (
-      sessions.hasUnlistedDependencies(entry, level, session) &&
-      !sessions.wasReadWithDependencies(entry, plan, receipt)
-    );
-  }
-
-  async #readUntilCovered(
-    target: LocatedKey,
-    state: { readOptions: ReadOptions; plan: Plan; found: EntryRead },
-  ): Promise<EntryRead> {
-    const { coordinator, sessions } = this.#deps;
-    const { readOptions, plan, found } = state;
-    const { level, session } = readOptions;
-    const { placed: key } = target;
-    const floor = sessions.floor(session, level, target);
-    const covers = (cell: Cell): boolean =>
-      sessions.isCovered(this.entry(target, cell), floor, level);
-    const { cell } = found.entry;
-    const seen = covers(cell)
-      ? found
-      : this.#entryRead(
-          target,
-          await withSessionErrors(readCovering(coordinator, key, { plan, covers, found: cell })),
-        );
-    if (!sessions.hasUnlistedDependencies(seen.entry, level, session)) return seen;
-    // The writer's unlisted dependencies were on a quorum, so any later read of that quorum includes them.
-    const quorumPlan = sessions.planForDependencies(seen.entry, plan);
-    const quorumRead = await withSessionErrors(read(coordinator, key, quorumPlan));
-    const joined = key.convergence.join(seen.entry.cell, quorumRead.cell);
-    const result = this.#entryRead(target, { ...quorumRead, cell: joined });
-    const next = { ...readOptions, session: sessions.withEntryRead(session, seen.entry) };
-    return this.#coversSession(target, next, result, quorumPlan)
-      ? result
-      : this.#readUntilCovered(target, { readOptions: next, plan: quorumPlan, found: result });
   }
 }
 

@@ -43,7 +43,10 @@ function countedHints({ regions = [] }: Keyspace, plan: Plan, receipt: Receipt):
 }
 
 /** Returns undefined if the keyspace has no copies in the region. */
-export function localMajority({ regions }: Keyspace, home: string | undefined): number | undefined {
+export function localQuorumSize(
+  { regions }: Keyspace,
+  home: string | undefined,
+): number | undefined {
   const copies = regions?.find(({ region }) => region === home);
   return copies && majorityIn(copies);
 }

@@ -7,7 +7,7 @@ import { checkInteger } from './validation.ts';
 import { requestedBound, type Bound } from '../cache/bound.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type Level, type LevelName, type RequestPath } from '../levels.ts';
-import { copiesForEachRegion, isOverlapping, localMajority } from './overlap.ts';
+import { copiesForEachRegion, isOverlapping, localQuorumSize } from './overlap.ts';
 import { policies } from '../policies.ts';
 import type { ConsistencyOptions, ClientReceipt } from '../store.ts';
 
@@ -116,7 +116,7 @@ function resolvePlan(
   const minimum = minimumOf(keyspace, side);
   if (level.strength < levels[minimum].strength)
     throw levelTooWeakError(keyspace, side, { requested: name, minimum });
-  const localNeed = level.scope === 'local' ? localMajority(keyspace, region) : undefined;
+  const localNeed = level.scope === 'local' ? localQuorumSize(keyspace, region) : undefined;
   const need = localNeed ?? needOf(level, side, keyspace.replicationFactor);
   const { startMs, deadlineMs } = times;
   const plan = withScope({ startMs, deadlineMs, need, writeBack: level.writeBack }, level);

@@ -3,7 +3,7 @@ import { reachesMajority, writeBackPlan, type Plan } from '../../coordinator/pla
 import { majority } from '../../placement/quorum.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { localMajority } from '../request/overlap.ts';
+import { localQuorumSize } from '../request/overlap.ts';
 import { quorumOf, severalRegions, type Session } from './session.ts';
 
 /**
@@ -46,7 +46,7 @@ export class SessionQuorums {
     if (plan.scope === 'each' || quorum !== this.nearest(keyspace))
       return { ...raised, scope: 'each' };
     if (!waitsLocally(plan)) return { ...raised, scope: 'local' };
-    const need = localMajority(keyspace, quorum) ?? raised.need;
+    const need = localQuorumSize(keyspace, quorum) ?? raised.need;
     return { ...raised, need, scope: 'local', staysLocal: true };
   }
 

@@ -25,7 +25,8 @@ export function needsResolving(
 ): boolean {
   if (!intentOf(cell)?.write) return false;
   if (level.floor !== 'none') return true;
-  if (plan.staysLocal && regions) return false;
+  // A single copy is every quorum at once, so the plan of a QUORUM range stays local too.
+  if (plan.staysLocal && regions && replicationFactor > 1) return false;
   return plan.need + majority(replicationFactor) > replicationFactor;
 }
 

@@ -3,6 +3,7 @@ import { intentOf, visibleVersions } from '../../../src/causality/cell.ts';
 import { indexedKeyspace, keysOf } from '../../coordinator/find-world.ts';
 import { Bench, me } from '../../support/bench.ts';
 import { checked, deleted, hold } from '../../support/intents.ts';
+import { RegionBench } from '../../support/region-bench.ts';
 
 const consensusOnly = { minimumWriteLevel: 'LINEARIZABLE' };
 const [ada, bob] = [{ owner: 'ada' }, { owner: 'bob' }];
@@ -207,3 +208,15 @@ test('copies lists neither a prepared value nor a placeholder', async () => {
   await world.bench.run(transaction.finish());
   expect(await valuesOf('created')).toEqual([[ada], [ada], [ada]]);
 });
+
+test.each(['ONE', 'QUORUM', 'ALL'])(
+  'a range at %s shows a committed transaction in a regional keyspace with one copy',
+  async (level) => {
+    const bench = new RegionBench({ eu: 3 });
+    const regions = [{ region: 'eu', copies: 1 }];
+    const keyspace = await bench.keyspace('tasks', { ...consensusOnly, regions });
+    await bench.run(hold(bench.gateways.get('eu'), keyspace, 'committed', { created: ada }));
+    const page = await bench.run(bench.store('eu').range(me, { keyspace: 'tasks' }, { level }));
+    expect(linesOf(page)).toEqual(['created=ada']);
+  },
+);
