@@ -29,6 +29,8 @@ test("a user's own range stays in memory when a hidden key is written", () =>
     await here.put(bob, 'users/bob/note', 1);
     const page = await here.range(ada, { prefix: 'users/ada/' }, bounded);
     expect([keysOf(page), page.receipt.answered]).toEqual([['users/ada/note'], 0]);
+    const uncached = { ...bounded, bypassesCache: true };
+    expect((await here.range(ada, { prefix: 'users/ada/' }, uncached)).receipt.answered).toBe(2);
   }));
 
 test('a range that comes partly from memory does not claim to overlap with writes', () => {

@@ -54,7 +54,8 @@ export async function readVisibleRange(
     firstBatchSize: Math.max(limit + 1, isDecided ? 0 : minFilteredBatchSize),
     async readPage(page) {
       const pageArgs = { ...page, keyspace: keyspace.name };
-      const pageOptions = { ...reads.options(), ...(!isDecided && { bypassesCache: true }) };
+      const bypassesCache = !isDecided || options.bypassesCache;
+      const pageOptions = { ...reads.options(), bypassesCache };
       return reads.record(await deps.store.range(caller, pageArgs, pageOptions));
     },
   });
