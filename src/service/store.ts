@@ -44,7 +44,7 @@ export interface ConsistencyOptions {
   readonly replicas?: number | undefined;
   readonly session?: string | undefined;
   readonly timeoutMs?: number | undefined;
-  /** For gets, ranges and `find`. The result includes every write acknowledged at least this long ago. */
+  /** For gets, ranges and `find`. The result includes everything that its quorum held this long ago. */
   readonly maxStalenessMs?: number | undefined;
   /** Set for a client's own read. The keyspace's default bound then applies, unless a level, count or bound is given. */
   readonly allowsDefaultBound?: boolean | undefined;
