@@ -9,7 +9,8 @@ export const sessionHeader = 'quorate-session';
 export const schemaVersionHeader = 'quorate-schema-version';
 
 /**
- * Parses `quorate-consistency` (`QUORUM`, or `read=ONE, write=ALL`), `quorate-session`, `Cache-Control` and the trace context.
+ * Parses `quorate-consistency` (`QUORUM`, or `read=ONE, write=ALL`), `quorate-session`, `Cache-Control` and the
+ * trace context.
  *
  * `extensions.session` overrides the session header, because a WebSocket sends headers only once and a token can exceed
  * a proxy's header limit. An empty string means that there is no session yet.

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { SignJWT } from 'jose';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { send, type Edge } from '../support/edge.ts';
 import { startRegionCluster, type RegionCluster } from '../support/region-cluster.ts';
@@ -10,6 +11,11 @@ const regions = ['eu', 'us'] as const;
 const policies = ['SIBLINGS', 'LAST_WRITE_WINS', 'MERGE'] as const;
 const levels = ['LOCAL_QUORUM', 'ONE', 'SESSION'] as const;
 const operatorKey = 'the-operator-key-of-the-partition-test';
+const provider = {
+  issuer: 'partition-test',
+  audience: 'shop',
+  secret: 'the-secret-of-the-identity-provider',
+};
 const local = 'defaultReadLevel: LOCAL_QUORUM, defaultWriteLevel: LOCAL_QUORUM';
 
 interface Write {
@@ -21,7 +27,7 @@ interface Write {
 
 let cluster: RegionCluster;
 const gateways: Record<string, Edge> = {};
-const credentials = { admin: '', writer: '', user: '' };
+const credentials = { admin: '', writer: '', user: '', jwt: '' };
 const acknowledged: Write[] = [];
 const latenciesMs: number[] = [];
 
@@ -44,7 +50,9 @@ async function createTenant(eu: Edge): Promise<void> {
   await ask(
     eu,
     operatorKey,
-    `mutation { createTenant(input: { name: "shop", quota: ${quota} }) { name } }`,
+    `mutation ($provider: IdentityProviderInput!) {
+      createTenant(input: { name: "shop", quota: ${quota}, identityProviders: [$provider] }) { name } }`,
+    { provider },
   );
   for (const role of ['admin', 'writer'] as const) {
     const query = `mutation { createApiKey(tenant: "shop", role: ${role.toUpperCase()}) { secret } }`;
@@ -55,6 +63,7 @@ async function createTenant(eu: Edge): Promise<void> {
   const inputs = [
     ...policies.map((policy) => `name: "${policy}", conflicts: ${policy}`),
     `name: "notes", rules: ${rules}`,
+    'name: "names", rules: [{ keys: "**", allow: [READ, CREATE] }]',
   ];
   await Promise.all(
     inputs.map((input) =>
@@ -66,6 +75,11 @@ async function createTenant(eu: Edge): Promise<void> {
   });
   const token = await admin('mutation { createUserToken(claims: { sub: "ada" }) { token } }');
   credentials.user = token['createUserToken'].token;
+  credentials.jwt = await new SignJWT({ iss: provider.issuer, aud: provider.audience, sub: 'ada' })
+    .setProtectedHeader({ alg: 'HS256' })
+    .setIssuedAt()
+    .setExpirationTime('1h')
+    .sign(Buffer.from(provider.secret));
 }
 
 beforeAll(async () => {
@@ -141,24 +155,47 @@ async function check(region: string): Promise<{ missing: string[]; state: object
   return { missing: missing.map(([name]) => name), state };
 }
 
-/** Uses a typed model, a user's token with access rules, and a subscription over a WebSocket. */
+/** Uses a typed model, both kinds of user token with access rules, a subscription, and the console's first queries. */
 async function useEveryEntrance(edge: Edge, id: string): Promise<void> {
   const create = `mutation { createTask(input: { title: "${id}" }, consistency: LOCAL_QUORUM) { task { title } } }`;
   expect(await ask(edge, credentials.writer, create)).toEqual({
     createTask: { task: { title: id } },
   });
-  const socket = await connectSocket(edge, bearer(credentials.user));
+  const socket = await connectSocket(edge, bearer(credentials.jwt));
   const put = (key: string) =>
     `mutation { put(keyspace: "notes", key: "${key}", value: 1) { writeId } }`;
   await ask(edge, credentials.user, put(`ada/${id}`));
-  const query = `subscription { changes(keyspace: "notes", key: "ada/${id}", snapshot: true, consistency: LOCAL_QUORUM) { __typename } }`;
+  const query = `subscription { changes(keyspace: "notes", key: "ada/${id}", snapshot: true) { __typename } }`;
   socket.send({ type: 'subscribe', id: '1', payload: { query } });
   let message = await socket.next();
   while (message.text.includes('FeedBookmark')) message = await socket.next();
   expect(message.text).toContain('EntryChanged');
   await socket.close();
-  const denied = await send(edge, put(`bob/${id}`), { headers: bearer(credentials.user) });
-  expect(denied.code).toBe('FORBIDDEN');
+  await ask(edge, credentials.jwt, put(`ada/${id}/jwt`));
+  for (const token of [credentials.user, credentials.jwt])
+    expect((await send(edge, put(`bob/${id}`), { headers: bearer(token) })).code).toBe('FORBIDDEN');
+  const listing = `{ keyspaces { name } tenant { usage { keyspaces } }
+    pushedSchema { version } __type(name: "Task") { name } }`;
+  expect(await ask(edge, credentials.admin, listing)).toMatchObject({
+    keyspaces: expect.arrayContaining([{ name: 'notes' }]),
+    tenant: { usage: { keyspaces: 6 } },
+    pushedSchema: { version: 1 },
+    __type: { name: 'Task' },
+  });
+}
+
+/** Call it once the other region counts as down. A write that waited for it would time out with an unknown outcome. */
+async function expectConsensusRefused(edge: Edge): Promise<void> {
+  for (const [secret, field, advice] of [
+    [credentials.writer, 'createTask(input: { id: "a", title: "a" }', /Omit the ID/],
+    [credentials.jwt, 'put(keyspace: "names", key: "a", value: 1', /access rules check/],
+  ] as const)
+    for (const level of levels) {
+      const query = `mutation { ${field}, consistency: ${level}) { __typename } }`;
+      const reply = await send(edge, query, { headers: bearer(secret) });
+      expect(reply.code).toBe('QUORUM_UNAVAILABLE');
+      expect(reply.text).toMatch(advice);
+    }
 }
 
 test(
@@ -187,6 +224,7 @@ test(
       expect((await send(edge, quorum, { headers: bearer(credentials.writer) })).code).toBe(
         'QUORUM_UNAVAILABLE',
       );
+      await expectConsensusRefused(edge);
       // Control: the checker finds that the other region's writes are missing.
       const { missing } = await check(region!);
       const expected = policies.map((keyspace) => `${keyspace}/${other}-0`);

@@ -20,8 +20,8 @@ const crossings = {
   // At EACH_QUORUM, these first read what the other region has written at LOCAL_QUORUM.
   'delete without a context': [0, 0, 0, 0, 1, 2],
   update: [0, 0, 0, 0, 1, 2],
-  // These are a read followed by a write.
-  deleteMany: [0, 0, 0, 0, 2, 2],
+  deleteMany: [0, 0, 0, 0, 1, 2],
+  // A range omits tombstones, so only a quorum shows that the keys it skips are deleted beyond this region.
   deleteRange: [0, 0, 0, 0, 2, 2],
 };
 
@@ -85,6 +85,42 @@ describe('round trips between regions', () => {
       for (const level of levels) measured[name].push(await count(name, level));
     }
     expect(measured).toEqual(expected);
+  });
+
+  test.each(levels.slice(0, 4))('large deletions at %s work during a cut', async (level) => {
+    const bench = new RegionBench();
+    await bench.keyspace(keyspace);
+    const store = bench.store('eu');
+    bench.isolated.add('eu');
+    const keys = Array.from({ length: 160 }, (_, index) => `k${index}`);
+    const items = keys.map((key) => ({ key, value }));
+    const { session } = await bench.run(store.putMany(me, { keyspace, items }, { level }));
+    const many = await bench.timed(() =>
+      store.deleteMany(me, { keyspace, keys: keys.slice(0, 40) }, { level, session }),
+    );
+    const rest = await bench.timed(() =>
+      store.deleteRange(me, { keyspace, prefix: 'k' }, { level, session: many.result.session }),
+    );
+    expect([many, rest]).toMatchObject([
+      { crossings: 0, result: { deleted: 40, failed: [] } },
+      { crossings: 0, result: { deleted: 120, failed: [] } },
+    ]);
+  });
+
+  test('deleteMany at QUORUM leaves no deletion in only one region', async () => {
+    const bench = new RegionBench();
+    await bench.keyspace(keyspace);
+    const [eu, us] = [bench.store('eu'), bench.store('us')];
+    const at = { keyspace, key: 'a' };
+    await bench.run(eu.put(me, { ...at, value }, { level: 'ALL' }));
+    bench.isolated.add('eu');
+    await bench.run(eu.delete(me, at, { level: 'LOCAL_QUORUM' }));
+    await bench.clock.advance(100);
+    bench.isolated.clear();
+    const liveInUs = async () => (await bench.run(us.get(me, at, { replicas: 3 }))).entry.live;
+    expect(await liveInUs()).toHaveLength(1);
+    await bench.run(eu.deleteMany(me, { keyspace, keys: ['a'] }, { level: 'QUORUM' }));
+    expect(await liveInUs()).toEqual([]);
   });
 
   test('control: a keyspace without regions crosses for every majority', async () => {

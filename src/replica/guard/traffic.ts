@@ -115,7 +115,7 @@ interface HasCallStats {
   statsFor(type: CallType): CallStats;
 }
 
-/** Updates each replica's `slow` and `far` flags by comparing it with the fastest of the others. `home` is the gateway's region. */
+/** Updates each replica's `slow` and `far` flags against the fastest of the others. `home` is the gateway's region. */
 export function evaluateLatencies(
   replicas: readonly HasCallStats[],
   atMs: number,

@@ -37,7 +37,7 @@ export class RecordSnapshots {
     this.#cluster = cluster;
   }
 
-  /** Saves the records if they have changed or a save is due. Unless a local majority has them, the next call retries. */
+  /** Saves the records if they have changed or a save is due. Without a local majority, the next call retries. */
   async save({ name, listing }: Saveable): Promise<void> {
     if (!listing) return;
     const { clock, gatewayId } = this.#deps;

@@ -1,5 +1,6 @@
 import { StoreError } from '../../errors.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { checkCount, checkPage, maxBatchSize } from '../request/validation.ts';
 import { keyspaceNotFound } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -16,12 +17,15 @@ import type {
   Store,
 } from '../store.ts';
 import type { DeleteManyArguments, DeleteRangeArguments } from '../bulk-arguments.ts';
+import { isDecidedByOverlap, localOverlap } from './local-overlap.ts';
 
 export type DeletionStore = Pick<Store, 'keyspace' | 'getMany' | 'range' | 'putMany' | 'contextOf'>;
 
 interface TimingDeps {
   readonly coordinator: { readonly clock: Clock };
   readonly timeouts: TimeoutRules;
+  /** Lets `deleteMany` at QUORUM read within the gateway's region. */
+  readonly cluster?: Cluster;
 }
 
 const initialBatchSize = 100;
@@ -46,11 +50,17 @@ export async function deleteMany(
     consistency,
   });
   const keys = [...new Set(args.keys)];
-  const found = await store.getMany(
-    caller,
-    { keyspace: args.keyspace, keys },
-    { ...options(), ...readLevelFor(keyspace, consistency) },
-  );
+  const level = readLevelFor(keyspace, consistency);
+  const read = (overrides?: ConsistencyOptions) =>
+    store.getMany(
+      caller,
+      { keyspace: args.keyspace, keys },
+      { ...options(), ...level, ...overrides },
+    );
+  const replicas =
+    level.level === 'QUORUM' && timing.cluster ? localOverlap(keyspace, timing.cluster) : undefined;
+  const nearby = replicas === undefined ? undefined : await read({ level: undefined, replicas });
+  const found = nearby?.entries.every(isDecidedByOverlap) ? nearby : await read();
   return deleteEntries(store, caller, {
     keyspace: args.keyspace,
     entries: found.entries.filter(({ live }) => live.length > 0),

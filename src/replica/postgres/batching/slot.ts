@@ -48,8 +48,8 @@ export function isRowLocked(
 export const idleTimeoutMs = 60_000;
 
 /**
- * Removes and returns idle connections, each of which costs the server a process and several megabytes. `kept` stay open,
- * so that the next call need not wait to connect.
+ * Removes and returns idle connections, each of which costs the server a process and several megabytes. `kept` stay
+ * open, so that the next call need not wait to connect.
  */
 export function takeIdleConnections(
   slots: readonly Slot[],
