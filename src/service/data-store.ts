@@ -269,8 +269,7 @@ export class DataStore implements Store {
     const { deadlineMs } = requestTimes({}, coordinator.clock, timeouts);
     return directory.find(caller.tenant, name, deadlineMs);
   }
-  keyspaces: Store['keyspaces'] = ({ tenant }, options) =>
-    listKeyspaces(this.#deps.directory, tenant, options);
+  keyspaces: Store['keyspaces'] = (...request) => listKeyspaces(this.#deps.directory, ...request);
   createKeyspace: Store['createKeyspace'] = ({ tenant }, name, settings) =>
     this.#deps.directory.create(tenant, name, settings);
   updateKeyspace: Store['updateKeyspace'] = ({ tenant }, name, changes) =>

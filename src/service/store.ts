@@ -362,10 +362,7 @@ export interface Store extends IndexAdministration, Transactions {
 
   keyspace(caller: Caller, name: string): Promise<Keyspace | undefined>;
   /** With `mayBeStale`, a region that is cut off returns the keyspaces that it last knew instead of failing. */
-  keyspaces(
-    caller: Caller,
-    options?: { readonly mayBeStale?: boolean },
-  ): Promise<readonly Keyspace[]>;
+  keyspaces(caller: Caller, options?: { mayBeStale?: boolean }): Promise<readonly Keyspace[]>;
   createKeyspace(
     caller: Caller,
     name: string,

@@ -22,7 +22,7 @@ export function mirroredKeyspaces(
 /** Lists a tenant's keyspaces at QUORUM. With `mayBeStale`, a region that is cut off uses its mirror. */
 export function listKeyspaces(
   directory: Pick<Directory, 'mirror' | 'list'>,
-  tenant: string,
+  { tenant }: { readonly tenant: string },
   { mayBeStale = false } = {},
 ): Promise<readonly Keyspace[]> {
   if (!mayBeStale || !directory.mirror) return directory.list(tenant);
