@@ -3,11 +3,10 @@ import { request } from '../api/client.ts';
 import type { Index } from '../api/models.ts';
 import { DropIndexDocument } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
-import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
-import { useKeyspaces } from '../keys/use-keyspaces.ts';
+import { KeyspacePage, UnknownKeyspace } from '../keys/keyspace-page.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { hasRole } from '../shell/roles.ts';
-import { linkTo, navigate } from '../shell/route.ts';
+import { linkTo } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { UserText } from '../ui/user-text.tsx';
 import { BuildFailure } from './build-failure.tsx';
@@ -19,36 +18,20 @@ import { useIndexes } from './use-indexes.ts';
 import { VerifyIndex } from './verify-index.tsx';
 
 export function IndexesPage({ caller, route }: PageProps) {
-  const { data, error, refetch } = useKeyspaces();
   const [selected, index] = route.path;
-  const keyspaces = data?.keyspaces ?? [];
-  // An unknown name must not open another keyspace's indexes.
-  const name = selected ?? keyspaces[0]?.name;
   const canManage = hasRole(caller, 'ADMIN');
-  if (canManage && name !== undefined && index !== undefined)
-    return <IndexDetails key={`${name}/${index}`} keyspace={name} name={index} />;
+  if (canManage && selected !== undefined && index !== undefined)
+    return <IndexDetails key={`${selected}/${index}`} keyspace={selected} name={index} />;
   return (
-    <div class="indexes" aria-busy={!data && !error}>
-      <div class="headline">
-        <h1>Indexes</h1>
-        <p class="muted">
-          An index finds keys by the fields of their values. Reads and writes continue while it is
-          built.
-        </p>
-      </div>
-      {error && <ErrorMessage error={error} onRetry={refetch} />}
-      {data && name === undefined && <p>This tenant has no keyspaces yet.</p>}
-      {data && name !== undefined && (
-        <>
-          <KeyspaceSelect
-            keyspaces={keyspaces}
-            name={name}
-            onChange={(next) => navigate(linkTo(['indexes', next]))}
-          />
-          <KeyspaceIndexes key={name} keyspace={name} canManage={canManage} />
-        </>
-      )}
-    </div>
+    <KeyspacePage
+      page="indexes"
+      class="indexes"
+      title="Indexes"
+      description="An index finds keys by the fields of their values. Reads and writes continue while it is built."
+      selected={selected}
+    >
+      {(name) => <KeyspaceIndexes key={name} keyspace={name} canManage={canManage} />}
+    </KeyspacePage>
   );
 }
 
@@ -78,8 +61,7 @@ function KeyspaceIndexes({ keyspace, canManage }: KeyspaceIndexesProps) {
     finish(dropIndex ? `Dropped index “${name}”.` : `Index “${name}” was already dropped.`);
   });
   const onDrop = canManage ? (name: string) => void drop.run(name) : undefined;
-  if (indexes === null)
-    return <p role="alert">This keyspace does not exist. Choose another one.</p>;
+  if (indexes === null) return <UnknownKeyspace />;
   return (
     <>
       {error && <ErrorMessage error={error} onRetry={refetch} />}

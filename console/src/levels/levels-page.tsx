@@ -1,9 +1,8 @@
 import { LevelStatisticsDocument, type LevelStatisticsQuery } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
-import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
-import { useKeyspaces } from '../keys/use-keyspaces.ts';
+import { KeyspacePage, UnknownKeyspace } from '../keys/keyspace-page.tsx';
 import type { PageProps } from '../shell/page-props.ts';
-import { linkTo, navigate } from '../shell/route.ts';
+import { linkTo } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { listFormat, plural } from '../ui/format.ts';
 import { LevelTable } from './level-table.tsx';
@@ -13,37 +12,23 @@ type Keyspace = NonNullable<LevelStatisticsQuery['keyspace']>;
 const pollIntervalMs = 2_000;
 
 export function LevelsPage({ route }: PageProps) {
-  const { data, error, refetch } = useKeyspaces();
-  const name = route.path[0] ?? data?.keyspaces[0]?.name;
   return (
-    <div class="levels" aria-busy={!data && !error}>
-      <div class="headline">
-        <h1>Levels</h1>
-        <p class="muted">
-          What each consistency level cost in the last five minutes, as measured by this gateway.
-        </p>
-      </div>
-      {error && <ErrorMessage error={error} onRetry={refetch} />}
-      {data && name === undefined && <p>This tenant has no keyspaces yet.</p>}
-      {data && name !== undefined && (
-        <>
-          <KeyspaceSelect
-            keyspaces={data.keyspaces}
-            name={name}
-            onChange={(next) => navigate(linkTo(['levels', next]))}
-          />
-          <KeyspaceLevels key={name} name={name} />
-        </>
-      )}
-    </div>
+    <KeyspacePage
+      page="levels"
+      class="levels"
+      title="Levels"
+      description="What each consistency level cost in the last five minutes, as measured by this gateway."
+      selected={route.path[0]}
+    >
+      {(name) => <KeyspaceLevels key={name} name={name} />}
+    </KeyspacePage>
   );
 }
 
 function KeyspaceLevels({ name }: { readonly name: string }) {
   const query = useQuery(LevelStatisticsDocument, { keyspace: name }, pollIntervalMs);
   const keyspace = query.data?.keyspace;
-  if (keyspace === null)
-    return <p role="alert">This keyspace does not exist. Choose another one.</p>;
+  if (keyspace === null) return <UnknownKeyspace />;
   return (
     <>
       {query.error && <ErrorMessage error={query.error} onRetry={query.refetch} />}
