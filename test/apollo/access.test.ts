@@ -53,7 +53,7 @@ function open(responses) {
         if (operationName === 'Feed') return void gateway.feeds.push(observer);
         gateway.sent.push(operationName);
         gateway.texts[operationName] = print(query);
-        const response = responses[operationName];
+        const response = responses[operationName] ?? untrusted;
         void Promise.resolve(typeof response === 'function' ? response(variables) : response).then(
           (result) => (observer.next(result), observer.complete()),
         );
@@ -116,7 +116,7 @@ describe('the zero revision', () => {
   });
 
   test.each([
-    ['a USER trusts it', 'e.data.mac', ['Get', 'Get', 'QuorateHidden'], false],
+    ['a USER trusts it', 'e.data.mac', ['Get', 'Get', 'QuorateReadLevel', 'QuorateHidden'], false],
     ['another role ignores it without a check', 'data.mac', ['Get', 'Get'], true],
   ])('with trusted documents, %s', async (_, session, expected, isKept) => {
     const read = (node) => withSession(payload('get', node), session);
@@ -141,6 +141,24 @@ describe('the zero revision', () => {
     await client.query({ query: get, fetchPolicy: 'network-only' });
     const guide = readFileSync(new URL('../../docs/guides/apollo.md', import.meta.url), 'utf8');
     expect(guide).toContain(`graphql\n${texts.QuorateHidden}\n`);
+  });
+
+  test.each([
+    ['follows a default of LOCAL_QUORUM', secondOpinion('USER', '1'), 'QuorateHiddenAt'],
+    ['falls back to QUORUM if that is refused', untrusted, 'QuorateHidden'],
+  ])('has a check that %s', async (_, QuorateHiddenAt, last) => {
+    const responses = {
+      Get: payload('get', entry('1', 'secret')),
+      QuorateReadLevel: { data: { keyspace: { defaultReadLevel: 'LOCAL_QUORUM' } } },
+      QuorateHidden: secondOpinion('USER', '1'),
+      QuorateHiddenAt,
+    };
+    const { sent } = open(responses);
+    await client.query({ query: get });
+    responses.Get = payload('get', entry(zero, null));
+    await client.query({ query: get, fetchPolicy: 'network-only' });
+    expect(sent.at(-1)).toBe(last);
+    expect(cached()).toContain('secret');
   });
 
   test('costs no request if nothing is cached', async () => {

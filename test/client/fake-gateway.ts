@@ -3,6 +3,7 @@ import { createEngine } from '../../src/graphql/engine.ts';
 import { rootSource } from '../../src/graphql/execution/json-source.ts';
 import { stringifyResult } from '../../src/graphql/execution/raw-json.ts';
 import { parseExact } from '../../src/graphql/extensions/store/json.ts';
+import { parsePreferences } from '../../src/graphql/preferences.ts';
 import { createRequestContext } from '../../src/graphql/request-context.ts';
 import { Admission } from '../../src/quotas/admission.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
@@ -59,11 +60,14 @@ export function createFakeGateway() {
   const log = [];
   const followers = new Set<() => void>();
 
-  async function execute(tenant, { query, variables = {} }, level?) {
+  async function execute(tenant, { query, variables = {}, extensions = {} }, level?) {
     const context = createRequestContext(services, {
       principal: { tenant, role: 'ADMIN' },
       transport: 'http',
-      preferences: typeof level === 'object' ? level : { read: level, write: level },
+      preferences: {
+        ...parsePreferences(() => undefined, { noCache: extensions.noCache }),
+        ...(typeof level === 'object' ? level : { read: level, write: level }),
+      },
       variablesSource: () => rootSource(JSON.stringify(variables)),
     });
     if (!documents.has(query))

@@ -124,6 +124,7 @@ test('a row stays out if the first reread is behind the feed', async () => {
   const stale = await finish(world.gateway.entry('ann', 'merge', 'a'));
   jest
     .spyOn(world.gateway, 'execute')
+    .mockResolvedValueOnce({ data: { keyspace: { defaultReadLevel: 'QUORUM' } } })
     .mockResolvedValueOnce({ data: { getMany: { entries: [stale] } } });
   await world.delete('merge', 'a');
   await pass(30_000);

@@ -21,6 +21,33 @@ const keysOf = ({ entries }) => entries.map(({ key }) => key);
 const shown = ({ now }) => [now.entry.value, now.range.entries.map(({ value }) => value)];
 const drop = () => world.run('ann', `mutation { dropKeyspace(name: "${ks}") }`);
 
+test.each([
+  ['a default bound', {}, ['new']],
+  ['their own bound', { maxStalenessMs: 60_000 }, ['old', 'new']],
+])('with %s, hooks end up current', async (_, options, expected) => {
+  const input = '{ defaultMaxStalenessMs: 60000 }';
+  await world.run('ann', `mutation { updateKeyspace(name: "${ks}", input: ${input}) { name } }`);
+  await world.put(ks, 'k', 'old');
+  const old = await finish(world.gateway.entry('ann', ks, 'k'));
+  await world.put(ks, 'k', 'new');
+  const { execute } = world.gateway;
+  world.gateway.execute = async (tenant, request) => {
+    const result = await execute(tenant, request);
+    if (request.extensions?.noCache) return result;
+    if (result.data.get) result.data.get.entry = old;
+    if (result.data.range) result.data.range.nodes = [old];
+    return result;
+  };
+  world.network.socketDelayMs = 500;
+  const page = await world.open(client, () => [useEntry(ks, 'k', options), useRange(ks, options)]);
+  await pass(5_000);
+  const values = page.seen.flatMap(([entry, range]) => [entry.value, range.entries[0]?.value]);
+  expect([...new Set(values.filter(Boolean))]).toEqual(expected);
+  expect(page.now.map(({ receipt }) => receipt !== undefined)).toEqual(
+    Array(2).fill('maxStalenessMs' in options),
+  );
+});
+
 test('changes between a slow first read and the start of the feed are shown', async () => {
   await world.put(ks, 'k', 'old');
   await world.put(ks, 'deleted', 'old');

@@ -1,8 +1,9 @@
 import type { ApolloClient } from '@apollo/client';
-import type { RangeEntry, Version } from './store/documents.ts';
+import type { RangeEntry, ReadReceipt, Version } from './store/documents.ts';
 import { findQuery } from './store/find-documents.ts';
 import { serializeFindArgs, type FindArgs, type FindOptions } from './store/find-options.ts';
 import { nextCursor, pageVariables } from './store/paging.ts';
+import { documentFor } from './store/receipt.ts';
 
 export interface FindPageOptions extends FindOptions {
   /**
@@ -18,6 +19,8 @@ export interface FindPage<Value> {
   readonly entries: readonly RangeEntry<Value>[];
   /** Continues the list. Undefined after the last page. */
   readonly cursor: string | undefined;
+  /** Present with `withReceipt` or `maxStalenessMs`. */
+  readonly receipt?: ReadReceipt;
 }
 
 /**
@@ -36,7 +39,7 @@ export async function find<Value = unknown>(
   let cursor = options.cursor ?? undefined;
   for (;;) {
     const { data } = await client.query({
-      query: findQuery,
+      query: documentFor(findQuery, args),
       variables: { ...args.selection, ...pageVariables(args, cursor), withIndexes: false },
       fetchPolicy: 'no-cache',
       errorPolicy: 'none',
@@ -50,7 +53,12 @@ export async function find<Value = unknown>(
       siblings: current.siblings as readonly Version<Value>[],
       inConflict: current.inConflict,
     }));
+    const receipt = args.withReceipt && data.find.receipt;
     if (entries.length > 0 || cursor === undefined)
-      return { entries: args.reverse ? entries.reverse() : entries, cursor };
+      return {
+        entries: args.reverse ? entries.reverse() : entries,
+        cursor,
+        ...(receipt && { receipt }),
+      };
   }
 }

@@ -1,5 +1,5 @@
 export type { DeniedWrite, OutboxState } from './outbox/outbox.ts';
-export type { EntryState, Level, RangeEntry, Version } from './store/documents.ts';
+export type { EntryState, Level, RangeEntry, ReadReceipt, Version } from './store/documents.ts';
 export { useCompareAndSet, type CompareAndSetEntry } from './react/use-compare-and-set.ts';
 export { useCounter, type Counter, type CounterOptions } from './react/use-counter.ts';
 export { useEntry, type LiveEntry } from './react/use-entry.ts';

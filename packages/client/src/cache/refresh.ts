@@ -28,6 +28,11 @@ export function refreshQueries(client: ApolloClient, { evicts }: { evicts: boole
   void runRounds(client, refresh);
 }
 
+/** Returns whether the client's queries are being refetched after a gap. */
+export function isRefreshing(client: ApolloClient): boolean {
+  return refreshes.has(client);
+}
+
 async function runRounds(client: ApolloClient, refresh: Refresh): Promise<void> {
   try {
     for (let round = 0; refresh.needsRound; round++) {

@@ -1,6 +1,6 @@
 import { ApolloLink } from '@apollo/client';
 import { isDenied, isIssuedToUser } from '../access.ts';
-import { refreshQueries } from '../cache/refresh.ts';
+import { isRefreshing, refreshQueries } from '../cache/refresh.ts';
 import { resetRevisions } from '../cache/type-policies.ts';
 import {
   isRestartable,
@@ -8,6 +8,7 @@ import {
   type SubscriptionContext,
 } from './custom-subscription.ts';
 import { getFeedDocument, readEvent, type FeedDocument } from './feed-document.ts';
+import { bypassGatewayCache } from './no-cache.ts';
 import { operationTypeOf, usesCache } from './operation.ts';
 import {
   cloneOperation,
@@ -71,6 +72,8 @@ type Result = ApolloLink.Result;
  */
 export function resumeLink(options: ResumeLinkOptions = {}): ApolloLink {
   return new ApolloLink((operation, forward) => {
+    // A result from before the gap would lack the changes that the feed skipped.
+    if (isRefreshing(operation.client)) bypassGatewayCache(operation);
     if (isRestartable(operation))
       return withReconnects(forward, () => restartingSubscription(operation, options));
     const { quorateModel } = operation.getContext() as SubscriptionContext;

@@ -1,12 +1,16 @@
 /** Sends the application's typed operations, and takes their responses into the user's data before Apollo sees them. */
 import { Observable, type ApolloLink, type ObservableQuery } from '@apollo/client';
 import { isDenial } from '../access.ts';
+import { inheritedLevel } from '../links/named-level.ts';
+import { bypassGatewayCache } from '../links/no-cache.ts';
 import { cloneOperation } from '../links/reconnect.ts';
+import type { Watch } from './cache/watches.ts';
 import type { ListState } from './data/list-state.ts';
 import { applyNextPage } from './data/pages.ts';
 import type { Response } from './data/response-reader.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
 import { deferred, isDocumentRefused } from './exchange.ts';
+import { markStaleLists } from './live/stale-reads.ts';
 import { listSpecOf, type ListSpec } from './schema/list-spec.ts';
 import type { AcceptOptions, UserModels } from './user-models.ts';
 
@@ -50,6 +54,8 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
   const sent = request
     ? Object.assign(cloneOperation(operation), { query: request.query })
     : operation;
+  const isFresh = request !== undefined && rereadsLiveList(before, operation);
+  if (isFresh) bypassGatewayCache(sent);
   const startedAt = before.data.tick();
   let version = 0;
   operation.setContext({ quorateOnSchemaVersion: (served: number) => (version = served) });
@@ -57,7 +63,9 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
     const response = result as Response;
     const models = call.models();
     const deliver = () =>
-      request && models === before ? takeIn(call, { request, response, startedAt }) : just(result);
+      request && models === before
+        ? takeIn(call, { request, response, startedAt, isFresh })
+        : just(result);
     const isRefused = request !== undefined && isDocumentRefused(response);
     const isQuery = (operation.operationType as string) === 'query';
     if (!mayRepeat || !(isQuery || isRefused)) {
@@ -73,23 +81,50 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
   });
 }
 
+/** Returns whether a query refetches or extends a live list, whose rows a stale page would hide or restore. */
+function rereadsLiveList({ catalog, data, demand }: UserModels, operation: Operation): boolean {
+  const { quorateExtends: query } = operation.getContext() as FetchMoreContext;
+  if (query) return [...demand.liveLists].some((list) => isShownBy(demand.lists.get(list), query));
+  return selectedFields(operation).some(({ name, args }) => {
+    const root = catalog.root(operation.operationType, name);
+    const list =
+      root?.kind === 'list' && data.lists.get(listSpecOf(root.model, root.index, args).key);
+    return Boolean(list && list.edge && demand.liveLists.has(list));
+  });
+}
+
+function isShownBy(watches: Iterable<Watch> | undefined, query: ObservableQuery): boolean {
+  return [...(watches ?? [])].some((watch) => watch.query === query);
+}
+
 interface Exchange {
   readonly request: Request;
   readonly response: Response;
   readonly startedAt: number;
+  /** Whether the gateway was told not to respond from memory. */
+  readonly isFresh: boolean;
 }
 
 const sourceKinds = { query: 'read', mutation: 'write', subscription: 'event' } as const;
 
-function takeIn(call: Call, { request, response, startedAt }: Exchange): Step {
+function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange): Step {
   const { operation } = call;
   const models = call.models();
   const kind = sourceKinds[operation.operationType];
+  const lists = new Set<ListState>();
+  const pages = appendingPages(models, operation);
   const records = models.accept(request, response, {
     kind,
     startedAt: kind === 'event' ? models.data.tick() : startedAt,
-    ...appendingPages(models, operation),
+    ...pages,
+    onPage(list, page, spec) {
+      lists.add(list);
+      if (pages.onPage) pages.onPage(list, page, spec);
+      else models.acceptFirstPage(list, page);
+    },
   });
+  if (kind === 'read' && !isFresh)
+    markStaleLists(models.data, request, { startedAt, records, lists });
   if (kind === 'read') unloadDeniedLists(models, request, response);
   const finish = (): Observable<Result> => {
     models.publish();
@@ -98,7 +133,11 @@ function takeIn(call: Call, { request, response, startedAt }: Exchange): Step {
   const doubted = [...records].filter(({ isInDoubt }) => isInDoubt);
   // `denialLink` expects errors to reach Apollo without a delay.
   if (kind !== 'read' || doubted.length === 0 || response.errors?.length) return finish();
-  return models.verify(doubted).then(finish);
+  const inherited = inheritedLevel(operation, operation.getContext(), 'read');
+  const levels = selectedFields(operation)
+    .filter(({ name }) => models.catalog.root('query', name))
+    .map(({ args }) => args['consistency'] ?? inherited);
+  return models.verify(doubted, levels).then(finish);
 }
 
 /** Directs the pages of a `fetchMore` to the lists that its query shows. */
@@ -107,7 +146,7 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
   if (!query) return {};
   const { data, demand } = models;
   const shown = [...demand.lists]
-    .filter(([, watches]) => [...watches].some((watch) => watch.query === query))
+    .filter(([, watches]) => isShownBy(watches, query))
     .map(([list]) => list);
   const listOf = (spec: ListSpec): ListState => {
     if (spec.origin === undefined || shown.some((list) => list.spec.key === spec.key))

@@ -67,7 +67,12 @@ export class UserModels {
     const data = (this.data = new ModelData({ catalog: () => this.catalog, onChange }));
     this.#demand = new Demand(data, noModels);
     this.#writer = new CacheWriter(deps.cache, data);
-    this.#rereads = new Rereads({ data, onChange, read: (...args) => this.#read(...args) });
+    this.#rereads = new Rereads({
+      data,
+      onChange,
+      read: (...args) => this.#read(...args),
+      levelsOf: (owner) => this.#demand.levels.get(owner),
+    });
     this.#feeds = new Feeds({
       data,
       maxSubscriptions,
@@ -121,12 +126,13 @@ export class UserModels {
     applyFirstPage(this.data, list, page, this.#demand.liveLists.has(list));
   }
 
-  /** Tries once to settle the doubts about these records. */
-  async verify(records: readonly RecordState[]): Promise<void> {
+  /** Tries once to settle the doubts about these records, which a query read at `levels`. */
+  async verify(records: readonly RecordState[], levels: readonly unknown[] = []): Promise<void> {
     const reads = this.catalog.models.map((model) =>
       this.#rereads.readRecords(
         model,
         records.filter((record) => record.model === model.name),
+        levels,
       ),
     );
     await Promise.allSettled(reads);
@@ -196,7 +202,9 @@ export class UserModels {
     for (const record of demand.liveRecords) data.doubt(record, readAfter.get(record) ?? 0);
     for (const list of demand.lists.keys()) {
       const isUnread = list.isProvisional && list.readAt === 0;
-      if (isUnread || list.readAt < (readAfter.get(list) ?? 0)) this.#rereads.reread(list);
+      const liveAt = readAfter.get(list) ?? 0;
+      if (isUnread || (liveAt > 0 && list.readAt < Math.max(liveAt, list.staleAt)))
+        this.#rereads.reread(list);
       else if (demand.liveLists.has(list)) this.#rereads.refill(list);
     }
     const shownModels = new Set([

@@ -1,5 +1,6 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback } from 'react';
+import type { ReadReceipt } from '../store/documents.ts';
 import { numberAt } from '../store/json-pointer.ts';
 import { pointerOf } from '../store/json.ts';
 import type { WriteOptions } from '../store/pending-write.ts';
@@ -18,6 +19,8 @@ export interface CounterOptions extends EntryOptions {
 export interface Counter {
   readonly value: number;
   readonly loading: boolean;
+  /** The receipt of the last read, if `withReceipt` or `maxStalenessMs` is set. */
+  readonly receipt?: ReadReceipt;
   readonly error: ErrorLike | undefined;
   /** Adds `by` (default 1) and shows the result immediately. Concurrent increments are never lost. */
   readonly increment: (by?: number, options?: WriteOptions) => Done;

@@ -1,6 +1,6 @@
 import type { ErrorLike } from '@apollo/client';
 import { useMemo } from 'react';
-import type { Version } from '../store/documents.ts';
+import type { ReadReceipt, Version } from '../store/documents.ts';
 import { toJson } from '../store/json.ts';
 import type { Snapshot } from '../store/key-state.ts';
 import type { WriteOptions } from '../store/pending-write.ts';
@@ -16,6 +16,8 @@ export interface Draft<Value> {
   readonly siblings: readonly Version<Value>[];
   readonly inConflict: boolean;
   readonly loading: boolean;
+  /** The receipt of the last read, if `withReceipt` or `maxStalenessMs` is set. */
+  readonly receipt?: ReadReceipt;
   readonly error: ErrorLike | undefined;
   /** Updates the draft locally. */
   readonly edit: (next: Value) => void;

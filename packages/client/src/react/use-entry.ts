@@ -1,6 +1,6 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback } from 'react';
-import type { Version } from '../store/documents.ts';
+import type { ReadReceipt, Version } from '../store/documents.ts';
 import { toJson, type DocumentChange } from '../store/json.ts';
 import type { Update, WriteOptions } from '../store/pending-write.ts';
 import type { Done } from './use-outcome.ts';
@@ -17,6 +17,8 @@ export interface LiveEntry<Value> {
   readonly loading: boolean;
   /** Whether this client has unconfirmed writes to the key. */
   readonly isPending: boolean;
+  /** The receipt of the last read, if `withReceipt` or `maxStalenessMs` is set. */
+  readonly receipt?: ReadReceipt;
   /** The error from the last failed read, write or subscription. */
   readonly error: ErrorLike | undefined;
   /**

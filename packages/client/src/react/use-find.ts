@@ -1,6 +1,7 @@
 import { useMemo } from 'react';
 import { findQuery } from '../store/find-documents.ts';
 import { serializeFindArgs, type FindArgs, type FindOptions } from '../store/find-options.ts';
+import { documentFor } from '../store/receipt.ts';
 import { useList, type LiveRange } from './use-list.ts';
 import { usePrefetched, useStore } from './use-store.ts';
 
@@ -17,7 +18,10 @@ export function useFind<Value = unknown>(keyspace: string, options: FindOptions)
   const store = useStore(name);
   const watcher = useMemo(() => store.find(args), [store, args]);
   const isValid = args.problem === undefined;
-  const prefetched = usePrefetched(findQuery, isValid && watcher.variablesAfter(undefined));
+  const prefetched = usePrefetched(
+    documentFor(findQuery, args),
+    isValid && watcher.variablesAfter(undefined),
+  );
   if (prefetched) watcher.seed(prefetched);
   return useList(watcher);
 }

@@ -1,7 +1,7 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback, useSyncExternalStore } from 'react';
 import { asError } from '../errors.ts';
-import type { RangeEntry } from '../store/documents.ts';
+import type { RangeEntry, ReadReceipt } from '../store/documents.ts';
 import type { ListWatcher } from '../store/list-watcher.ts';
 import { useScopedState, type Done } from './use-outcome.ts';
 import { useRefetch } from './use-store.ts';
@@ -15,13 +15,15 @@ export interface LiveRange<Value> {
   /** Reads all loaded pages again. */
   readonly refetch: () => Done;
   readonly loading: boolean;
+  /** The receipt of the last read, if `withReceipt` or `maxStalenessMs` is set. */
+  readonly receipt?: ReadReceipt;
   readonly error: ErrorLike | undefined;
 }
 
 /** Subscribes to a paged list. Both list hooks build on this. */
 export function useList<Value, Position>(watcher: ListWatcher<Position>): LiveRange<Value> {
   const { subscribe, getSnapshot } = watcher;
-  const { entries, hasMore, isLoaded, pagesRead, error } = useSyncExternalStore(
+  const { entries, hasMore, isLoaded, pagesRead, error, receipt } = useSyncExternalStore(
     subscribe,
     getSnapshot,
     getSnapshot,
@@ -47,5 +49,6 @@ export function useList<Value, Position>(watcher: ListWatcher<Position>): LiveRa
     refetch: useRefetch(watcher),
     loading: !isLoaded && !error,
     error: loadMoreError ?? error,
+    ...(receipt && { receipt }),
   };
 }

@@ -1,10 +1,11 @@
 import { useMemo } from 'react';
 import { rangeQuery, type Level } from '../store/documents.ts';
 import type { RangeArgs } from '../store/range-watcher.ts';
+import { documentFor, stalenessOf, type StalenessOptions } from '../store/receipt.ts';
 import { useList, type LiveRange } from './use-list.ts';
 import { usePrefetched, useStore } from './use-store.ts';
 
-export interface RangeOptions {
+export interface RangeOptions extends StalenessOptions {
   /**
    * Lists only keys with this prefix.
    *
@@ -46,7 +47,7 @@ export interface RangeOptions {
 /** Lists a keyspace, prefix or key range page by page, and keeps the loaded entries up to date. */
 export function useRange<Value = unknown>(
   keyspace: string,
-  { prefix, from, to, reverse = false, first = 100, consistency }: RangeOptions = {},
+  { prefix, from, to, reverse = false, first = 100, consistency, ...staleness }: RangeOptions = {},
 ): LiveRange<Value> {
   const args = JSON.stringify({
     keyspace,
@@ -57,10 +58,14 @@ export function useRange<Value = unknown>(
     reverse,
     pageSize: first,
     consistency,
+    ...stalenessOf(staleness),
   });
   const store = useStore(args);
   const watcher = useMemo(() => store.range(JSON.parse(args) as RangeArgs), [store, args]);
-  const prefetched = usePrefetched(rangeQuery, watcher.variablesAfter(undefined));
+  const prefetched = usePrefetched(
+    documentFor(rangeQuery, stalenessOf(staleness)),
+    watcher.variablesAfter(undefined),
+  );
   if (prefetched) watcher.seed(prefetched.range);
   return useList(watcher);
 }

@@ -5,6 +5,12 @@ import { storeOf } from '../store/client-store.ts';
 import { entryQuery, type Level } from '../store/documents.ts';
 import type { Snapshot } from '../store/key-state.ts';
 import type { Edit, WriteOptions } from '../store/pending-write.ts';
+import {
+  boundVariable,
+  documentFor,
+  stalenessOf,
+  type StalenessOptions,
+} from '../store/receipt.ts';
 import type { UserStore } from '../store/user-store.ts';
 import { useOutcome, type Done } from './use-outcome.ts';
 
@@ -38,7 +44,7 @@ export function usePrefetched<Data>(
   return isPrerender && variables ? data : undefined;
 }
 
-export interface EntryOptions {
+export interface EntryOptions extends StalenessOptions {
   /**
    * The consistency level for reads.
    *
@@ -59,23 +65,26 @@ export interface EntryOptions {
 export function useKey(
   keyspace: string,
   key: string,
-  { consistency, subscribe = true }: EntryOptions = {},
+  { consistency, subscribe = true, ...staleness }: EntryOptions = {},
 ) {
+  const reads = { consistency, ...stalenessOf(staleness) };
+  const { maxStalenessMs, withReceipt } = reads;
   const store = useStore(JSON.stringify([keyspace, key]));
   const watcher = useMemo(
-    () => store.entry({ keyspace, key }, consistency, subscribe),
-    [store, keyspace, key, consistency, subscribe],
+    () => store.entry({ keyspace, key }, reads, subscribe),
+    [store, keyspace, key, consistency, maxStalenessMs, withReceipt, subscribe],
   );
   const prefetched = usePrefetched(
-    entryQuery,
+    documentFor(entryQuery, reads),
     (subscribe || !store.keys.peek({ keyspace, key })?.confirmed) && {
       keyspace,
       key,
       ...(consistency && { consistency }),
+      ...boundVariable(maxStalenessMs),
     },
   );
   if (prefetched) store.keys.seed(keyspace, prefetched.get.entry);
-  const { view, error } = useSyncExternalStore(
+  const { view, error, receipt } = useSyncExternalStore(
     watcher.subscribe,
     watcher.getSnapshot,
     watcher.getSnapshot,
@@ -92,7 +101,12 @@ export function useKey(
     [store, keyspace, key, rendered, track],
   );
   const refetch = useRefetch(watcher);
-  const status = { loading: !view.isLoaded && !error, error: writeError ?? error, refetch };
+  const status = {
+    loading: !view.isLoaded && !error,
+    error: writeError ?? error,
+    refetch,
+    ...(receipt && { receipt }),
+  };
   return { store, watcher, view, rendered, write, track, status };
 }
 

@@ -35,6 +35,17 @@ export interface EntryState<Value = unknown> {
 /** @deprecated Use `EntryState`. */
 export type Shown<Value = unknown> = EntryState<Value>;
 
+/** Describes how a gateway served a read. See `Receipt` in the schema. */
+export interface ReadReceipt {
+  readonly level: Level | null;
+  /** The gateway's region. Null if it has none. */
+  readonly region: string | null;
+  /** The number of replicas that responded. 0 for a result from memory. */
+  readonly answered: number;
+  /** The result includes every write acknowledged at least this long before the request. Null if unknown. */
+  readonly stalenessMs: number | null;
+}
+
 export interface EntryNode {
   readonly id: string;
   readonly key: string;
@@ -69,7 +80,7 @@ export const entryFields: TypedDocumentNode<EntryNode> = gql`
 `;
 
 export const entryQuery: TypedDocumentNode<
-  { get: { entry: EntryNode } },
+  { get: { entry: EntryNode; receipt?: ReadReceipt } },
   EntryKey & { consistency?: Level }
 > = gql`
   query QuorateEntry($keyspace: String!, $key: String!, $consistency: ConsistencyLevel) {
@@ -130,6 +141,17 @@ export const levelQuery: TypedDocumentNode<
   }
 `;
 
+export const readLevelQuery: TypedDocumentNode<
+  { keyspace: { defaultReadLevel: Level } | null },
+  { keyspace: string }
+> = gql`
+  query QuorateReadLevel($keyspace: String!) {
+    keyspace(name: $keyspace) {
+      defaultReadLevel
+    }
+  }
+`;
+
 /** An entry of a list. */
 export interface RangeEntry<Value> {
   readonly key: string;
@@ -148,6 +170,7 @@ export interface PageVariables {
 }
 
 export interface RangePage {
+  readonly receipt?: ReadReceipt;
   readonly nodes: readonly EntryNode[];
   readonly pageInfo: {
     readonly hasNextPage: boolean;

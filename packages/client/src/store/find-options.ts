@@ -2,8 +2,9 @@ import type { Level } from './documents.ts';
 import type { IndexSelection } from './find-documents.ts';
 import type { IndexValue } from './index-order.ts';
 import type { Paging } from './paging.ts';
+import { stalenessOf, type StalenessOptions } from './receipt.ts';
 
-export interface FindOptions {
+export interface FindOptions extends StalenessOptions {
   /** The name of the index. */
   readonly index: string;
   /**
@@ -65,7 +66,14 @@ export function serializeFindArgs(keyspace: string, options: FindOptions): strin
   );
   const problem = findProblem(options);
   const selection = { keyspace, index, ...(!problem && Object.fromEntries(conditions)) };
-  return JSON.stringify({ selection, reverse, pageSize: first, consistency, problem });
+  return JSON.stringify({
+    selection,
+    reverse,
+    pageSize: first,
+    consistency,
+    ...stalenessOf(options),
+    problem,
+  });
 }
 
 /** Catches the mistakes that the gateway cannot see. JSON turns undefined and NaN into null, which is a valid value. */

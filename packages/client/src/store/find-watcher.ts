@@ -8,7 +8,8 @@ import type { FindArgs } from './find-options.ts';
 import { comparePositions, createMatcher, type Matcher, type Position } from './index-order.ts';
 import type { KeyState } from './key-state.ts';
 import { ListWatcher } from './list-watcher.ts';
-import { pageVariables } from './paging.ts';
+import { pageVariables, type Paging } from './paging.ts';
+import { documentFor } from './receipt.ts';
 import type { WatcherHost } from './watcher.ts';
 
 interface Index {
@@ -50,10 +51,10 @@ export class FindWatcher extends ListWatcher<Position> {
   }
 
   /** Returns the variables of the query for one page. */
-  variablesAfter(cursor: string | undefined, pageSize = this.paging.pageSize) {
+  variablesAfter(cursor: string | undefined, paging = this.paging) {
     return {
       ...this.#args.selection,
-      ...pageVariables({ ...this.paging, pageSize }, cursor),
+      ...pageVariables(paging, cursor),
       withIndexes: cursor === undefined,
     };
   }
@@ -101,9 +102,9 @@ export class FindWatcher extends ListWatcher<Position> {
     return this.#problem ?? super.error;
   }
 
-  protected override async read(): Promise<void> {
+  protected override async read(isFirst: boolean): Promise<void> {
     if (this.#problem) throw this.#problem;
-    await super.read();
+    await super.read(isFirst);
     await this.#fill();
   }
 
@@ -137,9 +138,9 @@ export class FindWatcher extends ListWatcher<Position> {
     this.#departures.delivered(state, event.entry);
   }
 
-  protected async fetchPage(cursor: string | undefined, pageSize: number): Promise<RangePage> {
-    const variables = this.variablesAfter(cursor, pageSize);
-    const response = await this.host.transport.request(findQuery, variables);
+  protected async fetchPage(cursor: string | undefined, paging: Paging): Promise<RangePage> {
+    const variables = this.variablesAfter(cursor, paging);
+    const response = await this.host.transport.request(documentFor(findQuery, paging), variables);
     if (variables.withIndexes ? this.#loadIndex(response) : this.#index) return response.find;
     // `find` reloads a gateway's list of indexes if it lacks the name, but `keyspace` may have used the old list.
     const message = `The definition of index "${variables.index}" is not available yet. Try again.`;

@@ -1,11 +1,23 @@
 import type { ApolloCache } from '@apollo/client';
 import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { resetRevisions } from '../cache/type-policies.ts';
-import { entryFields, entryQuery, type EntryKey, type EntryNode, type Level } from './documents.ts';
-import { KeyState } from './key-state.ts';
+import {
+  entryFields,
+  entryQuery,
+  type EntryKey,
+  type EntryNode,
+  type Level,
+  type ReadReceipt,
+} from './documents.ts';
+import { compareStates, KeyState } from './key-state.ts';
 import { readMajority } from './majority-read.ts';
 import { addOptimisticUpdate, deletedState, singleValueState } from './optimistic.ts';
+import { boundVariable, documentFor, type StalenessOptions } from './receipt.ts';
 import type { Transport } from './transport.ts';
+
+export interface ReadOptions extends StalenessOptions {
+  readonly consistency?: Level | undefined;
+}
 
 const verifyBatchSize = 100;
 
@@ -94,21 +106,45 @@ export class KeyStore {
     }
   }
 
-  /** Reads one key. See `verify` for `liveAt`. */
-  async readKey({ keyspace, key }: EntryKey, liveAt: number, consistency?: Level): Promise<void> {
+  /** Reads one key, and returns the receipt if `options` asks for it. See `verify` for `liveAt`. */
+  async readKey(
+    { keyspace, key }: EntryKey,
+    liveAt: number,
+    options: ReadOptions = {},
+  ): Promise<ReadReceipt | undefined> {
+    const { consistency, maxStalenessMs } = options;
     const variables = { keyspace, key, ...(consistency && { consistency }) };
+    const sent = { ...variables, ...boundVariable(maxStalenessMs) };
     const { result, startedAt } = await this.read(keyspace, () =>
-      this.#transport.request(entryQuery, variables),
+      this.#transport.request(documentFor(entryQuery, options), sent),
     );
-    const state = this.accept(keyspace, result.get.entry, startedAt);
-    await this.verify(keyspace, [state], Math.min(startedAt, liveAt));
-    const entry = state.confirmed;
+    if (maxStalenessMs)
+      await this.verify(keyspace, this.acceptStale(keyspace, [result.get.entry]), startedAt);
+    else {
+      const state = this.accept(keyspace, result.get.entry, startedAt);
+      await this.verify(keyspace, [state], Math.min(startedAt, liveAt));
+    }
+    const entry = this.peek({ keyspace, key })?.confirmed;
     if (entry)
       this.#cache()?.writeQuery({
         query: entryQuery,
         variables,
         data: { get: { ...result.get, entry } },
       });
+    return result.get.receipt;
+  }
+
+  /**
+   * Stores the unread keys of a response that may come from a gateway's memory, as if they came from Apollo's cache.
+   * Returns the keys that it contradicts. It cannot replace them, because a deletion can have a lower revision.
+   */
+  acceptStale(keyspace: string, nodes: readonly EntryNode[]): KeyState[] {
+    return nodes.flatMap((node) => {
+      const state = this.get({ keyspace, key: node.key });
+      if (!state.confirmed) this.accept(keyspace, node, 0);
+      const { current = node.current } = state.confirmed ?? {};
+      return compareStates(current, node.current) === 0 ? [] : [state];
+    });
   }
 
   /** Stores a state from a response or an event, unless a newer one is known. */
@@ -133,7 +169,7 @@ export class KeyStore {
   }
 
   /**
-   * Rereads at QUORUM the keys whose confirmed state predates the feed (`liveAt`) and was not returned by a later read.
+   * Rereads from a quorum the keys whose confirmed state predates the feed (`liveAt`) and was not returned by a later read.
    * Either that read hit a stale replica, the key was deleted, a rule hides it, or the keyspace was replaced.
    */
   async verify(keyspace: string, states: readonly KeyState[], liveAt: number): Promise<void> {

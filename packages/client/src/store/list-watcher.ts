@@ -1,7 +1,8 @@
 import { hasCode } from '../errors.ts';
-import type { RangeEntry, RangePage, Selection, Version } from './documents.ts';
+import type { RangeEntry, RangePage, ReadReceipt, Selection, Version } from './documents.ts';
 import type { KeyState, Snapshot } from './key-state.ts';
 import { nextCursor, type Paging } from './paging.ts';
+import { laterReads } from './receipt.ts';
 import { Watcher, type WatcherHost } from './watcher.ts';
 
 export interface ListSnapshot {
@@ -11,6 +12,7 @@ export interface ListSnapshot {
   /** Counts the pages that were read successfully. */
   readonly pagesRead: number;
   readonly error: Error | undefined;
+  readonly receipt: ReadReceipt | undefined;
 }
 
 /** The end of the loaded part of a list. An undefined `cursor` means that the whole list is loaded. */
@@ -30,6 +32,7 @@ export abstract class ListWatcher<Position> extends Watcher {
   readonly #entries = new WeakMap<Snapshot, RangeEntry<unknown>>();
   #readsInFlight = 0;
   #pagesRead = 0;
+  #receipt: ReadReceipt | undefined;
   #isCheckScheduled = false;
   #extending: Promise<void> | undefined;
   #rendered: { readonly snapshot: ListSnapshot; readonly states: Set<KeyState> } | undefined;
@@ -45,7 +48,7 @@ export abstract class ListWatcher<Position> extends Watcher {
 
   /** Reads the next page. Calls that overlap share one request. */
   abstract loadMore(): Promise<void>;
-  protected abstract fetchPage(cursor: string | undefined, pageSize: number): Promise<RangePage>;
+  protected abstract fetchPage(cursor: string | undefined, paging: Paging): Promise<RangePage>;
   /** Returns the position of a key with these versions, or undefined if it does not belong in the list. */
   protected abstract positionOf(key: string, versions: readonly Version[]): Position | undefined;
   /** Orders two positions, ascending. */
@@ -58,7 +61,9 @@ export abstract class ListWatcher<Position> extends Watcher {
     const isLoaded = this.edge !== undefined && !this.isHidden;
     const isDropped = hasCode(this.error, 'KEYSPACE_NOT_FOUND');
     const hasMore = isLoaded && !isDropped && !this.isDenied && this.edge?.cursor !== undefined;
-    const snapshot = { entries, hasMore, isLoaded, pagesRead: this.#pagesRead, error: this.error };
+    const { pagesRead, error } = this;
+    const receipt = this.paging.withReceipt ? this.#receipt : undefined;
+    const snapshot = { entries, hasMore, isLoaded, pagesRead, error, receipt };
     this.#rendered = { snapshot, states: new Set(states) };
     return snapshot;
   };
@@ -96,8 +101,9 @@ export abstract class ListWatcher<Position> extends Watcher {
     this.invalidate();
   }
 
-  protected read(): Promise<void> {
-    return this.#trackRead(() => this.#readAll());
+  protected read(isFirst: boolean): Promise<void> {
+    const mayBeStale = isFirst && !this.edge && Boolean(this.paging.maxStalenessMs);
+    return this.#trackRead(() => (mayBeStale ? this.#readStale() : this.#readAll()));
   }
 
   /** Reads up to `pageSize` entries beyond the edge. Calls that overlap share one request. */
@@ -165,6 +171,27 @@ export abstract class ListWatcher<Position> extends Watcher {
     });
   }
 
+  /** Shows a first page that may come from a gateway's memory, until the feed goes live and the list is reread. */
+  async #readStale(): Promise<void> {
+    const { keys } = this.host;
+    const { keyspace } = this.selection;
+    const pagesRead = this.#pagesRead;
+    const read = await keys.read(keyspace, () => this.fetchPage(undefined, this.paging));
+    const { nodes, receipt } = read.result;
+    if (pagesRead !== this.#pagesRead) return;
+    const edge = this.#edgeOf(read.result, undefined);
+    if (edge.last === undefined && edge.cursor !== undefined) return this.#readAll();
+    const returned = new Set(nodes.map(({ key }) => key));
+    const missing = this.selectedKeys().filter(
+      (state) => this.isConfirmedWithin(state, edge) && !returned.has(state.key),
+    );
+    const disputed = [...missing, ...keys.acceptStale(keyspace, nodes)];
+    await keys.verify(keyspace, disputed, read.startedAt);
+    if (pagesRead !== this.#pagesRead) return;
+    [this.edge, this.#receipt] = [edge, receipt];
+    this.#pagesRead++;
+  }
+
   async #readAll(): Promise<void> {
     const { liveAt, paging } = this;
     let edge = await this.#readPage(undefined, paging.pageSize);
@@ -203,8 +230,9 @@ export abstract class ListWatcher<Position> extends Watcher {
     do {
       const { cursor } = edge;
       const { result, startedAt } = await keys.read(keyspace, () =>
-        this.fetchPage(cursor, pageSize),
+        this.fetchPage(cursor, { ...laterReads(this.paging), pageSize }),
       );
+      this.#receipt = result.receipt;
       for (const node of result.nodes) returned.push(keys.accept(keyspace, node, startedAt));
       edge = this.#edgeOf(result, edge);
     } while (edge.cursor !== undefined && edge.last === from?.last);

@@ -1,5 +1,14 @@
 import { hasCode } from '../errors.ts';
-import { entriesQuery, levelQuery, rangeQuery, type EntryNode, type Level } from './documents.ts';
+import { quorumCovering, type RereadLevel } from '../links/named-level.ts';
+import { isTransientWriteError } from '../links/retry-policy.ts';
+import {
+  entriesQuery,
+  levelQuery,
+  rangeQuery,
+  readLevelQuery,
+  type EntryNode,
+  type Level,
+} from './documents.ts';
 import { compareKeys } from './key-order.ts';
 import type { Transport } from './transport.ts';
 
@@ -23,13 +32,19 @@ export async function readMajority(
       return scan(transport, { keyspace, ...level }, keys);
     }
   };
-  const consistency = transport.regionalLevelOf(keyspace) ?? 'QUORUM';
+  const consistency =
+    transport.regionalLevelOf(keyspace) ?? (await defaultQuorum(transport, keyspace));
   return read({ consistency })
     .catch(async (error: unknown) => {
       const isOutage = hasCode(error, 'QUORUM_UNAVAILABLE') || hasCode(error, 'READ_TIMEOUT');
       if (!isOutage || consistency !== 'QUORUM') throw error;
       if (!(await defaultsToLocal(transport, keyspace, keys))) throw error;
       return read({ consistency: 'LOCAL_QUORUM' });
+    })
+    .catch((error: unknown) => {
+      // The default level may be weaker than a quorum, so it comes last.
+      if (!hasCode(error, 'LEVEL_NOT_ALLOWED') || consistency === 'QUORUM') throw error;
+      return read({ consistency: 'QUORUM' });
     })
     .catch((error: unknown) => {
       if (!hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
@@ -39,6 +54,23 @@ export async function readMajority(
       if (!transport.deniesUser(error)) throw error;
       return [];
     });
+}
+
+/** Holds each keyspace's default level. A later change of that level leaves rereads at a quorum. */
+const defaultLevels = new WeakMap<Transport, Map<string, Level | undefined>>();
+
+async function defaultQuorum(transport: Transport, keyspace: string): Promise<RereadLevel> {
+  const levels = defaultLevels.get(transport) ?? new Map<string, Level | undefined>();
+  defaultLevels.set(transport, levels);
+  if (!levels.has(keyspace))
+    await transport.request(readLevelQuery, { keyspace }).then(
+      (data) => levels.set(keyspace, data.keyspace?.defaultReadLevel),
+      (error: unknown) => {
+        if (isTransientWriteError(error)) throw error;
+        levels.set(keyspace, undefined);
+      },
+    );
+  return quorumCovering([levels.get(keyspace)]) ?? 'QUORUM';
 }
 
 /** Only a receipt reveals the default level, because another link may add a `quorate-consistency` header. */

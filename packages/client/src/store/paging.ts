@@ -1,7 +1,8 @@
 import type { Level, PageVariables, RangePage } from './documents.ts';
+import { boundVariable, type StalenessOptions } from './receipt.ts';
 
 /** How a list is read. */
-export interface Paging {
+export interface Paging extends StalenessOptions {
   readonly pageSize: number;
   readonly reverse: boolean;
   readonly consistency?: Level;
@@ -9,11 +10,12 @@ export interface Paging {
 
 /** Returns the variables for the page that follows `cursor` in the list's direction. */
 export function pageVariables(
-  { pageSize, reverse, consistency }: Paging,
+  { pageSize, reverse, consistency, maxStalenessMs }: Paging,
   cursor: string | undefined,
 ): PageVariables {
   return {
     ...(consistency && { consistency }),
+    ...boundVariable(maxStalenessMs),
     [reverse ? 'last' : 'first']: pageSize,
     ...(cursor !== undefined && { [reverse ? 'before' : 'after']: cursor }),
   };

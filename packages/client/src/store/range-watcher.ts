@@ -2,6 +2,7 @@ import { rangeQuery, type RangePage, type Selection, type Version } from './docu
 import { compareKeys, withoutMixedBounds } from './key-order.ts';
 import { ListWatcher } from './list-watcher.ts';
 import { pageVariables, type Paging } from './paging.ts';
+import { documentFor } from './receipt.ts';
 import type { WatcherHost } from './watcher.ts';
 
 export interface RangeArgs extends Selection, Paging {}
@@ -15,8 +16,8 @@ export class RangeWatcher extends ListWatcher<string> {
   }
 
   /** Returns the variables of the query for one page. */
-  variablesAfter(cursor: string | undefined) {
-    return { ...this.selection, ...pageVariables(this.paging, cursor) };
+  variablesAfter(cursor: string | undefined, paging = this.paging) {
+    return { ...this.selection, ...pageVariables(paging, cursor) };
   }
 
   seed(page: RangePage): void {
@@ -27,8 +28,9 @@ export class RangeWatcher extends ListWatcher<string> {
     return this.extend(this.paging.pageSize);
   }
 
-  protected async fetchPage(cursor: string | undefined): Promise<RangePage> {
-    return (await this.host.transport.request(rangeQuery, this.variablesAfter(cursor))).range;
+  protected async fetchPage(cursor: string | undefined, paging: Paging): Promise<RangePage> {
+    const query = documentFor(rangeQuery, paging);
+    return (await this.host.transport.request(query, this.variablesAfter(cursor, paging))).range;
   }
 
   protected positionOf(key: string, versions: readonly Version[]): string | undefined {

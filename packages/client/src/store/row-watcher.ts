@@ -8,10 +8,10 @@ export class RowWatcher extends EntryWatcher {
     return !this.hasReadFailed && this.host.isListed(this.state);
   }
 
-  override refresh(): void {
+  override refresh(isFirst = false): void {
     // React subscribes a row before its list if both mount in one commit.
     queueMicrotask(() => {
-      if (this.isRunning && !this.reliesOnList) super.refresh();
+      if (this.isRunning && !this.reliesOnList) super.refresh(isFirst);
     });
   }
 

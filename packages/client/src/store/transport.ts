@@ -10,12 +10,15 @@ import { isMutationOperation } from '@apollo/client/utilities';
 import { deniesUser } from '../access.ts';
 import { asError } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
+import { bypassingGatewayCache } from '../links/no-cache.ts';
 
 type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
 
 /**
  * Sends one user's operations through the client's links. It bypasses `client.query`, which would merge a new read into
  * an older one in flight, and would write late responses to the next user's cache.
+ *
+ * Its reads decide what is current, so a gateway may serve them from memory only if they name a bound.
  */
 export class Transport {
   readonly #client: ApolloClient;
@@ -71,7 +74,7 @@ export class Transport {
     variables: NoInfer<Variables>,
     context: object = {},
   ): Observable<ApolloLink.Result> {
-    const { keyspace, consistency } = (variables ?? {}) as Record<string, unknown>;
+    const { keyspace, consistency, maxStalenessMs } = (variables ?? {}) as Record<string, unknown>;
     if (
       typeof keyspace === 'string' &&
       (consistency === 'LOCAL_QUORUM' || consistency === 'EACH_QUORUM')
@@ -91,7 +94,8 @@ export class Transport {
         quorateBypassesCache: true,
       },
     };
-    return ApolloLink.execute(client.link, request, { client });
+    const sent = maxStalenessMs === undefined ? bypassingGatewayCache(request) : request;
+    return ApolloLink.execute(client.link, sent, { client });
   }
 }
 

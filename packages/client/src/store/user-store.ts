@@ -2,12 +2,12 @@ import { gql, type ApolloClient } from '@apollo/client';
 import type { Identity, User } from '../identity/identity.ts';
 import type { IdentityLink } from '../links/identity-link.ts';
 import { Outbox } from '../outbox/outbox.ts';
-import type { EntryKey, Level } from './documents.ts';
+import type { EntryKey } from './documents.ts';
 import { EntryWatcher } from './entry-watcher.ts';
 import type { FindArgs } from './find-options.ts';
 import { FindWatcher } from './find-watcher.ts';
 import type { KeyState } from './key-state.ts';
-import { KeyStore } from './key-store.ts';
+import { KeyStore, type ReadOptions } from './key-store.ts';
 import { KeyspaceRules } from './keyspace-rules.ts';
 import { RangeWatcher, type RangeArgs } from './range-watcher.ts';
 import { RowWatcher } from './row-watcher.ts';
@@ -71,10 +71,10 @@ export class UserStore implements WatcherHost {
   }
 
   /** Returns the watcher for a key. Hooks with the same arguments share one watcher and one subscription. */
-  entry(entryKey: EntryKey, consistency: Level | undefined, subscribe: boolean): EntryWatcher {
+  entry(entryKey: EntryKey, options: ReadOptions, subscribe: boolean): EntryWatcher {
     return this.#getOrCreateWatcher(
-      ['entry', entryKey, consistency, subscribe],
-      () => new (subscribe ? EntryWatcher : RowWatcher)(this, entryKey, consistency),
+      ['entry', entryKey, options, subscribe],
+      () => new (subscribe ? EntryWatcher : RowWatcher)(this, entryKey, options),
     );
   }
 

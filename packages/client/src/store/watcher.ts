@@ -77,8 +77,8 @@ export abstract class Watcher {
     return false;
   }
 
-  /** Reads all visible keys. */
-  protected abstract read(): Promise<void>;
+  /** Reads all visible keys. Only the first read may be stale: later ones must cover what the feed does not. */
+  protected abstract read(isFirst: boolean): Promise<void>;
   /** Drops the cached snapshot. */
   protected abstract invalidate(): void;
 
@@ -120,12 +120,12 @@ export abstract class Watcher {
   };
 
   /** Reads again immediately. On failure, it throws, sets the hooks' `error` and schedules a retry. */
-  async refetch(): Promise<void> {
+  async refetch(isFirst = false): Promise<void> {
     this.#cancelRetry?.();
     const read = ++this.#reads;
     const startedAt = this.host.keys.tick();
     try {
-      await this.read();
+      await this.read(isFirst);
       if (read === this.#reads) this.#readSucceeded();
     } catch (error) {
       if (read === this.#reads) this.#readFailed(asError(error), startedAt);
@@ -134,8 +134,8 @@ export abstract class Watcher {
   }
 
   /** Like `refetch`, but ignores the outcome. */
-  refresh(): void {
-    this.refetch().catch(() => undefined);
+  refresh(isFirst = false): void {
+    this.refetch(isFirst).catch(() => undefined);
   }
 
   /** Retries a failed read or feed without waiting for the backoff. */
@@ -201,7 +201,7 @@ export abstract class Watcher {
   #start(): void {
     this.#unregister = this.host.register(this);
     this.invalidate();
-    this.refresh();
+    this.refresh(true);
     this.#startFeed();
     if (!this.isHidden) return;
     void Promise.resolve(this.host.checkUser()).then(() => {

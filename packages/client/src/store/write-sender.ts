@@ -47,12 +47,12 @@ export async function sendWrite(
     if (servedLevel && !('consistency' in request.variables))
       recordLevel(deps, write, servedLevel, written.entry);
     if (written && written.applied !== false)
-      return completeWrite(deps, state, written.entry, startedAt);
+      return completeWrite(deps, write, written.entry, startedAt);
     const isTrusted = written && !keys.hasGapSince(write.keyspace, startedAt);
     write.request = write.uncertainSince = undefined;
     if (isTrusted) keys.accept(write.keyspace, written.entry, startedAt);
     if (round > 1) await new Promise((resolve) => setTimeout(resolve, Math.random() * 10 * round));
-    if (round > 1 || !isTrusted) await keys.readKey(write, Infinity);
+    if (round > 1 || !isTrusted) await reread(deps, write);
   }
   throw conflictOf(write);
 }
@@ -95,15 +95,17 @@ function recordLevel(
 
 /** Rereads a key if the response to an applied write cannot be used. Returns a function that applies the response. */
 async function completeWrite(
-  { keys, transport }: SenderDeps,
-  state: KeyState,
+  deps: SenderDeps,
+  write: PendingWrite,
   entry: EntryNode,
   startedAt: number,
 ): Promise<() => void> {
+  const { keys, transport } = deps;
+  const state = keys.get(write);
   await keys.verifyIfHidden(state.keyspace, entry);
   if (!keys.hasGapSince(state.keyspace, startedAt))
     return () => keys.accept(state.keyspace, entry, startedAt);
-  await keys.readKey(state, Infinity).catch((error: unknown) => {
+  await reread(deps, write).catch((error: unknown) => {
     // The write has succeeded, even if the user may no longer read the key.
     if (!transport.deniesUser(error)) throw error;
     keys.forget([state]);
@@ -117,15 +119,15 @@ async function completeWrite(
  * their own edit.
  */
 export async function isObsolete(
-  { keys, rules }: SenderDeps,
+  deps: SenderDeps,
   state: KeyState,
   [write, next]: readonly [PendingWrite, PendingWrite],
 ): Promise<boolean> {
   const { edit, request, seen } = write;
   if (request?.mutation !== 'put' || edit.kind !== 'set' || next.edit.kind !== 'set') return false;
   const replacesIt = sameJson(next.seen.value, edit.value) && sameJson(next.options, write.options);
-  if (!replacesIt || (await rules.of(write)).merges) return false;
-  await probe(keys, write);
+  if (!replacesIt || (await deps.rules.of(write)).merges) return false;
+  await probe(deps, write);
   const latest = state.confirmed?.current;
   if (!latest || !state.pending.includes(next) || hasSeenAll(seen, latest)) return false;
   return !latest.siblings.some(({ value }) => sameJson(value, edit.value));
@@ -141,8 +143,8 @@ async function prepare(
   const { keys, outbox } = deps;
   // During an outage, read first: unlike a failed write, a failed read leaves no unknown outcome.
   const needsRead = outbox.state.isOffline || !hasNetwork() || needsValue(state, write);
-  const [rules] = await Promise.all([deps.rules.of(write), needsRead && probe(keys, write)]);
-  if (needsValue(state, write)) await keys.readKey(write, Infinity);
+  const [rules] = await Promise.all([deps.rules.of(write), needsRead && probe(deps, write)]);
+  if (needsValue(state, write)) await reread(deps, write);
   if (state.pending[0] !== write) throw new Error('The write was discarded.');
   const latest = state.confirmed?.current;
   write.request = planWrite(write, latest, { ...rules, level: level ?? rules.level });
@@ -168,7 +170,7 @@ async function attemptCompatibly(
   } catch (error) {
     // A write that may have been applied must keep its arguments, so it waits for a newer gateway.
     if (!isFromOlderGateway(error) || write.uncertainSince !== undefined) throw error;
-    await deps.keys.readKey(write, Infinity);
+    await reread(deps, write);
     const variables = olderVariables(request.variables, deps.keys.get(write).confirmed?.current);
     write.request = { ...request, variables };
     return attempt(deps, write, write.request);
@@ -207,13 +209,24 @@ async function attempt(
   }
 }
 
+/** Reads a write's key at the regional level that the application uses, or else at the default level. */
+async function reread({ keys, transport }: SenderDeps, write: PendingWrite): Promise<void> {
+  const named = write.options.consistency;
+  const isRegional = named === 'LOCAL_QUORUM' || named === 'EACH_QUORUM';
+  const consistency = isRegional ? named : transport.regionalLevelOf(write.keyspace);
+  await keys.readKey(write, Infinity, { consistency }).catch((error: unknown) => {
+    if (!consistency || !hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
+    return keys.readKey(write, Infinity);
+  });
+}
+
 /**
  * Reads a key to check that a gateway is reachable. Most GraphQL errors are ignored, because the write may still
  * succeed.
  */
-async function probe(keys: KeyStore, write: PendingWrite): Promise<void> {
+async function probe(deps: SenderDeps, write: PendingWrite): Promise<void> {
   try {
-    await keys.readKey(write, Infinity);
+    await reread(deps, write);
   } catch (error) {
     if (!CombinedGraphQLErrors.is(error) || isUnauthenticated(error)) throw error;
   }

@@ -1,4 +1,5 @@
 import { ObservableQuery, type Cache, type InMemoryCache } from '@apollo/client';
+import { inheritedLevel } from '../../links/named-level.ts';
 import { selectedFields, type Selected } from '../documents/selections.ts';
 import { membersOf } from '../schema/catalog.ts';
 
@@ -16,6 +17,13 @@ export class Watch {
   get fields(): readonly Selected[] {
     const { query, variables } = this.options;
     return (this.#fields ??= selectedFields({ query, variables: membersOf(variables) }));
+  }
+
+  /** The read level of the fields that name none, if the query sets one. */
+  get level(): unknown {
+    const { query, variables } = this.options;
+    const request = { query, variables: membersOf(variables) };
+    return inheritedLevel(request, this.query?.options.context, 'read');
   }
 
   get query(): ObservableQuery | undefined {

@@ -42,6 +42,8 @@ export class ListState {
   head: Omit<Page, 'rows' | 'lastCursor' | 'hasMore'> | undefined;
   /** The start of the oldest request that the loaded part depends on. */
   readAt = 0;
+  /** When a result that may come from a gateway's memory last affected the list. */
+  staleAt = 0;
   /** The number of rows that the list refills to. */
   minRows: number;
   /** Whether a watched query shows the list before its first page arrives. */

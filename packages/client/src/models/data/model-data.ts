@@ -99,7 +99,7 @@ export class ModelData {
     return changes;
   }
 
-  /** Requests a read at QUORUM that starts after `at`. */
+  /** Requests a quorum read that starts after `at`. */
   doubt(record: RecordState, at = this.tick()): void {
     if (record.doubtedAt >= at || record.verifiedAt > at) return;
     record.doubt(at);

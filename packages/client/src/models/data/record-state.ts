@@ -20,7 +20,7 @@ const maxLagMs = 10_000;
 
 /**
  * The newest known state of one record. Revisions order most evidence. An absence usually has none, and a rule can hide
- * a record without changing its revision, so evidence that cannot be ordered leads to a read at QUORUM.
+ * a record without changing its revision, so evidence that cannot be ordered leads to a quorum read.
  */
 export class RecordState {
   readonly key: string;
@@ -34,7 +34,7 @@ export class RecordState {
   touchedAtMs = Date.now();
   /** The start of the last request whose result settled the record's state. */
   verifiedAt = 0;
-  /** The record needs a read at QUORUM that starts after this time, unless `verifiedAt` is later. */
+  /** The record needs a quorum read that starts after this time, unless `verifiedAt` is later. */
   doubtedAt = 0;
   /** The earliest time for that read, in Unix milliseconds. */
   verifyAfterMs = 0;

@@ -14,6 +14,8 @@ export class Demand {
   /** The gets and lists of live queries. A list's feed covers its rows. */
   readonly liveRecords = new Set<RecordState>();
   readonly liveLists = new Set<ListState>();
+  /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
+  readonly levels = new Map<ListState | string, Set<unknown>>();
   readonly #data: ModelData;
   readonly #catalog: Catalog;
 
@@ -23,13 +25,14 @@ export class Demand {
   }
 
   add(watch: Watch, isLive: boolean): void {
-    const walk = { watch, isLive, isComplete: true, isNested: false };
+    const walk: Walk = { watch, isLive, isComplete: true, isNested: false, level: undefined };
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
     for (const { name, args, fields } of watch.fields) {
       const root = this.#catalog.root('query', name);
       if (!root) continue;
       walk.isNested = false;
+      walk.level = args['consistency'] ?? watch.level;
       if (root.kind === 'list')
         this.#addList(walk, listSpecOf(root.model, root.index, args), fields);
       else if (args['id'] !== undefined) this.#addGet(walk, root.model, args['id'], fields);
@@ -47,6 +50,7 @@ export class Demand {
     if (typeof id !== 'string' && typeof id !== 'number') return;
     const data = this.#data;
     const record = data.record(model, String(id));
+    this.#noteLevel(model.name, walk);
     if (walk.isLive) this.liveRecords.add(record);
     if (data.view(record) === undefined && !data.provisional.has(record)) {
       if (isPatched(walk)) {
@@ -63,6 +67,7 @@ export class Demand {
     const data = this.#data;
     const list = data.list(spec);
     this.lists.set(list, (this.lists.get(list) ?? new Set<Watch>()).add(walk.watch));
+    for (const owner of [list, spec.selection.model.name]) this.#noteLevel(owner, walk);
     if (walk.isLive) this.liveLists.add(list);
     if (!list.isShown) {
       if (!isPatched(walk)) return void (walk.isComplete = false);
@@ -80,11 +85,13 @@ export class Demand {
     this.records.add(record);
     const view = this.#data.view(record);
     if (!view) return;
+    const { level } = walk;
     for (const { name, args, fields: inner } of fields) {
       const relation = model.relations.find((other) => other.name === name);
       const target = relation && this.#catalog.model(relation.model);
       if (!target) continue;
       walk.isNested = true;
+      walk.level = args['consistency'] ?? level;
       if (relation.kind === 'belongsTo')
         for (const id of [view[relation.field]].flat()) this.#addGet(walk, target, id, inner);
       else {
@@ -92,6 +99,11 @@ export class Demand {
         if (spec) this.#addList(walk, spec, inner);
       }
     }
+    walk.level = level;
+  }
+
+  #noteLevel(owner: ListState | string, { level }: Walk): void {
+    this.levels.set(owner, (this.levels.get(owner) ?? new Set()).add(level));
   }
 }
 
@@ -100,6 +112,7 @@ interface Walk {
   readonly isLive: boolean;
   isComplete: boolean;
   isNested: boolean;
+  level: unknown;
 }
 
 /** Returns whether to show a missing relation as empty while it loads. Otherwise Apollo would refetch the query. */

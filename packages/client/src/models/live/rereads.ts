@@ -2,6 +2,7 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isDenied } from '../../access.ts';
 import { backoffMs, withJitter } from '../../backoff.ts';
 import { hasCode } from '../../errors.ts';
+import type { RereadLevel } from '../../links/named-level.ts';
 import { retryAfterMsOf } from '../../links/retry-policy.ts';
 import { scheduleRetry } from '../../network.ts';
 import { edgeAfter, type ListState, type Page } from '../data/list-state.ts';
@@ -13,6 +14,7 @@ import { pageRequest, recordsRequest } from '../documents/requests.ts';
 import type { Request } from '../documents/selections.ts';
 import type { Model } from '../schema/catalog.ts';
 import type { ListSpec } from '../schema/list-spec.ts';
+import { rereadLevel } from './reread-levels.ts';
 
 export interface ReadOptions {
   readonly kind: 'quorum' | 'read';
@@ -25,6 +27,8 @@ export interface RereadDeps {
   readonly data: ModelData;
   /** Sends a query. Its records have reached `data` when the promise resolves. */
   readonly read: (request: Request, options: ReadOptions) => Promise<Response>;
+  /** Returns the levels at which the application watches a list, or a model by name. */
+  readonly levelsOf: (owner: ListState | string) => Iterable<unknown> | undefined;
   readonly onChange: () => void;
 }
 
@@ -63,13 +67,20 @@ export class Rereads {
       this.#settleTimer = setTimeout(this.#deps.onChange, Math.min(...times) - now + 1);
   }
 
-  async readRecords(model: Model, records: readonly RecordState[]): Promise<void> {
-    const { data } = this.#deps;
+  /** `levels` are those of a query that may not be watched. */
+  async readRecords(
+    model: Model,
+    records: readonly RecordState[],
+    levels: readonly unknown[] = [],
+  ): Promise<void> {
+    const { data, levelsOf } = this.#deps;
+    const quorum = rereadLevel(model, [...(levelsOf(model.name) ?? []), ...levels]);
     for (let start = 0; start < records.length; start += maxRecordsPerRead) {
       const batch = records.slice(start, start + maxRecordsPerRead);
       const ids = batch.map(({ id }) => id);
       const startedAt = data.tick();
       const { errors = [] } = await this.#atQuorum(
+        quorum,
         (level) => recordsRequest(model, ids, level),
         {},
       );
@@ -131,24 +142,31 @@ export class Rereads {
   async #readPage(list: ListState, spec: ListSpec): Promise<Page> {
     const pages: Page[] = [];
     const options = { list, onPage: (page: Page) => pages.push(page) };
-    const { errors = [] } = await this.#atQuorum((level) => pageRequest(spec, level), options);
+    const quorum = rereadLevel(spec.selection.model, this.#deps.levelsOf(list));
+    const { errors = [] } = await this.#atQuorum(
+      quorum,
+      (level) => pageRequest(spec, level),
+      options,
+    );
     const page = pages.at(-1);
     if (!page) throw new CombinedGraphQLErrors({ errors });
     return page;
   }
 
   /**
-   * Reads at QUORUM, or at the model's default level if QUORUM is not allowed. Without a majority, it shows what the
-   * default level returns and then throws, so that the read is repeated.
+   * Reads at `quorum`. If that is not allowed, it tries QUORUM and then the model's default level. Without a majority, it
+   * shows what the default level returns and then throws, so that the read is repeated.
    */
   async #atQuorum(
+    quorum: RereadLevel,
     requestAt: (level?: string) => Request,
     options: Omit<ReadOptions, 'kind'>,
   ): Promise<Response> {
     const { read } = this.#deps;
-    let response = await read(requestAt('QUORUM'), { ...options, kind: 'quorum' });
-    if (hasCode(failureOf(response), 'LEVEL_NOT_ALLOWED'))
-      response = await read(requestAt(), { ...options, kind: 'quorum' });
+    let response = await read(requestAt(quorum), { ...options, kind: 'quorum' });
+    for (const level of quorum === 'QUORUM' ? [undefined] : ['QUORUM', undefined])
+      if (hasCode(failureOf(response), 'LEVEL_NOT_ALLOWED'))
+        response = await read(requestAt(level), { ...options, kind: 'quorum' });
     const failure = failureOf(response);
     if (!failure) return response;
     if (hasCode(failure, 'QUORUM_UNAVAILABLE') || hasCode(failure, 'READ_TIMEOUT'))

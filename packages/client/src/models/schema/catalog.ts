@@ -32,6 +32,11 @@ export interface Model {
     readonly fields: readonly Field[];
     readonly objects: Readonly<Record<string, readonly Field[]>>;
   };
+  readonly settings?: {
+    readonly defaultReadLevel?: string;
+    readonly defaultWriteLevel?: string;
+    readonly defaultMaxStalenessMs?: number;
+  };
   readonly indexes: readonly ModelIndex[];
   readonly relations: readonly Relation[];
 }

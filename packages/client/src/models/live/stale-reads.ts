@@ -1,0 +1,32 @@
+/** Keeps results from a gateway's memory from undoing what a live list has learned from its feed. */
+import { directiveOf } from '../../links/named-level.ts';
+import type { ListState } from '../data/list-state.ts';
+import type { ModelData } from '../data/model-data.ts';
+import type { RecordState } from '../data/record-state.ts';
+import { selectedFields, type Request, type Selected } from '../documents/selections.ts';
+
+export interface ReadResult {
+  readonly startedAt: number;
+  readonly records: ReadonlySet<RecordState>;
+  /** The lists that received a page. */
+  readonly lists: ReadonlySet<ListState>;
+}
+
+/** Marks the lists that a read with a staleness bound has filled or changed. Such a read may predate their feeds. */
+export function markStaleLists(data: ModelData, request: Request, result: ReadResult): void {
+  const hasBound =
+    Boolean(directiveOf(request)['maxStalenessMs']) || namesBound(selectedFields(request));
+  const changed = [...result.records].filter(({ changedAt }) => changedAt > result.startedAt);
+  for (const list of data.lists.values()) {
+    const { name, settings } = list.spec.selection.model;
+    if (!hasBound && !settings?.defaultMaxStalenessMs) continue;
+    const isChanged = changed.some(
+      ({ model, value }) => model === name && (!value || list.positionOf(value)),
+    );
+    if (isChanged || result.lists.has(list)) list.staleAt = data.tick();
+  }
+}
+
+function namesBound(fields: readonly Selected[]): boolean {
+  return fields.some((field) => Boolean(field.args['maxStalenessMs']) || namesBound(field.fields));
+}
