@@ -2,6 +2,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
+import { viewFromRegion } from '../../src/local-cluster/regions.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import type { Role } from '../../src/tenancy/principal.ts';
 import type { Contender, Running, Template } from './contender.ts';
 import { fill, send } from './fill.ts';
@@ -12,6 +15,8 @@ import { startServer } from './process.ts';
 export interface ProductOptions {
   readonly name?: string;
   readonly replicas?: number;
+  /** Runs `replicas` databases in each region, with the gateway in the first and the others behind delay proxies. */
+  readonly regions?: { readonly names: readonly string[]; readonly roundTripMs: number };
   readonly workers?: number;
   /** Extra environment variables, such as `QUORATE_FAST_LANE=off`. */
   readonly env?: Readonly<Record<string, string>>;
@@ -43,9 +48,9 @@ export function product(options: ProductOptions = {}): Contender {
     ...(options.onlyAims ? { onlyAims: true } : {}),
     description: `quorate serve${workers > 1 ? ` --workers ${workers}` : ''}, ${replicas} Postgres, N=3`,
     async start(workplace) {
-      const databases = await startPostgres(join(workplace.directory, 'data'), replicas);
+      const databases = await startReplicas(join(workplace.directory, 'data'), options);
       const config = join(workplace.directory, 'quorate.json');
-      writeFileSync(config, configText(databases.urls, options));
+      writeFileSync(config, configText(databases.replicas, options));
       const profile = workplace.profile
         ? ['--cpu-prof', `--cpu-prof-dir=${workplace.profile}`]
         : [];
@@ -106,9 +111,25 @@ export async function withProduct(
   }
 }
 
+/** Starts the databases, and returns them as the gateway sees them. */
+async function startReplicas(directory: string, { replicas = 3, regions }: ProductOptions) {
+  const databases = await startPostgres(directory, replicas * (regions?.names.length ?? 1));
+  const view = await viewFromRegion(
+    databases.urls.map((url, index) => ({
+      id: `r${index + 1}`,
+      zone: undefined,
+      url,
+      region: regions?.names[Math.floor(index / replicas)],
+    })),
+    { region: regions?.names[0], roundTripMs: regions?.roundTripMs ?? 0, clock: systemClock },
+  );
+  const stop = () => view.close().then(() => databases.stop());
+  return { replicas: view.replicas, pids: databases.pids, stop };
+}
+
 function configText(
-  urls: readonly string[],
-  { tenants = 1, pool, apiKeys: moreKeys = [] }: ProductOptions,
+  replicas: readonly LocalReplica[],
+  { tenants = 1, regions, pool, apiKeys: moreKeys = [] }: ProductOptions,
 ): string {
   const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
   const apiKeys = Array.from({ length: tenants }, (_, number) => ({
@@ -119,7 +140,8 @@ function configText(
   for (const { secret, role } of moreKeys)
     apiKeys.push({ tenant: 'bench', secretHash: hashOf(secret), role });
   return JSON.stringify({
-    replicas: urls.map((url, index) => ({ id: `r${index + 1}`, url })),
+    region: regions?.names[0],
+    replicas,
     signingKeys: [randomBytes(32).toString('hex')],
     listen: { port: 0, host: '127.0.0.1' },
     logLevel: 'warn',
