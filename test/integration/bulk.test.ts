@@ -33,7 +33,7 @@ const errorsOf = (results: readonly Result[]) => results.flatMap(({ error }) => 
 test('repeated batches of 250 rows slow down but do not fail while the databases stall', async () => {
   const items = Array.from({ length: 250 }, (_, nth) => ({ key: `row-${nth}`, value: nth }));
   expect(errorsOf(await putMany(items))).toEqual([]);
-  // The stall outlasts `mintMs`, but not the request.
+  // The stall outlasts `mintMs` on every replica in turn, so all are marked DOWN. It does not outlast the request.
   const { mintMs } = defaultTimeouts;
   const hasty = await edge.another({ timeouts: { ...generousTimeouts, mintMs } });
   for (let time = 0; time < 3; time += 1) {
@@ -41,7 +41,7 @@ test('repeated batches of 250 rows slow down but do not fail while the databases
     await pause(30);
     // Freeze all replicas, as if their machine were overloaded.
     for (const { id } of edge.cluster.replicas) await edge.cluster.freeze(id);
-    await pause(1_200);
+    await pause(4 * mintMs);
     for (const { id } of edge.cluster.replicas) await edge.cluster.thaw(id);
     expect(errorsOf(await writing)).toEqual([]);
   }

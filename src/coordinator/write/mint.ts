@@ -32,6 +32,7 @@ export interface MintRequest {
 
 /** A replica that responded this recently needs no liveness probe. */
 const recentResponseMs = 5;
+const recheckMs = 50;
 
 /**
  * Mints a write's dot on the first healthy primary. A sloppy write can use a fallback, which holds the version until
@@ -73,8 +74,22 @@ export async function mintOnAnyReplica(
       attempt.status = 'OK';
       return { minted: result, attempts: [...tried.values()] };
     }
+    if (shouldRetry) await waitForReplicas(deps, key, plan);
   }
   throw createError(false);
+}
+
+/**
+ * Waits until enough replicas are no longer DOWN, or until the deadline. A write's own timeouts can mark every replica
+ * DOWN during a short stall, and they would all reject an immediate retry.
+ */
+async function waitForReplicas({ clock }: Deps, key: PlacedKey, plan: Plan): Promise<void> {
+  const isLive = ({ replica }: Target): boolean => replica.state !== 'DOWN';
+  while (candidates(key, plan).filter(isLive).length < plan.need) {
+    const leftMs = plan.deadlineMs - clock.monotonicMs();
+    if (leftMs <= 0) return;
+    await clock.sleep(Math.min(recheckMs, leftMs));
+  }
 }
 
 /**
