@@ -7,6 +7,7 @@ import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
 import { roles } from '../../src/tenancy/principal.ts';
 import type { Quota } from '../../src/tenancy/tenant-record.ts';
 import { startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
+import { ManualClock } from '../support/manual-clock.ts';
 import { post, type Answer, type Sent } from '../support/post.ts';
 
 /**
@@ -111,7 +112,8 @@ describe('quotas', () => {
 
   test.each(quotas)('%s', async (_, quota, queries) => {
     await restart(() => ({
-      admission: new Admission({ clock: systemClock, quotaOf: () => quota }),
+      // Time stands still, so that both gateways compute the same Retry-After.
+      admission: new Admission({ clock: new ManualClock(), quotaOf: () => quota }),
       authenticator: createAuthenticator({
         clock: systemClock,
         apiKeys: [{ secretHash: hash('sha256', 'w'), tenant: 'demo', role: 'WRITER' }],

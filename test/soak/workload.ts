@@ -89,13 +89,16 @@ async function readOrWrite(
   else await client.write(seat, key, { op: 'write', value: client.arena.newValue() });
 }
 
-/** Uses QUORUM and occasionally ALL, which must satisfy the same checks. */
+const otherQuorums = ['ALL', 'LOCAL_QUORUM', 'EACH_QUORUM'] as const;
+
+/** Uses QUORUM and occasionally another quorum level. In a keyspace without regions, all satisfy the same checks. */
 async function order(client: Client, seat: RoomSession): Promise<void> {
   const roll = client.random.next();
   const key = client.pick(seat.keys);
-  if (roll < 0.05) await client.read(seat, key, 'ALL');
-  else if (roll < 0.1) {
-    await client.write(seat, key, { op: 'write', value: client.arena.newValue(), level: 'ALL' });
+  const level = client.pick(otherQuorums);
+  if (roll < 0.2) await client.read(seat, key, level);
+  else if (roll < 0.4) {
+    await client.write(seat, key, { op: 'write', value: client.arena.newValue(), level });
   } else await readOrWrite(client, seat, { forget: 0.05, read: 0.55, write: 0.4 });
 }
 
