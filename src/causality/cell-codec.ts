@@ -46,6 +46,10 @@ interface SiblingHeader {
   readonly transaction?: string;
   readonly intent?: Intent;
   readonly placeholder?: true;
+  readonly provisional?: true;
+  readonly countsAt?: Sibling['dot'];
+  /** Encoded like `CellText.siblings`. */
+  readonly rivals?: string;
   readonly deleted?: true;
   readonly chars?: number;
 }
@@ -114,8 +118,12 @@ export const digestOf = memoize((cell: Cell): bigint => {
 
 const digestBytes = new DataView(new ArrayBuffer(8));
 
-function digestEntryOf({ dot, value, expiresAtMs }: Sibling): string {
-  return `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs ?? ''}`;
+function digestEntryOf(sibling: Sibling): string {
+  const { dot, value, expiresAtMs, isProvisional, countsAt, rivals } = sibling;
+  let entry = `${dot.actor}:${dot.counter}:${value === null ? 'x' : ''}${expiresAtMs ?? ''}`;
+  if (isProvisional) entry += '?';
+  if (countsAt) entry += `@${countsAt.actor}:${countsAt.counter}`;
+  return rivals ? `${entry}[${joinWithCommas(rivals, digestEntryOf)}]` : entry;
 }
 
 /** Writes the members of `SiblingHeader` in declaration order, followed by the value. */
@@ -142,6 +150,9 @@ function encodeSibling(sibling: Sibling): string {
     encodeMember('transaction', sibling.transaction) +
     encodeMember('intent', sibling.intent) +
     encodeMember('placeholder', sibling.isPlaceholder) +
+    encodeMember('provisional', sibling.isProvisional) +
+    encodeMember('countsAt', sibling.countsAt) +
+    encodeMember('rivals', sibling.rivals && `[${joinWithCommas(sibling.rivals, encodeSibling)}]`) +
     (value === null ? ',"deleted":true' : `,"chars":${value.length}`);
   return `{"header":${text.length},${text}${valueMarker}${value ?? 'null'}}`;
 }
@@ -247,6 +258,15 @@ function toSibling(header: SiblingHeader, value: string | null): Sibling {
       : {}),
     ...(header.parts ? { parts: header.parts } : {}),
     ...transactionFieldsOf(header),
+    ...candidateFieldsOf(header),
+  };
+}
+
+function candidateFieldsOf({ provisional, countsAt, rivals }: SiblingHeader) {
+  return {
+    ...(provisional ? { isProvisional: provisional } : {}),
+    ...(countsAt ? { countsAt } : {}),
+    ...(rivals === undefined ? {} : { rivals: decodeSiblings(rivals) }),
   };
 }
 

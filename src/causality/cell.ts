@@ -93,6 +93,12 @@ export interface Sibling {
   readonly isPlaceholder?: true;
   /** Set on a committed version that a reader took from an intent. Such a version is never stored. */
   readonly isUnfinished?: true;
+  /** LWW only: set while the write may turn out to be a retry of an earlier attempt. See `provisional`. */
+  readonly isProvisional?: true;
+  /** LWW only: the stamp by which the version ranks, if it is earlier than `dot`. */
+  readonly countsAt?: Dot;
+  /** LWW only: the key's other candidates, best first. Readers never see them. */
+  readonly rivals?: readonly Sibling[];
 }
 
 /**

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
-import { includes, type VersionVector } from './version-vector.ts';
+import { includes, merge, type VersionVector } from './version-vector.ts';
+import { candidatesOf, compareStamps, hasCandidates, joinCandidates } from './provisional.ts';
 import { join, joinOutcomes, pastOf, type Cell, type Sibling } from './cell.ts';
 
 /** A strategy for merging the replicas' states of one key. */
@@ -8,6 +9,8 @@ export interface Convergence {
   readonly join: (a: Cell, b: Cell) => Cell;
   /** True for last-write-wins (LWW): dot counters are hybrid clock timestamps, and the highest wins. */
   readonly isLww: boolean;
+  /** Set if a stored version may be provisional, so that a lower stamp can still win. See `provisional`. */
+  readonly mayBeProvisional?: true;
   /** Returns the cell's sortable LWW stamp, or '' if the strategy keeps siblings. */
   readonly stampOf: (cell: Cell) => string;
   /** Reports whether `cell` contains or supersedes every write in `seen`. */
@@ -24,6 +27,7 @@ export const keepSiblings: Convergence = {
 /** Keeps the version with the highest stamp, ordered by hybrid clock, gateway ID and value hash. */
 export const lastWriteWins: Convergence = {
   join: (a, b) => {
+    if (hasCandidates(a) || hasCandidates(b)) return joinProvisional(a, b);
     const newest = isAtLeast(a, b) ? a : b;
     return a.outcomes || b.outcomes ? { ...newest, ...joinOutcomes(a, b, newest.context) } : newest;
   },
@@ -33,6 +37,15 @@ export const lastWriteWins: Convergence = {
   reflects: ({ context }, seen) =>
     Math.max(0, ...context.values()) >= Math.max(0, ...seen.values()),
 };
+
+/** The strategy of an LWW keyspace with regions. */
+export const regionalLastWriteWins: Convergence = { ...lastWriteWins, mayBeProvisional: true };
+
+function joinProvisional(a: Cell, b: Cell): Cell {
+  const { outcomes } = joinOutcomes(a, b, merge(a.context, b.context));
+  const joined = joinCandidates(a, b, outcomes);
+  return !outcomes || outcomes === joined.outcomes ? joined : { ...joined, outcomes };
+}
 
 /** Creates a cell with one version, whose dot is (gateway ID, hybrid clock). */
 export function createLwwCell(version: Sibling): Cell {
@@ -49,8 +62,11 @@ function isAtLeast(a: Cell, b: Cell): boolean {
   return isSame || stampOf(a) >= stampOf(b);
 }
 
+/** The highest stamp of any candidate: a final version above it beats them all. */
 function stampOf(cell: Cell): string {
-  const [version] = cell.siblings;
+  const version = cell.siblings[0]?.rivals
+    ? candidatesOf(cell).reduce((a, b) => (compareStamps(a.dot, b.dot) >= 0 ? a : b))
+    : cell.siblings[0];
   if (version === undefined) return '';
   const { actor, counter } = version.dot;
   const digits = String(counter).padStart(16, '0');

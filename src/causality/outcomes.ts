@@ -39,7 +39,7 @@ export interface OutcomeRecord {
   readonly atUs: number;
   /** Consensus writes only: the ballot that carries this record. The record is void if that ballot loses. */
   readonly ballot?: number;
-  /** The sorted dots of all attempts of a put, in keyspaces that keep siblings. See `attempts`. */
+  /** The sorted dots of all attempts of a put, or of a provisional LWW write. See `attempts` and `provisional`. */
   readonly minted?: Attempts;
   /**
    * Like `minted`, for a document update (see merging/duplicates). It is a separate field because older releases hide a
@@ -63,7 +63,7 @@ export function settlementId(writeId: string): string {
 /** The ID of the record that holds the lineage while the cell has no consensus version. */
 export const lineageRecordId = 'line';
 
-/** Returns the dots of a write's attempts. Empty for consensus writes, plain deletions and LWW writes. */
+/** Returns the dots of a write's attempts. Empty for consensus writes, plain deletions and most LWW writes. */
 export function attemptsOf({ minted, edited }: OutcomeRecord): Attempts {
   return minted ?? edited ?? [];
 }

@@ -1,6 +1,7 @@
 import { ballotOf, ordinaryPart, type Cell } from '../causality/cell.ts';
 import { digestOf } from '../causality/cell-codec.ts';
 import type { Convergence } from '../causality/convergence.ts';
+import { hasCandidates } from '../causality/provisional.ts';
 import { reservationOf } from '../paxos/reservation.ts';
 import {
   absentCell,
@@ -8,6 +9,7 @@ import {
   type CallOptions,
   type CellRef,
   type CellStore,
+  type KeepResult,
   type StoredCell,
   type SwapRequest,
 } from '../replica/replica.ts';
@@ -51,6 +53,8 @@ export interface JoinRequest {
   readonly retiresAs?: bigint | undefined;
   /** See `SwapRequest.decidedFor`. */
   readonly decidedFor?: number | undefined;
+  /** Skips the blind upsert of an LWW cell. */
+  readonly swaps?: true;
 }
 
 export interface Accept {
@@ -76,14 +80,31 @@ export async function joinInto(
   request: JoinRequest,
   options: CallOptions,
 ): Promise<JoinOutcome> {
-  const { ref, cell, convergence, accept, guess = absentCell } = request;
+  const { ref, cell, convergence } = request;
   if (cell.context.size === 0) return { status: 'joined', cell, wrote: false };
   const stamp = convergence.stampOf(cell);
   // A cell with outcomes needs a swap, because a blind upsert cannot merge them with the stored ones.
-  if (stamp !== '' && !cell.outcomes) {
-    const { stored } = await store.keepNewest(ref, { cell, stamp }, options);
-    return { status: 'joined', cell, wrote: stored };
+  if (stamp !== '' && !cell.outcomes && !request.swaps && !hasCandidates(cell)) {
+    const result = await store.keepNewest(ref, { cell, stamp }, options);
+    if (!mayStillWin(convergence, result)) return { status: 'joined', cell, wrote: result.stored };
   }
+  return joinBySwap(store, request, options);
+}
+
+/** Reports whether a version that lost a blind upsert must be merged anyway, because the winner may be provisional. */
+export function mayStillWin(
+  { mayBeProvisional }: Convergence,
+  { stored, by }: KeepResult,
+): boolean {
+  return mayBeProvisional === true && !stored && !by;
+}
+
+async function joinBySwap(
+  store: CellStore,
+  request: JoinRequest,
+  options: CallOptions,
+): Promise<JoinOutcome> {
+  const { ref, cell, convergence, accept, guess = absentCell } = request;
   let observed: StoredCell | undefined;
   for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
     const assumed = observed ?? guess;

@@ -1,4 +1,9 @@
-import { lastWriteWins, keepSiblings, type Convergence } from '../causality/convergence.ts';
+import {
+  lastWriteWins,
+  keepSiblings,
+  regionalLastWriteWins,
+  type Convergence,
+} from '../causality/convergence.ts';
 
 /** Defines how a keyspace handles concurrent versions. */
 export interface Policy extends Convergence {
@@ -17,3 +22,8 @@ export const policies = {
 } as const satisfies Record<string, Policy>;
 
 export type PolicyName = keyof typeof policies;
+
+export function convergenceOf(keyspace: { conflicts: PolicyName; regions?: unknown }): Convergence {
+  const policy = policies[keyspace.conflicts];
+  return policy.isLww && keyspace.regions ? regionalLastWriteWins : policy;
+}

@@ -1,5 +1,5 @@
 import type { Cell, Sibling } from '../../causality/cell.ts';
-import { createLwwCell } from '../../causality/convergence.ts';
+import { createLwwCell, lastWriteWins } from '../../causality/convergence.ts';
 import {
   noOutcomes,
   settlementId,
@@ -7,9 +7,13 @@ import {
   type OutcomeRecord,
   type Settlement,
 } from '../../causality/outcomes.ts';
+import { candidatesOf, compareStamps, rankOf, restamped } from '../../causality/provisional.ts';
 
-function isLater(a: Sibling['dot'], b: Sibling['dot']): boolean {
-  return a.counter > b.counter || (a.counter === b.counter && a.actor > b.actor);
+/** Reports whether the cell has a version that beats `stamp` permanently. */
+export function outranks(cell: Cell, stamp: Sibling['dot']): boolean {
+  return candidatesOf(cell).some(
+    (version) => !version.isProvisional && compareStamps(rankOf(version), stamp) > 0,
+  );
 }
 
 /**
@@ -31,11 +35,17 @@ export function withFence(
     settlement: fence,
   };
   const outcomes = new Map(cell.outcomes ?? noOutcomes).set(settlementId(writeId), record);
-  const isAlreadyNewer = currentVersion !== undefined && isLater(currentVersion.dot, stamp);
-  return {
-    ...(isAlreadyNewer ? cell : createLwwCell({ ...(currentVersion ?? deletion), dot })),
-    outcomes,
-  };
+  if (outranks(cell, stamp)) return { ...cell, outcomes };
+  const rewritten = createLwwCell(restamped(currentVersion ?? { ...deletion, dot }, dot));
+  return { ...lastWriteWins.join(rewritten, cell), outcomes };
+}
+
+/** Returns the cell with a record that overrides any unfinished fence of its current version. */
+export function withFenceLifted(cell: Cell, { writeId, dot }: Sibling): Cell {
+  const atUs = settlementOf(cell, writeId)?.atUs ?? dot.counter;
+  const settlement: Settlement = { stage: 'fenced', verdict: 'SUPERSEDED', hidesNothing: true };
+  const record: OutcomeRecord = { fingerprint: '', applied: false, atUs, settlement };
+  return { ...cell, outcomes: new Map(cell.outcomes).set(settlementId(writeId), record) };
 }
 
 export function withVerdict(

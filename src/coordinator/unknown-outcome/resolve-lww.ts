@@ -1,37 +1,29 @@
 import type { Cell, Sibling } from '../../causality/cell.ts';
-import { settlementOf, type Settlement } from '../../causality/outcomes.ts';
-import { parseRetryableId, type WriteName } from '../../causality/write-id.ts';
+import { isFenced, settlementOf } from '../../causality/outcomes.ts';
+import { hasCandidates } from '../../causality/provisional.ts';
+import { recordIdOf, type WriteName } from '../../causality/write-id.ts';
 import { badInput } from '../../errors.ts';
-import { majority } from '../../placement/quorum.ts';
 import { joinInto } from '../../repair/join-into.ts';
-import { ReplicaError } from '../../replica/replica.ts';
-import type { LoggedWrites } from '../../replica/write-history.ts';
 import { maxClockLeadUs } from '../../runtime/hybrid-clock.ts';
-import { cellsOf, isJoined, joinedCellsOf } from '../attempt.ts';
+import { cellsOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
-import { satisfiesGroups } from '../region-quorum.ts';
-import { inEveryRegion } from './every-region.ts';
-import { withFence, withVerdict } from './lww-fence.ts';
+import { outranks, withFence, withFenceLifted, withVerdict } from './lww-fence.ts';
+import { fenceAndCountLogs, fenceEveryRegion, type Verdict } from './lww-verdict.ts';
+import { read } from '../read/read.ts';
 import { replicateCell } from '../read/read-covering.ts';
 import {
-  callAll,
   readAfterCommits,
-  uncertainError,
   appliedUnlessExpired,
   type UncertainWrite,
   type Resolution,
 } from './resolve.ts';
 import { scatter } from '../scatter.ts';
 import { withKeyPlacement } from '../topology-retry.ts';
+import { finalizeAll } from '../write/final-ranks.ts';
 
 const retryDelayMs = 10;
-const missingLogs =
-  'too few change logs can be read. Call resolveWrite again when more replicas are reachable';
-
-/** The outcome of a write that is not the key's current value. */
-export type Verdict = 'SUPERSEDED' | 'NEVER';
 
 interface LwwResolveRequest {
   readonly plan: Plan;
@@ -89,18 +81,13 @@ async function tryResolve(
   { plan, name, agree }: LwwResolveRequest,
 ): Promise<Resolution | undefined> {
   const { writeId } = name;
-  const cell = await readCurrentCell(deps, key, plan);
+  const { cell, isComplete } = await readCurrentCell(deps, key, plan);
   const { settlement } = settlementOf(cell, writeId) ?? {};
-  if (settlement?.verdict) return settlement.verdict;
-  const [currentVersion] = cell.siblings;
-  if (currentVersion?.writeId === writeId)
-    return (await replicateAndVerify(deps, key, { plan, cell, writeId }))
-      ? appliedUnlessExpired(deps, cell, writeId)
-      : undefined;
-  const fence: Settlement = { stage: 'fenced', ...(key.regions && { hidesNothing: true }) };
-  const fencedCell = settlement
-    ? cell
-    : withFence(cell, { writeId, fence }, checkStamp(deps, name));
+  const version = cell.siblings.find((sibling) => sibling.writeId === writeId);
+  if (settlement?.verdict && (!version || !settlement.hidesNothing)) return settlement.verdict;
+  if (version) return confirmApplied(deps, key, { plan, agree, cell, version, isComplete });
+  const fencedCell = settlement ? cell : await createFence(deps, key, { plan, name, cell });
+  if (!fencedCell) return undefined;
   const findVerdict = key.regions ? fenceEveryRegion : fenceAndCountLogs;
   const found = await findVerdict(deps, key, { plan, name, fencedCell });
   if (!found) return undefined;
@@ -109,91 +96,65 @@ async function tryResolve(
   return verdict;
 }
 
-async function readCurrentCell(deps: Deps, key: PlacedKey, plan: Plan): Promise<Cell> {
+interface CurrentCell {
+  readonly cell: Cell;
+  /** True if every primary responded. */
+  readonly isComplete: boolean;
+}
+
+/**
+ * Resolves a write that is the current version. An interrupted resolver may have left a fence that a retry has since
+ * passed. That fence would refuse further retries, so it is lifted, unless a gateway has already decided NEVER.
+ */
+async function confirmApplied(
+  deps: Deps,
+  key: PlacedKey,
+  args: Omit<LwwResolveRequest, 'name'> & CurrentCell & { readonly version: Sibling },
+): Promise<Resolution | undefined> {
+  const { plan, agree, cell, version, isComplete } = args;
+  const { writeId } = version;
+  if (!(await replicateAndVerify(deps, key, { plan, cell, writeId }))) return undefined;
+  // Only a keyspace with regions can lift a fence that was not seen: older gateways would take the record for a fence.
+  const mayBeFenced = key.regions && !isComplete && cell.outcomes?.has(recordIdOf(writeId));
+  if (!isFenced(cell, writeId) && !mayBeFenced) return appliedUnlessExpired(deps, cell, writeId);
+  if ((await agree('SUPERSEDED')) === 'NEVER') {
+    await replicateCell(deps, key, { plan, cell: withVerdict(cell, writeId, 'NEVER') });
+    return 'NEVER';
+  }
+  const lifted = withFenceLifted(cell, version);
+  await replicateCell(deps, key, { plan, cell: lifted });
+  return appliedUnlessExpired(deps, lifted, writeId);
+}
+
+/**
+ * Returns the cell with a fence, or undefined if the key must be read again. The fence raises the current version above
+ * the write. With regions, that version must therefore be final, and the latest that any region has acknowledged.
+ */
+async function createFence(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, name, cell }: Omit<LwwResolveRequest, 'agree'> & { readonly cell: Cell },
+): Promise<Cell | undefined> {
+  const { writeId } = name;
+  const stamp = checkStamp(deps, name);
+  if (!key.regions) return withFence(cell, { writeId, fence: { stage: 'fenced' } }, stamp);
+  const regional = await read(deps, key, { ...plan, scope: 'each', writeBack: false });
+  let latest = key.convergence.join(cell, regional.cell);
+  if (hasCandidates(latest) || latest.siblings[0]?.writeId === writeId)
+    latest = await finalizeAll(deps, key, { plan, cell: latest });
+  const [version] = latest.siblings;
+  if (version?.writeId === writeId || (version?.isProvisional && !outranks(latest, stamp)))
+    return undefined;
+  return withFence(latest, { writeId, fence: { stage: 'fenced', hidesNothing: true } }, stamp);
+}
+
+async function readCurrentCell(deps: Deps, key: PlacedKey, plan: Plan): Promise<CurrentCell> {
   const readRound = await readAfterCommits(deps, key, plan);
   const cells = cellsOf(readRound.replies);
   if (cells.length < plan.need)
     throw readError(readRound, plan, { verb: 'read', keyspace: key.keyspace });
-  return cells.reduce(key.convergence.join);
-}
-
-/** Fences every reachable replica, then counts the logs that contain the write. */
-async function fenceAndCountLogs(
-  deps: Deps,
-  key: PlacedKey,
-  { plan, name, fencedCell }: Omit<LwwResolveRequest, 'agree'> & { fencedCell: Cell },
-): Promise<Verdict> {
-  const { writeId, sinceUs } = name;
-  // After a topology change the key may have moved, so its current replicas' logs are not enough.
-  const targets = key.epoch > 1 ? name.witnesses : key.targets;
-  const minority = key.replicationFactor - majority(key.replicationFactor);
-  const count = (logs: readonly LoggedWrites[]) => {
-    const loggedCount = logs.filter((log) => hasLogged(log, writeId)).length;
-    const notLoggedCount = logs.filter((log) => log.complete && !hasLogged(log, writeId)).length;
-    if (targets.length - notLoggedCount <= minority) return 'NEVER';
-    return loggedCount > minority ? 'SUPERSEDED' : undefined;
-  };
-  const nowMs = deps.clock.monotonicMs();
-  const deadlineMs = nowMs + (plan.deadlineMs - nowMs) / 2;
-  const { replies } = await callAll(deps, targets, {
-    deadlineMs,
-    call: async ({ replica }) => {
-      if (key.targets.some((target) => target.replica === replica)) {
-        const { status } = await joinInto(replica, { ...key, cell: fencedCell }, { deadlineMs });
-        if (status !== 'joined')
-          throw new ReplicaError('REFUSED', 'could not store the fence', false);
-      }
-      return replica.history(key.ref, { writeId, sinceUs, ballots: [] }, { deadlineMs });
-    },
-    enough: (logs) => count(logs) !== undefined,
-  });
-  const verdict = count(replies.flatMap(({ reply }) => reply ?? []));
-  if (verdict) return verdict;
-  throw uncertainError(key, name, missingLogs);
-}
-
-/** Like `fenceAndCountLogs`, for a key with regions. Returns undefined if a retry has become the current version. */
-async function fenceEveryRegion(
-  deps: Deps,
-  key: PlacedKey,
-  { plan, name, fencedCell }: Omit<LwwResolveRequest, 'agree'> & { fencedCell: Cell },
-): Promise<Verdict | undefined> {
-  const { writeId, sinceUs } = name;
-  const { id, fingerprint } = parseRetryableId(writeId);
-  const regional = inEveryRegion(key, plan);
-  const round = await scatter(key.targets, {
-    clock: deps.clock,
-    plan: regional,
-    initialCalls: key.targets.length,
-    call: ({ replica }) => joinInto(replica, { ...key, cell: fencedCell }, plan),
-    accepts: isJoined,
-  });
-  if (round.verdict !== 'met')
-    throw readError(round, regional, { verb: 'read', keyspace: key.keyspace });
-  const cell = joinedCellsOf(round.replies).reduce(key.convergence.join);
-  if (cell.siblings[0]?.writeId === writeId) return undefined;
-  // An attempt that lost on arrival is in no log, but leaves its idempotency record.
-  if (cell.outcomes?.get(id)?.fingerprint === fingerprint) return 'SUPERSEDED';
-  const deadlineMs = (deps.clock.monotonicMs() + plan.deadlineMs) / 2;
-  const logs = await callAll(deps, key.epoch > 1 ? name.witnesses : key.targets, {
-    deadlineMs,
-    call: ({ replica }) =>
-      replica.history(key.ref, { writeId, sinceUs, ballots: [] }, { deadlineMs }),
-  });
-  if (logs.replies.some(({ reply }) => reply && hasLogged(reply, writeId))) return 'SUPERSEDED';
-  const complete = logs.replies.flatMap(({ target, reply }) =>
-    reply?.complete ? target.replica.id : [],
-  );
-  const isCleared = (replica: string): boolean =>
-    complete.includes(replica) && round.replies.some(({ target }) => target.replica.id === replica);
-  // After a topology change, the replicas that acknowledged the write may no longer be primaries.
-  const hasAllLogs = key.epoch <= 1 || complete.length === logs.attempts.length;
-  if (hasAllLogs && satisfiesGroups(regional.groups, isCleared)) return 'NEVER';
-  throw uncertainError(key, name, missingLogs);
-}
-
-function hasLogged({ versions }: LoggedWrites, writeId: string): boolean {
-  return versions.some((version) => version.writeId === writeId);
+  const isComplete = cells.length === key.targets.length;
+  return { cell: cells.reduce(key.convergence.join), isComplete };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { emptyCell, join, ordinaryPart, withOutcome, type Cell } from '../../causality/cell.ts';
+import { emptyCell, ordinaryPart, withOutcome, type Cell } from '../../causality/cell.ts';
 import { noOutcomes, type Outcomes } from '../../causality/outcomes.ts';
 import {
   createConfirmation,
@@ -16,6 +16,7 @@ import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import { satisfiesGroups } from '../region-quorum.ts';
+import { backgroundPlan, finalizeAll } from './final-ranks.ts';
 
 const maxInFlight = 100;
 const timeoutMs = 4_000;
@@ -39,15 +40,26 @@ export class AttemptConfirmer {
   /** Starts a confirmation if the written cell needs one. A later write retries a failed one. */
   confirmIfDue(key: PlacedKey, { outcomes }: Cell): void {
     if (!outcomes) return;
-    const { clock, hints, log } = this.#deps;
+    const { clock } = this.#deps;
     // Regions that meet again can together exceed `maxOutcomes` with recent records, which must not be evicted.
     const untilUs = Math.floor(clock.nowMs() * 1_000) - (key.regions ? minRecordAgeUs : marginUs);
     const confirmation = dueConfirmation(key, outcomes, untilUs);
     if (!confirmation) return;
+    this.#start(key, () => this.#confirm(key, confirmation));
+  }
+
+  /** Starts to finalize the cell's provisional versions, so that the key accepts such writes again. */
+  finalize(key: PlacedKey, cell: Cell): void {
+    const deps = this.#deps;
+    this.#start(key, () => finalizeAll(deps, key, { plan: backgroundPlan(deps), cell }));
+  }
+
+  #start(key: PlacedKey, run: () => Promise<unknown>): void {
+    const { hints, log } = this.#deps;
     const name = refName(key.ref);
     if (this.#inFlight.has(name) || this.#inFlight.size >= maxInFlight) return;
     this.#inFlight.add(name);
-    const work = this.#confirm(key, confirmation)
+    const work = run()
       .catch((error: unknown) => log.debug({ error }, 'could not confirm idempotency records'))
       .finally(() => this.#inFlight.delete(name));
     hints.track(work);
@@ -58,6 +70,7 @@ export class AttemptConfirmer {
     const options = deadlineIn(this.#deps.clock, timeoutMs);
     const copies = await Promise.all(targets.map(({ replica }) => replica.read(key.ref, options)));
     const cell = withConfirmation(
+      key,
       copies.map((copy) => copy.cell),
       confirmation,
     );
@@ -93,8 +106,12 @@ function dueConfirmation(
 }
 
 /** Joins the primaries' cells, and confirms records up to `untilUs` or the first one that a primary lacks. */
-function withConfirmation(cells: readonly Cell[], { id, untilUs }: Confirmation): Cell {
-  const joined = ordinaryPart(cells.reduce(join, emptyCell));
+function withConfirmation(
+  { convergence }: PlacedKey,
+  cells: readonly Cell[],
+  { id, untilUs }: Confirmation,
+): Cell {
+  const joined = ordinaryPart(cells.reduce(convergence.join, emptyCell));
   const pendingIn = id === sharingId ? unsharedRecords : unconfirmedRecords;
   const atUs = pendingIn(joined.outcomes ?? noOutcomes)
     .filter(([recordId]) => !cells.every(({ outcomes }) => outcomes?.has(recordId)))

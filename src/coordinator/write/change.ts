@@ -51,6 +51,8 @@ export interface Change {
   readonly retryable?: { readonly id: string; readonly fingerprint: string } | undefined;
   /** Set with `retryable` if the key has regions, each of which may acknowledge an attempt. */
   readonly isRegional?: true;
+  /** Set with `isRegional` if an LWW write's look-up can miss an earlier attempt. See causality/provisional. */
+  readonly isProvisional?: true;
   /** Set if the write is the only one of a transaction. */
   readonly transaction?: string;
   /** If set, the change only gives the version with this dot a new one. See `renew`. */
@@ -73,9 +75,9 @@ export function withIdempotencyRecord(
   const regional = change.isRegional && { regional: change.isRegional };
   if (dot && change.merging)
     return withOutcome(cell, id, { ...record, edited: [dot], ...regional });
-  // A duplicate deletion adds no value, so its attempts need no tracking.
-  const isPut = dot && change.value !== null;
-  return withOutcome(cell, id, isPut ? { ...record, minted: [dot], ...regional } : record);
+  // A duplicate deletion adds no value, so its attempts need tracking only if it wins by its stamp.
+  const isTracked = dot && (change.value !== null || change.isProvisional);
+  return withOutcome(cell, id, isTracked ? { ...record, minted: [dot], ...regional } : record);
 }
 
 /** Reports whether the change's idempotency key was also used with different arguments. */

@@ -4,7 +4,7 @@ import { createLwwCell } from '../../causality/convergence.ts';
 import { isFenced } from '../../causality/outcomes.ts';
 import { uncertainName } from '../../causality/write-id.ts';
 import type { StoreError } from '../../errors.ts';
-import { joinInto } from '../../repair/join-into.ts';
+import { joinInto, mayStillWin } from '../../repair/join-into.ts';
 import type { KeepResult } from '../../replica/replica.ts';
 import { outcomeOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
@@ -16,6 +16,7 @@ import { scatter, type Round } from '../scatter.ts';
 import { withStaleCause, withKeyPlacement } from '../topology-retry.ts';
 import { traced } from '../traced.ts';
 import { withIdempotencyRecord, versionOf, type Change } from './change.ts';
+import { finalizerOf } from './final-ranks.ts';
 import { checkNotDisputed, type WriteRequest, type WriteResult } from './write.ts';
 import { shortageOf, writeReceipt } from './write-receipt.ts';
 
@@ -69,15 +70,17 @@ async function storeLww(
   const deletionOptions = { majority: retirementQuorum(key), isTimed: true };
   const deletion = deps.deletions.track(key.ref, cell, deletionOptions);
   const guess = expected?.context.size ? { cell: expected, digest: digestOf(expected) } : undefined;
+  const finalize = change.isProvisional && finalizerOf(deps, key, change.writeId);
   const store = async ({ replica }: Target): Promise<KeepResult & { cell?: Cell }> => {
     if (!cell.outcomes) {
       const result = await replica.keepNewest(key.ref, next, options);
       if (result.stored) deletion?.recordHolder(replica);
-      return result;
+      if (!mayStillWin(key.convergence, result)) return result;
     }
-    const joined = await joinInto(replica, { ...key, cell, guess }, options);
+    const joined = await joinInto(replica, { ...key, cell, guess, swaps: true }, options);
     deletion?.recordJoin(replica, joined);
     if (joined.status !== 'joined') return { stored: false };
+    if (finalize) finalize(replica.id, joined.cell);
     return { stored: isWriteOf(joined.cell, change), cell: joined.cell };
   };
   const round = await scatter(key.targets, {
@@ -101,18 +104,22 @@ async function storeLww(
       change,
       round.replies.flatMap(({ reply }) => reply?.cell ?? []),
     );
-  const losses = round.replies.filter(({ reply }) => reply?.stored === false);
-  const winners = losses.flatMap(({ reply }) => reply?.by ?? []);
-  for (const winner of winners) observeStamp(deps, winner);
-  const areWinnersKnown = losses.length > 0 && winners.length === losses.length;
   return {
     cell,
-    superseded: areWinnersKnown ? winners.reduce(key.convergence.join) : losses.length > 0,
+    superseded: supersededBy(deps, key, round),
     receipt: writeReceipt(deps.clock, key, {
       plan,
       attempts: [...round.attempts, ...hinting.fallbackAttempts],
     }),
   };
+}
+
+function supersededBy(deps: Deps, key: PlacedKey, round: Round<KeepResult>): boolean | Cell {
+  const losses = round.replies.filter(({ reply }) => reply?.stored === false);
+  const winners = losses.flatMap(({ reply }) => reply?.by ?? []);
+  for (const winner of winners) observeStamp(deps, winner);
+  const areWinnersKnown = losses.length > 0 && winners.length === losses.length;
+  return areWinnersKnown ? winners.reduce(key.convergence.join) : losses.length > 0;
 }
 
 function isWriteOf({ siblings }: Cell, { writeId }: Change): boolean {
@@ -125,7 +132,9 @@ function stampedCell(deps: Deps, change: Change): Cell {
   // `max(tick, seen + 1)` would give the same stamp to two writes that saw one version from a faster clock.
   const counter = deps.hybridClock.stampAfter(seenUs);
   const version = versionOf(change, { dot: { actor: deps.gatewayId, counter }, nowUs: counter });
-  return withIdempotencyRecord(createLwwCell(version), change, counter);
+  if (!change.isProvisional) return withIdempotencyRecord(createLwwCell(version), change, counter);
+  const cell = createLwwCell({ ...version, isProvisional: true });
+  return withIdempotencyRecord(cell, change, counter, [deps.gatewayId, counter]);
 }
 
 function lwwWriteError(

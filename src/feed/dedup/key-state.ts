@@ -41,7 +41,10 @@ export function cellsOf({ confirmed, emitted, pending }: KeyState): readonly Cel
 export function charsOf(record: KeyState): number {
   let chars = 0;
   for (const cell of cellsOf(record)) {
-    for (const { value } of cell.siblings) chars += value?.length ?? 0;
+    for (const { value, rivals } of cell.siblings) {
+      chars += value?.length ?? 0;
+      if (rivals) for (const rival of rivals) chars += rival.value?.length ?? 0;
+    }
   }
   return chars;
 }

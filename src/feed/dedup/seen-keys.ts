@@ -1,5 +1,6 @@
 import type { Cell } from '../../causality/cell.ts';
 import { deletedAtMs } from '../../causality/deleted-at.ts';
+import { hasCandidates, hasSameWinner } from '../../causality/provisional.ts';
 import { covers, includes } from '../../causality/version-vector.ts';
 import { requiredOf } from '../../coordinator/plan.ts';
 import { satisfiesGroups, type GroupQuorum } from '../../coordinator/region-quorum.ts';
@@ -291,6 +292,7 @@ export class SeenKeys {
   #confirm(record: KeyState, cell: Cell): boolean {
     const before = record.confirmed;
     record.confirmed = this.#options.join(before, cell);
+    if (hasSameWinner(before, record.confirmed)) return false;
     if (isRetag(before, record.confirmed) && !revealsDuplicate(before, record.confirmed))
       return false;
     record.emitted = record.confirmed;
@@ -303,6 +305,8 @@ export class SeenKeys {
 
   /** Returns whether a client that has received `a` would learn nothing from `b`. */
   #subsumes(a: Cell, b: Cell): boolean {
+    if (hasCandidates(a) || hasCandidates(b))
+      return this.#options.join(a, b).siblings === a.siblings;
     if (!includes(a.context, b.context)) return this.#options.join(a, b) === a;
     if (!b.outcomes || a.siblings.length < 2) return true;
     return !revealsDuplicate(a, this.#options.join(a, b));

@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { Cell } from '../../causality/cell.ts';
+import { hasCandidates } from '../../causality/provisional.ts';
 import { includes } from '../../causality/version-vector.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { Change, ChangedKey } from '../../replica/change-source.ts';
@@ -55,6 +56,7 @@ export class RecentReports {
 
 function isSameState(a: Cell, b: Cell): boolean {
   if (a.outcomes || b.outcomes || a.siblings.length !== b.siblings.length) return false;
+  if (hasCandidates(a) || hasCandidates(b)) return false;
   return (
     includes(a.context, b.context) &&
     includes(b.context, a.context) &&

@@ -18,7 +18,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { LeaderTable } from './leader-table.ts';
 import { levels } from '../levels.ts';
 import { placementsOf, type Placements } from './placements.ts';
-import { policies } from '../policies.ts';
+import { convergenceOf } from '../policies.ts';
 import type { ClusterView } from './cluster-status.ts';
 
 /** Maps keys to replicas, using the latest topology that this gateway knows. */
@@ -170,7 +170,7 @@ export class Cluster {
       fallbacks,
       regions,
       replicationFactor,
-      convergence: policies[keyspace.conflicts],
+      convergence: convergenceOf(keyspace),
       epoch,
       isConsensusOnly: levels[keyspace.minimumWriteLevel].route === 'consensus',
       settingsVersion: keyspace.version,
@@ -200,7 +200,7 @@ export class Cluster {
       keyspace: keyspace.name,
       storageName: keyspace.storageName,
       ...bounds,
-      convergence: policies[keyspace.conflicts],
+      convergence: convergenceOf(keyspace),
       epoch,
       replicationFactor,
       ...this.#ownersOf(placement, placement.partitionsOfRange(bounds.from, bounds.to)),
@@ -230,7 +230,7 @@ export class Cluster {
       tenant: keyspace.tenant,
       name: keyspace.name,
       storageName: keyspace.storageName,
-      convergence: policies[keyspace.conflicts],
+      convergence: convergenceOf(keyspace),
       isKeptByOldReplicas: keyspace.isKeptByOldReplicas,
       partitioner: keyspace.partitioner,
       splitKeys: placement.splitKeys ?? [],

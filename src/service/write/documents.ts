@@ -2,13 +2,12 @@ import {
   emptyCell,
   join,
   ordinaryPart,
-  pastOf,
   seenOf,
   type Cell,
   type Seen,
   type Sibling,
 } from '../../causality/cell.ts';
-import { includes, merge } from '../../causality/version-vector.ts';
+import { merge } from '../../causality/version-vector.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
@@ -24,6 +23,7 @@ import { documentOf, versionsOf } from '../../merging/merged-cell.ts';
 import { fingerprintDocument, type DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import { viewOf } from '../../merging/view.ts';
+import { findContext } from './find-context.ts';
 import { globalMajority, isGlobal, isLocal, nearestMajority } from './write-quorums.ts';
 
 export function documentFingerprints(cell: Cell): DocumentFingerprints {
@@ -72,22 +72,12 @@ export async function writeDocument(
         next = withKnownState(next, ordinaryPart(cell));
         continue;
       }
-      next = await withGlobalState(deps, key, { change: next, cell, plan: readPlan });
-      // Drop the context. Anything in it that every quorum lacks came from a replica that may never return.
+      const missing = await findContext(deps, key, { seen: next.seen, cell, plan: readPlan });
+      next = withKnownState(next, join(cell, missing));
+      // Drop the context. Anything in it that is still missing is on no replica.
       next = { ...next, seen: { ...next.seen, context: new Map() } };
     }
   }
-}
-
-/** Adds the result of a global majority read. That can miss a local quorum, so a context beyond it needs every region. */
-async function withGlobalState(
-  deps: Deps,
-  key: PlacedKey,
-  { change, cell, plan }: { change: Change; cell: Cell; plan: Plan },
-): Promise<Change> {
-  const known = withKnownState(change, cell);
-  if (!key.regions || includes(pastOf(cell), change.seen.context)) return known;
-  return withKnownState(known, (await read(deps, key, { ...plan, scope: 'each' })).cell);
 }
 
 function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {

@@ -57,6 +57,21 @@ export function checkUnsharedRecords({ outcomes }: Cell): void {
   );
 }
 
+/** The size of the values that a key may retain behind its provisional LWW versions. */
+const maxRivalBytes = 4 * 1024 * 1024;
+
+/** Throws LIMIT_EXCEEDED if the cell cannot retain another displaced version. Dropping one instead could lose it. */
+export function checkRivals({ siblings: [version] }: Cell): void {
+  const rivals = version?.rivals ?? [];
+  const used = rivals.reduce((sum, { value }) => sum + Buffer.byteLength(value ?? ''), 0);
+  if (used < maxRivalBytes) return;
+  throw new StoreError(
+    'LIMIT_EXCEEDED',
+    `The writes with an idempotency key to this key that have not reached every region are too large (${used} bytes; limit ${maxRivalBytes}). Retry when all regions are reachable, or write without an idempotency key.`,
+    { limit: maxRivalBytes, used, retryAfterMs: 1_000 },
+  );
+}
+
 /**
  * Returns the outcome of the first attempt, if the cell has recorded one.
  *

@@ -1,6 +1,7 @@
 import { visibleVersions } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
 import type { Deps } from '../../coordinator/deps.ts';
+import { checkEnoughReplicas } from '../../coordinator/errors.ts';
 import { planForKey, type PlacedKey, type Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
 import { satisfiesGroups } from '../../coordinator/region-quorum.ts';
@@ -21,6 +22,27 @@ export async function gatherRegionalWrites(deps: Deps, key: PlacedKey, plan: Pla
     if (visibleVersions(cell).every(({ dot }) => dot.actor === PI)) return;
   }
   await read(deps, key, plan);
+}
+
+/**
+ * Runs a LINEARIZABLE write. If the keyspace's minimum level reaches a majority in each region, so must the write:
+ * LOCAL_QUORUM readers rely on it. Throws QUORUM_UNAVAILABLE before writing if a region is known to lack its majority.
+ */
+export function withRegionalMinimum<Written extends AppliedWrite & { applied: boolean }>(
+  deps: Deps,
+  prepared: PreparedWrite,
+  write: () => Promise<Written>,
+): Promise<Written> {
+  const { key, keyspace } = prepared;
+  if (!key.regions || !['EACH_QUORUM', 'ALL'].includes(keyspace.minimumWriteLevel)) return write();
+  const plan: Plan = { ...prepared.plan, scope: 'each' };
+  const writeEverywhere = async (): Promise<Written> => {
+    checkEnoughReplicas(key, planForKey(key, plan), { verb: 'write', keyspace: key.keyspace });
+    const written = await write();
+    if (written.applied) await confirmInRegions(deps, { ...prepared, plan }, written);
+    return written;
+  };
+  return writeEverywhere();
 }
 
 /** Brings a chosen write to the regional majorities. Throws WRITE_UNCERTAIN if it cannot. */

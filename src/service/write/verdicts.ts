@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Verdict } from '../../coordinator/unknown-outcome/resolve-lww.ts';
+import type { Verdict } from '../../coordinator/unknown-outcome/lww-verdict.ts';
 import { jsonDecoder, type RecordKind, type Records } from '../system/system-records.ts';
 
 const schema = z.object({ verdict: z.enum(['SUPERSEDED', 'NEVER']) });

@@ -19,7 +19,8 @@ import {
   type UncertainWrite,
   type Resolution,
 } from '../../coordinator/unknown-outcome/resolve.ts';
-import { resolveLww, type Verdict } from '../../coordinator/unknown-outcome/resolve-lww.ts';
+import type { Verdict } from '../../coordinator/unknown-outcome/lww-verdict.ts';
+import { resolveLww } from '../../coordinator/unknown-outcome/resolve-lww.ts';
 import { badInput, errorTable, StoreError } from '../../errors.ts';
 import { checkKey } from '../request/validation.ts';
 import type { Cluster } from '../cluster/cluster.ts';

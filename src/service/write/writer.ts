@@ -1,6 +1,6 @@
 import { join, ordinaryPart, seenOf, type Cell } from '../../causality/cell.ts';
+import { hasCandidates } from '../../causality/provisional.ts';
 import { merge } from '../../causality/version-vector.ts';
-import { uncertainDocumentName, uncertainName } from '../../causality/write-id.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
@@ -13,7 +13,7 @@ import { majority } from '../../placement/quorum.ts';
 import { writeByConsensus, type WriteDeps } from './consensus-write.ts';
 import { withCutOffAdvice } from './cut-off-advice.ts';
 import { writeDocument } from './documents.ts';
-import { checkUnsharedRecords, firstOutcome } from './idempotency.ts';
+import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import { agreeForIndexes } from './index-agreement.ts';
 import { applyKeepExpiry } from './keep-expiry.ts';
 import { readNearby } from './nearby-read.ts';
@@ -22,8 +22,13 @@ import { confirmExistence } from '../records/record-read.ts';
 import { claimsKey } from '../records/record-write.ts';
 import type { VerifiedExpectation, PreparedWrite, AppliedWrite } from './prepared-write.ts';
 import { levels } from '../levels.ts';
+import { throwWithWriteId } from './uncertain-error.ts';
 import { limitToState, SiblingRequired, untilGuardDecides } from './write-guard.ts';
-import { confirmInRegions, gatherRegionalWrites } from './regional-consensus.ts';
+import {
+  confirmInRegions,
+  gatherRegionalWrites,
+  withRegionalMinimum,
+} from './regional-consensus.ts';
 import { globalMajority, isGlobal, isLocal, nearestMajority } from './write-quorums.ts';
 
 export interface WriterDeps extends WriteDeps {
@@ -36,7 +41,7 @@ export interface WriterDeps extends WriteDeps {
  */
 export function writeVersion(deps: WriterDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
   const unguarded =
-    prepared.level.route === 'consensus' ? writeByConsensus : ordinaryRoute(prepared);
+    prepared.level.route === 'consensus' ? writeLinearizable : ordinaryRoute(prepared);
   const route = mustRaise(prepared) ? writeGuarded : unguarded;
   const writing = route(deps, prepared);
   const completing = policies[prepared.keyspace.conflicts].merges
@@ -45,6 +50,10 @@ export function writeVersion(deps: WriterDeps, prepared: PreparedWrite): Promise
   return completing.catch((error: unknown) =>
     throwWithWriteId(prepared, withCutOffAdvice(prepared, error)),
   );
+}
+
+function writeLinearizable(deps: WriterDeps, prepared: PreparedWrite): Promise<AppliedWrite> {
+  return withRegionalMinimum(deps, prepared, () => writeByConsensus(deps, prepared));
 }
 
 function ordinaryRoute({ key, plan }: PreparedWrite): typeof writeOrdinary {
@@ -73,7 +82,7 @@ export function compareAndSet(
   prepared: PreparedWrite,
   expect: VerifiedExpectation | undefined,
 ): Promise<AppliedWrite & { applied: boolean }> {
-  return writeUntilDecided(deps, prepared, expect)
+  return withRegionalMinimum(deps, prepared, () => writeUntilDecided(deps, prepared, expect))
     .then((written) => (written.applied ? agreeForIndexes(deps, prepared, written) : written))
     .catch((error: unknown) => throwWithWriteId(prepared, error));
 }
@@ -95,7 +104,8 @@ async function writeGuarded(deps: WriterDeps, prepared: PreparedWrite): Promise<
   const plan: Plan = scope && prepared.key.regions ? { ...roundPlan, scope } : roundPlan;
   if (plan.scope) await gatherRegionalWrites(deps, prepared.key, plan);
   try {
-    const written = await writeUntilDecided(deps, { ...prepared, plan: roundPlan });
+    const round = () => writeUntilDecided(deps, { ...prepared, plan: roundPlan });
+    const written = await (plan.scope ? round() : withRegionalMinimum(deps, prepared, round));
     if (plan.scope) await confirmInRegions(deps, { ...prepared, plan }, written);
     return { ...written, raisedTo: { plan, name: 'LINEARIZABLE', level: levels.LINEARIZABLE } };
   } catch (error) {
@@ -150,6 +160,9 @@ async function storeOrdinary(
   if (current)
     change = applyKeepExpiry(change, { keyspace, cell: current, nowMs: deps.clock.nowMs() });
   if (mintsDots) return write(deps, key, { plan, change });
+  // Only a global majority's look-up is certain to find an attempt that a read has returned.
+  if (change.isRegional && (plan.scope || !isGlobal(key, prepared.plan)))
+    change = { ...change, isProvisional: true };
   const result = await writeLww(deps, key, { plan, change, expected: key.regions && found });
   if (result.superseded === false) return result;
   // A version with a later stamp won, so the response shows that version.
@@ -174,10 +187,14 @@ function checkCapacity(
   cell: Cell,
 ): void {
   if (!retryable) return;
+  // An LWW write returns only its own record, so `cell` is the one to check.
+  if (key.convergence.isLww) confirmer.confirmIfDue(key, cell);
   try {
     checkUnsharedRecords(cell);
+    checkRivals(cell);
   } catch (error) {
     confirmer.confirmIfDue(key, cell);
+    if (hasCandidates(cell)) confirmer.finalize(key, cell);
     throw error;
   }
 }
@@ -259,32 +276,4 @@ function readOne(deps: Deps, { key, plan }: PreparedWrite): Promise<Cell | undef
     ({ cell }) => cell,
     () => undefined,
   );
-}
-
-/**
- * Rethrows `error`. For an uncertain write, adds advice to the message and the attempt's time to the write ID, which
- * `resolveWrite` needs. An LWW write ID already contains its stamp.
- */
-function throwWithWriteId(
-  { change, startedUs, keyspace, plan }: PreparedWrite,
-  error: unknown,
-): never {
-  if (!(error instanceof StoreError)) throw error;
-  const { writeId: originalId } = error.details;
-  if (typeof originalId !== 'string') throw error;
-  const fail = (writeId: string, advice: string): never => {
-    throw new StoreError(error.code, `${error.message.replace(/\.$/, '')}. ${advice}`, {
-      ...error.details,
-      writeId,
-    });
-  };
-  if (policies[keyspace.conflicts].merges) {
-    const untilUs = startedUs + Math.ceil((plan.deadlineMs - plan.startMs) * 1_000);
-    const advice =
-      'Retry the write if it has an idempotencyKey; otherwise its outcome is unknown until all replicas are reachable.';
-    return fail(uncertainDocumentName(originalId, untilUs), advice);
-  }
-  const writeId =
-    originalId === change.writeId ? uncertainName(originalId, { atUs: startedUs }) : originalId;
-  return fail(writeId, 'Call resolveWrite(keyspace, key, writeId) to determine the outcome.');
 }

@@ -49,3 +49,24 @@ test('a delete is refused, not ignored, while only an unreachable region has wha
   await bench.run(eu.delete(me, args, local));
   expect((await bench.run(us.get(me, ref, all))).entry.live).toEqual([]);
 });
+
+test('a put keeps the members that it read from one replica, or is refused while that is unreachable', async () => {
+  const bench = new RegionBench({ eu: 3 });
+  const store = bench.store('eu');
+  await bench.run(store.createKeyspace(me, 'profiles', { conflicts: 'MERGE' }));
+  const [holder, ...others] = bench.replicas;
+  const put = (value: string, level: 'ONE' | 'QUORUM', context?: string) =>
+    bench.run(store.put(me, { ...ref, value, context }, { level }));
+  for (const replica of others) replica.all('refuse');
+  const context = store.contextOf((await put('{"a":1}', 'ONE')).entry, me);
+  for (const replica of others) replica.all(undefined);
+  holder!.all('refuse');
+  const error = await rejectionOf(put('{"a":1,"b":2}', 'QUORUM', context));
+  expect([error.code, error.outcome]).toEqual(['QUORUM_UNAVAILABLE', 'NONE']);
+
+  holder!.fate = (call) => (call === 'read' ? undefined : 'refuse');
+  await put('{"a":1,"b":2}', 'QUORUM', context);
+  holder!.all('refuse');
+  const { entry } = await bench.run(store.get(me, ref, { level: 'QUORUM' }));
+  expect(JSON.parse(entry.live[0]!.value!)).toEqual({ a: 1, b: 2 });
+});

@@ -86,19 +86,6 @@ test('an increment counts once if its keyspace gains regions between two attempt
 });
 
 describe('LAST_WRITE_WINS', () => {
-  test.each([
-    ['eu', 'b'],
-    ['us', 'a'],
-  ])('a local retry in %s, after a later write in eu, leaves %j', async (region, winner) => {
-    const world = await twoRegions(lww);
-    world.cut();
-    await world.eu.put('a', once);
-    await world.eu.put('b');
-    await world.bench.clock.advance(10);
-    await world[region].put('a', once);
-    expect(await world.converge()).toEqual([winner]);
-  });
-
   test('a retry at QUORUM never beats a later write, even in a region that missed both', async () => {
     const { eu, us, cut, reconnect, converge } = await twoRegions(lww, { eu: 3, us: 1 });
     cut();
