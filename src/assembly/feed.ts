@@ -1,6 +1,7 @@
 import type { Config } from '../config/config.ts';
 import { signSessionForEntry } from '../service/sessions/session-token.ts';
 import { createFeed, type Feed } from '../feed/feed.ts';
+import { isKeyMoving } from '../feed/keyspaces/moves.ts';
 import { startTrimming } from '../feed/trim.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Log } from '../runtime/log.ts';
@@ -38,6 +39,7 @@ export function openFeed(deps: {
     store,
     epoch: () => cluster.topology.epoch,
     isClearing: () => cluster.topology.move?.stage === 'NEW',
+    isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
     onMoved: (listener) => cluster.onMoved(listener),
     replicasOf: (keyspace, key) =>
       cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),

@@ -33,6 +33,8 @@ export interface FeedDeps {
   readonly epoch?: () => number;
   /** Registers a listener for topology changes after which data may be on other replicas. */
   readonly onMoved?: (listener: (before: Topology, after: Topology) => void) => void;
+  /** Reports whether a move in progress changes the key's replicas. Default: false. */
+  readonly isMoving?: (keyspace: Keyspace, key: string) => boolean;
   /** Returns whether keys that have moved are still being cleared from their old replicas. Default: false. */
   readonly isClearing?: () => boolean;
   /** Returns the token of a session that has seen `entry`. */

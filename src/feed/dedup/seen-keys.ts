@@ -20,6 +20,8 @@ export interface SeenKeysOptions {
   readonly holders: (key: string) => readonly string[];
   /** Returns the regional majorities that must report a state. If there are any, they replace `need`. */
   readonly groups?: ((key: string) => readonly GroupQuorum[] | undefined) | undefined;
+  /** Reports whether the key's copies are moving, which can change its quorum. Default: false. */
+  readonly isMoving?: (key: string) => boolean;
   readonly maxKeys: number;
   /** The limit on cached values across all keys, in UTF-16 code units. */
   readonly maxChars: number;
@@ -197,11 +199,13 @@ export class SeenKeys {
 
   /**
    * Reports whether an earlier connection may have delivered more than this report. It may have delivered the report's
-   * newest write with more than the warm-up found, or a warm-up state when the region's quorum was smaller.
+   * newest write with more than the warm-up found, or a warm-up state when the key's quorum was different.
    */
   #mayRegress(key: string, { confirmed, pending }: KeyState, cell: Cell): boolean {
     if (covers(confirmed.context, newestDotOf(cell))) return true;
-    return pending.some(({ live }) => !live) && this.#options.groups?.(key) !== undefined;
+    if (pending.every(({ live }) => live)) return false;
+    const { groups, isMoving } = this.#options;
+    return groups?.(key) !== undefined || isMoving?.(key) === true;
   }
 
   lastEmitted(key: string): Cell | undefined {

@@ -89,6 +89,16 @@ export class MoveHistory {
   }
 }
 
+const movesInProgress = new WeakMap<Topology, MoveStep>();
+
+/** Reports whether the topology's move changes the key's replicas. */
+export function isKeyMoving(topology: Topology, keyspace: Keyspace, key: string): boolean {
+  if (!topology.move) return false;
+  const step = movesInProgress.get(topology) ?? new MoveStep(topology, topology);
+  movesInProgress.set(topology, step);
+  return step.affects({ keyspace, selector: { key } });
+}
+
 /** Returns the layout before the topology's move and, if it has a move, the layout after it. */
 function layoutsOf({ move, ...source }: Topology): readonly Topology[] {
   if (!move) return [source];

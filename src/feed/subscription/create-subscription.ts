@@ -114,6 +114,7 @@ function createSeen(
         : (holders) => levels[level].readNeed(Math.min(latest().replicationFactor, holders)),
     holders: (key) => deps.replicasOf(latest(), key),
     groups: confirmingGroups(deps, latest, level),
+    isMoving: (key) => deps.isMoving?.(latest(), key) === true,
     maxKeys: settings.maxKeys,
     maxChars: settings.maxChars,
     ignoreBeforeUs,

@@ -165,6 +165,15 @@ describe('SeenKeys', () => {
     expect(transcript(seen, [['B', 'x', v3]])).toEqual(['x?']);
   });
 
+  test.each([
+    [true, ['x?']],
+    [false, ['x=v1(2)', 'x=v2(2)']],
+  ])('looks up unconfirmed warm-up states only if the key is moving: %s', (isMoving, events) => {
+    const seen = new SeenKeys({ ...options, need: () => 2, isMoving: () => isMoving });
+    for (const cell of [v1, v2]) seen.offer('A', 'x', { cell, isWarmUp: true });
+    expect(transcript(seen, [['B', 'x', v3]])).toEqual(events);
+  });
+
   test('looks up a new state whose newest write was delivered before resuming', () => {
     // Covers `isBehind`: a sibling delivered with that write may be older than the warm-up window.
     const seen = new SeenKeys(options);

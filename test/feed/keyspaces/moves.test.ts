@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { keyspaceDefaults } from '../../../src/service/keyspaces/keyspace.ts';
-import { MoveHistory } from '../../../src/feed/keyspaces/moves.ts';
+import { isKeyMoving, MoveHistory } from '../../../src/feed/keyspaces/moves.ts';
 import { gapReasons } from '../../../src/feed/resume/replica-progress.ts';
 import { createTopology } from '../../../src/placement/membership.ts';
 import { startChange } from '../../../src/topology/record.ts';
@@ -117,4 +117,16 @@ test('a cursor that the history does not cover may have moved', () => {
   expect([9, 10, 12, 13].map(hasMoved)).toEqual([true, false, false, true]);
   for (; epoch < 100; epoch++) history.record(at(epoch), at(epoch + 1));
   expect([10, 90].map(hasMoved)).toEqual([true, false]);
+});
+
+test.each(['JOINT', 'NEW'])('a key is moving in %s only if its replicas change', (stage) => {
+  const members = ['a', 'b', 'c', 'd', 'e'].map((id) => ({ id }));
+  const move = { members, stage, copies: { 't/moves': 5 } };
+  const isMoving = (name, topology) => {
+    const keyspace = { ...keyspaceDefaults, replicationFactor: 3, tenant: 't', storageName: name };
+    return isKeyMoving(createTopology({ epoch: 3, members, ...topology }), keyspace, 'key');
+  };
+  expect(isMoving('moves', { move })).toBe(true);
+  expect(isMoving('stays', { move })).toBe(false);
+  expect(isMoving('moves', { copies: move.copies })).toBe(false);
 });
