@@ -10,5 +10,9 @@ test('status warns against replacing a region that may only be cut off', () => {
     return getAdvice({ replicas } as unknown as StatusReport).join('\n');
   };
   expect(adviceFor(['UP', 'UP', 'DOWN', 'DOWN'])).toMatch(/^Region "us" is unreachable/);
+  const advice = adviceFor(['UP', 'UP', 'DOWN', 'DOWN']);
+  expect(advice).toMatch(/check the network before .*If their data is permanently lost.*admit/);
+  expect(advice).not.toMatch(/do not replace|\n/);
+  expect(adviceFor(['UP', 'UP', 'DOWN'])).toMatch(/^Region "us" .*treat its data as lost$/);
   expect(adviceFor(['UP', 'DOWN', 'UP', 'DOWN'])).not.toMatch(/Region/);
 });

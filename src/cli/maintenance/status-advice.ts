@@ -7,8 +7,7 @@ export function getAdvice(report: StatusReport): readonly string[] {
   const spares = report.replicas.filter(isSpare);
   return [
     ...spares.map((spare) => `${spare.id}: ${spareAdvice(spare, members)}`),
-    ...regionAdvice(members),
-    ...(lacksMajority(members) ? [recoveryAdvice(members)] : []),
+    ...outageAdvice(members),
     ...clockWarnings(report),
   ];
 }
@@ -23,11 +22,17 @@ export function formatSkew(ms: number | null): string {
   return `${ms > 0 ? '+' : ''}${formatOffset(ms)}`;
 }
 
-function regionAdvice(members: readonly ReplicaStatus[]): readonly string[] {
+function outageAdvice(members: readonly ReplicaStatus[]): readonly string[] {
+  const warnings = unreachableRegions(members).map(
+    (region) =>
+      `Region "${region}" is unreachable from here. If it is only cut off, it may still be taking writes, so check the network before you treat its data as lost`,
+  );
+  return lacksMajority(members) ? [[...warnings, recoveryAdvice(members)].join('. ')] : warnings;
+}
+
+function unreachableRegions(members: readonly ReplicaStatus[]): readonly string[] {
   return [...Map.groupBy(members, ({ region }) => region)].flatMap(([region, replicas]) =>
-    region !== undefined && replicas.every(({ state }) => state === 'DOWN')
-      ? `Region "${region}" is unreachable from here. If it is only cut off, it may still be taking writes: restore the network, and do not replace its databases`
-      : [],
+    region !== undefined && replicas.every(({ state }) => state === 'DOWN') ? region : [],
   );
 }
 
