@@ -121,3 +121,11 @@ export const levels = {
 } as const satisfies Record<string, Level>;
 
 export type LevelName = keyof typeof levels;
+
+/** Describes the levels that satisfy a minimum, such as "QUORUM or stronger". */
+export function describeMinimum(minimum: LevelName): string {
+  const hasStronger = Object.values(levels).some(
+    ({ strength }) => strength > levels[minimum].strength,
+  );
+  return hasStronger ? `${minimum} or stronger` : minimum;
+}

@@ -319,7 +319,7 @@ describe('a keyspace', () => {
     const { bench } = await written();
     const why = async (work) => (await rejectionOf(bench.run(work))).message;
     expect(await why(bench.store.put(me, { ...at, value: '1' }, { level: 'QUORUM' }))).toContain(
-      'requires writes at LINEARIZABLE or stronger',
+      'requires writes at LINEARIZABLE; got QUORUM.',
     );
     expect(
       await why(bench.store.updateKeyspace(me, at.keyspace, { minimumWriteLevel: 'ONE' })),

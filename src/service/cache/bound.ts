@@ -1,7 +1,7 @@
 import type { Plan } from '../../coordinator/plan.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import type { Keyspace, KeyspaceSettings } from '../keyspaces/keyspace.ts';
-import { levels, type LevelName } from '../levels.ts';
+import { describeMinimum, levels, type LevelName } from '../levels.ts';
 import { checkInteger } from '../request/validation.ts';
 import type { ConsistencyOptions } from '../store.ts';
 
@@ -89,7 +89,7 @@ function checkMinimum(keyspace: Keyspace, ms: number): void {
   );
   throw new StoreError(
     'LEVEL_NOT_ALLOWED',
-    `Keyspace "${name}" requires reads at ${minimum} or stronger, so "${field}" cannot exceed its defaultMaxStalenessMs (${limit}); got ${ms}.`,
+    `Keyspace "${name}" requires reads at ${describeMinimum(minimum)}, so "${field}" cannot exceed its defaultMaxStalenessMs (${limit}); got ${ms}.`,
     { asked: `${field}: ${ms}`, allowed, limit },
   );
 }

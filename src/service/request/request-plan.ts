@@ -6,7 +6,13 @@ import type { Clock } from '../../runtime/clock.ts';
 import { checkInteger } from './validation.ts';
 import { requestedBound, type Bound } from '../cache/bound.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { levels, type Level, type LevelName, type RequestPath } from '../levels.ts';
+import {
+  describeMinimum,
+  levels,
+  type Level,
+  type LevelName,
+  type RequestPath,
+} from '../levels.ts';
 import { copiesForEachRegion, isOverlapping, localQuorumSize } from './overlap.ts';
 import { policies } from '../policies.ts';
 import type { ConsistencyOptions, ClientReceipt } from '../store.ts';
@@ -222,7 +228,7 @@ function levelTooWeakError(
   const allowed = levelNamesWhere(({ strength }) => strength >= minStrength);
   return new StoreError(
     'LEVEL_NOT_ALLOWED',
-    `Keyspace "${keyspace.name}" requires ${side}s at ${minimum} or stronger; got ${requested}.`,
+    `Keyspace "${keyspace.name}" requires ${side}s at ${describeMinimum(minimum)}; got ${requested}.`,
     { asked: requested, allowed },
   );
 }

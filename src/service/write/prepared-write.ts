@@ -14,7 +14,7 @@ import type { RequestScope } from '../request/request-scope.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { retryable, writeIdOf, type Retryable } from './idempotency.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { levels, type Level } from '../levels.ts';
+import { describeMinimum, levels, type Level } from '../levels.ts';
 import { verifyContext } from '../signing/signed-values.ts';
 import { policies } from '../policies.ts';
 import { recordSchema } from '../records/record-document.ts';
@@ -305,7 +305,7 @@ function sloppyPlan(
   if (levels[minimum].writeNeed(keyspace.replicationFactor) > 1) {
     throw new StoreError(
       'LEVEL_NOT_ALLOWED',
-      `Keyspace "${keyspace.name}" requires writes at ${minimum} or stronger. Remove "sloppy": reads can miss a sloppy write.`,
+      `Keyspace "${keyspace.name}" requires writes at ${describeMinimum(minimum)}. Remove "sloppy": reads can miss a sloppy write.`,
       {
         asked: 'sloppy',
         allowed: levelNamesWhere(({ strength }) => strength >= levels[minimum].strength),
