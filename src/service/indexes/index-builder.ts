@@ -150,7 +150,8 @@ export class IndexBuilder {
   }
 
   async #tick(): Promise<void> {
-    if (!this.mayHaveIndexes) return;
+    // The directory cannot be read until the gateway has loaded the topology.
+    if (this.#deps.cluster.topology.epoch === 0 || !this.mayHaveIndexes) return;
     for (const name of this.#builds.keys()) this.#forgetIfFinished(name);
     const { clock, metrics } = this.#deps.coordinator;
     metrics.indexBuilds.set(this.#builds.size);

@@ -35,6 +35,8 @@ interface ReplicaBuild {
   /** The IDs of the indexes that the replica can scan. */
   ready: readonly string[];
   isDone: boolean;
+  /** True if the replica was last seen without the catalog or with an unfinished backfill. */
+  isBehind: boolean;
   /** Consecutive failed attempts. */
   failures: number;
   /** Set after yielding to another gateway: the backfill's position, and when it was first seen there. */
@@ -153,6 +155,7 @@ export class KeyspaceBuild {
       work: undefined,
       ready: [],
       isDone: false,
+      isBehind: false,
       failures: 0,
       watched: undefined,
     };
@@ -168,14 +171,14 @@ export class KeyspaceBuild {
     // A replica shows a catalog before the earlier writes have finished. Only a stored page proves that they have.
     if (state.catalog.version < version || state.backfill?.after === '') {
       this.#fenced.delete(replica.id);
-      Object.assign(this.#buildOn(replica), { ready: state.ready, isDone: false });
+      Object.assign(this.#buildOn(replica), { ready: state.ready, isDone: false, isBehind: true });
       const options = deadlineIn(clock, installTimeoutMs);
       state = await replica.installIndexes(this.#stored, this.catalog, options);
     }
     const isCurrent = state.catalog.version === version;
     if (isCurrent) this.#fenced.add(replica.id);
     const isDone = isCurrent && !state.backfill;
-    Object.assign(this.#buildOn(replica), { ready: state.ready, isDone });
+    Object.assign(this.#buildOn(replica), { ready: state.ready, isDone, isBehind: !isDone });
     return { ...state, incarnation };
   }
 
@@ -216,7 +219,8 @@ export class KeyspaceBuild {
       build.watched = { after: undefined, sinceMs: clock.monotonicMs() };
       return;
     }
-    Object.assign(build, { isDone: true, ready: this.catalog.indexes.map(({ id }) => id) });
+    const ready = this.catalog.indexes.map(({ id }) => id);
+    Object.assign(build, { isDone: true, isBehind: false, ready });
     log.info(fields, 'index backfill finished');
   }
 
@@ -325,9 +329,13 @@ export class KeyspaceBuild {
   #logFailure(error: unknown, replica?: GuardedReplica): void {
     if (this.#abort.signal.aborted) return;
     const { coordinator, failures } = this.#deps;
-    coordinator.metrics.indexBuildFailures.inc({ step: replica ? 'backfill' : 'mark_ready' });
     const reason = error instanceof Error ? error.message : String(error);
     const fields = { ...this.#logFields, replica: replica?.id, reason };
+    if (replica && !this.#buildOn(replica).isBehind && this.#unready.length === 0) {
+      failures.failed(fields, "could not check a replica's indexes; retrying");
+      return;
+    }
+    coordinator.metrics.indexBuildFailures.inc({ step: replica ? 'backfill' : 'mark_ready' });
     failures.failed(fields, 'index build failed; retrying');
   }
 }

@@ -1,7 +1,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { me } from '../../support/bench.ts';
-import { byOwner, clusterWith, keyOf, keysOwnedBy, refuse } from './build-support.ts';
+import {
+  byOwner,
+  clusterWith,
+  IndexedCluster,
+  keyOf,
+  keysOwnedBy,
+  refuse,
+} from './build-support.ts';
 
 const pagesRead = (replica) => replica.calls('readTerms').length;
 const isSystemCall = ({ args: [first] }) => [first].flat()[0]?.tenant === '$system';
@@ -146,6 +153,31 @@ describe('a build', () => {
     ]);
     cluster.replicas[0].all(undefined);
     await cluster.untilBuiltOn(cluster.replicas[0], { withinMs: 15_000 });
+  });
+
+  test('is not reported as failed when a replica cannot be checked for a ready index', async () => {
+    const cluster = await clusterWith(5);
+    await cluster.create();
+    await cluster.untilReady();
+    const { here, replicas } = cluster;
+    replicas[0].only('readIndexes', 'refuse');
+    await cluster.run(here.indexBuilder.build(await cluster.record()));
+    expect(here.lines.filter(({ msg }) => msg.endsWith('retrying'))).toMatchObject([
+      { msg: "could not check a replica's indexes; retrying", replica: 'r1' },
+    ]);
+    expect(await metricOf(here, 'quorate_index_build_failures_total')).toEqual([]);
+  });
+
+  test('waits until its gateway has loaded the topology', async () => {
+    const options = { topology: { share: 1, isPassive: true }, indexes: { sweepEveryMs: 60_000 } };
+    const { here, clock } = new IndexedCluster(options);
+    Object.defineProperty(here.indexBuilder, 'mayHaveIndexes', { value: true });
+    const sweep = jest.spyOn(here.indexBuilder, 'sweep');
+    await clock.advance(2_500);
+    expect(here.lines.filter(({ loop }) => loop === 'index builds')).toEqual([]);
+    await clock.settled(here.topology.manager.initialize());
+    await clock.advance(2_500);
+    expect(sweep).toHaveBeenCalledTimes(1);
   });
 
   test('is not marked ready without a majority of every group', async () => {
