@@ -14,7 +14,13 @@ import { changeCopies, targetCopiesOf, type CopiesRequest } from './copy-changes
 import type { GatewayRegistry } from './gateway-registry.ts';
 import { estimateKeyspaceSizes, countLeftoverKeys } from './keyspace-sizes.ts';
 import { LeaderAdministration } from './leaders/leader-administration.ts';
-import { joiningReplicas, planIdOf, plannedMembers, validateRequest } from './plan.ts';
+import {
+  joiningReplicas,
+  lostReplicas,
+  planIdOf,
+  plannedMembers,
+  validateRequest,
+} from './plan.ts';
 import { abandonedRegions, plannedCopies } from './plan-regions.ts';
 import type { Candidate, ClusterState, TopologyRequest } from './plan-request.ts';
 import { estimatePlan, type PlanEstimate } from './plan-estimate.ts';
@@ -81,12 +87,13 @@ export class TopologyAdministration {
       ...{ sizes, share, keysPerMinute, copies },
       factor: defaultReplicationFactor,
     });
-    const id = planIdOf(record.epoch, request);
+    const id = planIdOf(record.epoch, request, lost);
     const createdAtMs = clock.nowMs();
     await this.#deleteExpiredPlans();
     await plans.change(id, () => ({
       epoch: record.epoch,
       members: seatsOf(record),
+      lost: [...lost],
       keysMoving: estimate.keysMoving,
       request: {
         add: [...request.add],
@@ -124,6 +131,7 @@ export class TopologyAdministration {
       throw stalePlanError(`The replicas have changed since plan "${id}" was created`);
     const { request } = plan;
     const state = await this.#validate(request);
+    checkLossListed(id, plan, lostReplicas(request, state.candidates));
     const record = await manager.change((latest) => {
       if (!matchesPlan(latest)) return undefined;
       const latestState = { ...state, record: latest };
@@ -280,6 +288,13 @@ function abandonedNote(region: string): string {
 /** Compares members rather than epochs, so that automatic range changes do not invalidate a plan. */
 function isMadeFor(record: TopologyRecord, { epoch, members }: PlanRecord): boolean {
   return members ? seatsOf(record).join('\n') === members.join('\n') : record.epoch === epoch;
+}
+
+/** A replica may have failed since the plan was made, and the operator has not accepted that loss. */
+function checkLossListed(id: string, plan: PlanRecord, lost: readonly string[]): void {
+  const unlisted = lost.find((replica) => !plan.lost?.includes(replica));
+  if (unlisted !== undefined)
+    throw stalePlanError(`Plan "${id}" does not list "${unlisted}" as lost, but it is not UP`);
 }
 
 function seatsOf({ members }: TopologyRecord): string[] {

@@ -6,6 +6,8 @@ const planSchema = z.object({
   epoch: z.int(),
   /** The members and seats that the plan was created for. Earlier versions omit this; the epoch must then match. */
   members: z.array(z.string()).optional(),
+  /** The replicas that the plan listed as lost. Earlier versions omit this; the commit may then abandon none. */
+  lost: z.array(z.string()).optional(),
   /** Estimated number of key copies to create. */
   keysMoving: z.number(),
   request: z.object({

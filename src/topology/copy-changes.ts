@@ -69,10 +69,6 @@ export async function changeCopies(
     if (!isRecorded(keyspace, copies)) await directory.setCopies(id, copies);
     return;
   }
-  // Lower the factor in the directory first. Quorum sizes shrink with it, so no level needs all replicas during the
-  // move. With regions, the mover does this (see `recordRegionalCopies`).
-  if (!change && typeof copies === 'number' && typeof before === 'number' && copies < before)
-    await directory.setReplicationFactor(id, copies);
   const plan = planIdOf(record.epoch, { copies: { [id]: copies } });
   const updated = await manager.change((latest) => {
     if (latest.change || !isDeepStrictEqual(latest.members, record.members)) return undefined;
@@ -85,16 +81,18 @@ export async function changeCopies(
 }
 
 /**
- * Brings the directory in line with a change that involves regions. Call it only once the members are fenced at the
+ * Brings the directory in line with a change of copies. Call it only once the members are fenced at the
  * record's epoch: a gateway with an older topology would place keys by the directory, on replicas that lack them.
  */
-export async function recordRegionalCopies(
+export async function recordCopies(
   directory: CopyChangeDeps['directory'],
   record: TopologyRecord,
 ): Promise<void> {
   const { change } = record;
   for (const { id, before, after } of changedCopies(record)) {
-    if (typeof before === 'number' && typeof after === 'number') continue;
+    // The mover stores the final value of a plain factor when NEW ends.
+    const isPlain = typeof before === 'number' && typeof after === 'number';
+    if (change?.stage === 'NEW' && isPlain && !change.isCancelled) continue;
     if (change?.stage === 'NEW') await directory.setCopies(id, after);
     // A lower factor keeps joint quorums from needing every replica. Before that, it raises the share of the old
     // replicas that must respond, which lost ones cannot.

@@ -15,8 +15,9 @@ import { deadlineIn } from '../runtime/deadline.ts';
 import type { Log } from '../runtime/log.ts';
 import { repeat, type Loop } from '../runtime/loop.ts';
 import { withoutLost } from './change-scope.ts';
-import { changedCopies, recordRegionalCopies } from './copy-changes.ts';
+import { changedCopies, recordCopies } from './copy-changes.ts';
 import type { MoveThrottle } from './move-throttle.ts';
+import { includeLateKeyspaces } from './plan-regions.ts';
 import { keyspaceId } from './range-edits.ts';
 import { advanceChange, type TopologyRecord } from './record.ts';
 import { adoptedWithinMs, type TopologyManager } from './topology-manager.ts';
@@ -28,7 +29,7 @@ export interface MoverDeps {
   readonly manager: TopologyManager;
   readonly antiEntropy: Pick<AntiEntropy, 'pass'>;
   readonly keyspaces: () => Promise<readonly RepairKeyspace[]>;
-  readonly directory: Pick<Directory, 'setCopies' | 'setReplicationFactor'>;
+  readonly directory: Pick<Directory, 'all' | 'setCopies' | 'setReplicationFactor'>;
   readonly owner: string;
   readonly throttle: Pick<MoveThrottle, 'reset' | 'wait'>;
   readonly timing: MoverTiming;
@@ -164,8 +165,20 @@ export class Mover {
     };
     const unfenced = await this.#fenceMembers(epoch, members);
     if (unfenced !== '') return unfenced;
-    if (stage !== 'JOINT') await recordRegionalCopies(this.#deps.directory, record);
+    if (stage === 'FILL' && lost.length > 0) await this.#includeLateKeyspaces(record);
+    if (stage !== 'JOINT') await recordCopies(this.#deps.directory, record);
     return work[stage]();
+  }
+
+  /** Restarts FILL in a new epoch if the commit missed a keyspace in an abandoned region. */
+  async #includeLateKeyspaces(record: TopologyRecord): Promise<void> {
+    const { directory, manager } = this.#deps;
+    const amended = includeLateKeyspaces({ record, keyspaces: await directory.all() });
+    if (!amended) return;
+    await manager.change((latest) =>
+      isRunningIn(record.epoch, latest) ? { ...amended, leaders: latest.leaders } : undefined,
+    );
+    throw new Superseded();
   }
 
   /** Fences all members against older epochs. Returns the reason for any failure, or ''. */

@@ -2,6 +2,7 @@ import type { Copies, Member } from '../placement/membership.ts';
 import { regionSizes, type RegionCopies } from '../placement/regions.ts';
 import { plural } from '../runtime/plural.ts';
 import type { Candidate, ClusterState, SizedKeyspace, TopologyRequest } from './plan-request.ts';
+import { startChange, type TopologyRecord } from './record.ts';
 
 /** The members after a change, and the departing members that it will not wait for. */
 export interface PlannedMembers {
@@ -99,6 +100,27 @@ export function plannedCopies(
     ...Object.fromEntries(affected.map(({ id, regions }) => [id, regions.filter(keep)])),
   });
   return { before: copiesWith(() => true), after: copiesWith(remains) };
+}
+
+/**
+ * Returns the change in FILL, restarted so that keyspaces created since the commit read the directory also leave the
+ * abandoned regions. Returns undefined if there are none. A keyspace with no copies elsewhere is left out, and blocks
+ * the change until it is dropped.
+ */
+export function includeLateKeyspaces(state: RegionState): TopologyRecord | undefined {
+  const { record } = state;
+  const { change } = record;
+  if (change?.stage !== 'FILL') return undefined;
+  const abandoned = abandonedRegions(state, change);
+  const keyspaces = state.keyspaces.filter((keyspace) => {
+    if (change.copies?.[idOf(keyspace)] !== undefined) return false;
+    const leaves = keyspace.regions?.map(({ region }) => abandoned.includes(region)) ?? [];
+    return leaves.includes(true) && leaves.includes(false);
+  });
+  if (keyspaces.length === 0) return undefined;
+  const { before, after } = plannedCopies({ record, keyspaces }, change);
+  const copies = { ...after, ...change.copies };
+  return startChange({ ...record, copies: before }, { ...change, to: change.members, copies });
 }
 
 /** Returns the keyspace's regions, or undefined if it has a plain replication factor. */

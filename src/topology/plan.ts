@@ -11,15 +11,26 @@ import {
 import type { Candidate, ClusterState, PlanRejection, TopologyRequest } from './plan-request.ts';
 import type { TopologyRecord } from './record.ts';
 
-/** Derives a plan id from the request and the epoch, so that every gateway computes the same id. */
+/**
+ * Derives a plan id from the request and the epoch, so that every gateway computes the same id. It also covers the lost
+ * replicas, so that a later plan cannot add a loss under an id that an operator has reviewed.
+ */
 export function planIdOf(
   epoch: number,
   request: TopologyRequest | { readonly copies: Copies },
+  lost: readonly string[] = [],
 ): string {
   if ('copies' in request) return shortHash([epoch, request.copies]);
   const { add, remove, replace, acceptLoss } = request;
   const pairs = replace.map((pair) => [pair.old, pair.new]).toSorted();
-  return shortHash([epoch, add.toSorted(), remove.toSorted(), pairs, acceptLoss]);
+  return shortHash([
+    epoch,
+    add.toSorted(),
+    remove.toSorted(),
+    pairs,
+    acceptLoss,
+    ...lost.toSorted(),
+  ]);
 }
 
 export function shortHash(value: unknown): string {

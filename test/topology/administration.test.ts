@@ -95,6 +95,23 @@ test('a permanently lost replica is replaced by an empty database', async () => 
   expect(entry.live.map(({ value }) => value)).toEqual(['7']);
 }, 60_000);
 
+test('a commit abandons only the replicas that its plan listed', async () => {
+  const { bench, ask, refused } = await world();
+  const request = { ...nothing, replace: [{ old: name(2), new: name(4) }], acceptLoss: true };
+  const harmless = await ask(0, 'plan', request);
+  expect(harmless.lost).toEqual([]);
+  bench.replica(name(2)).all('down');
+  await bench.clock.advance(5_000);
+  // A later plan for the same request must not extend what the first one approves.
+  const lossy = await ask(0, 'plan', request);
+  expect(await refused(1, 'commit', harmless.id)).toMatchObject({
+    code: 'BAD_USER_INPUT',
+    message: expect.stringMatching(/does not list "replica-2" as lost.*Create a new plan/),
+  });
+  expect(await ask(1, 'change')).toBeUndefined();
+  expect(await ask(1, 'commit', lossy.id)).toMatchObject({ lost: [name(2)] });
+});
+
 test.each([1, 2, 3])('a plan counts all keyspaces while replica %d is lost', async (nth) => {
   const { bench, ask } = await world();
   await bench.keyspace('log', { partitioner: 'RANGE' });

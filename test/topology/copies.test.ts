@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const keys = Array.from({ length: 40 }, (_, nth) => `key-${nth}`);
@@ -79,5 +79,42 @@ describe('the replication factor of a keyspace', () => {
     await done(bench);
     await bench.clock.advance(5_000);
     expect((await bench.run(bench.store.keyspace(me, 'carts'))).replicationFactor).toBe(3);
+  });
+});
+
+describe('lowering a replication factor', () => {
+  const storedFactor = async (bench) =>
+    (await bench.run(bench.gateway.directory.reload('acme', 'carts'))).replicationFactor;
+  const lower = (bench) => desk(bench).setReplicationFactor('acme', 'carts', 1);
+
+  test('changes nothing if another change wins the race, and can be retried', async () => {
+    const bench = await world();
+    const { manager } = bench.gateway.topology;
+    const change = manager.change.bind(manager);
+    jest.spyOn(manager, 'change').mockImplementationOnce(async (modify) => {
+      await desk(bench, 1).setReplicationFactor('acme', 'others', 4);
+      return change(modify);
+    });
+    expect((await rejectionOf(bench.run(lower(bench)))).code).toBe('CONTENDED');
+    expect(await storedFactor(bench)).toBe(3);
+    await done(bench);
+    await bench.run(lower(bench));
+    expect(manager.current.change.copies['acme/carts']).toBe(1);
+  });
+
+  test('reaches the directory only behind the fence, and a cancel restores it', async () => {
+    const bench = await world();
+    bench.replicas[0].only('fence', 'down');
+    await bench.run(lower(bench));
+    await bench.clock.advance(3_000);
+    expect(await storedFactor(bench)).toBe(3);
+    bench.replicas[0].only('fence', undefined);
+    const { manager } = bench.gateway.topology;
+    for (let step = 0; step < 240 && manager.current.change.stage === 'FILL'; step += 1)
+      await bench.clock.advance(250);
+    expect(await storedFactor(bench)).toBe(1);
+    await bench.run(desk(bench).cancel());
+    await done(bench);
+    expect(await storedFactor(bench)).toBe(3);
   });
 });

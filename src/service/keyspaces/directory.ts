@@ -222,6 +222,8 @@ export class Directory {
     if (settings.rules && !(await this.find(tenant, name))) await this.#prepareRules();
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (before && !before.dropped) return undefined;
+      // A replica may have rejected the first attempt because a region is being removed.
+      checkRegions(name, settings, this.#cluster.topology);
       const generation = (before?.generation ?? 0) + 1;
       const left = before?.left ?? [];
       const restoringFlag = isRestored && { restoring: true };
