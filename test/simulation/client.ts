@@ -348,6 +348,7 @@ export class Client {
   ): Promise<void> {
     const { key, gateway, request } = options;
     const beganMs = this.world.schedule.nowMs;
+    if (operation.retries && operation.region !== gateway.region) operation.changedRegion = true;
     operation.gateway = gateway.name;
     operation.region = gateway.region;
     try {

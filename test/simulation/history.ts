@@ -25,6 +25,8 @@ export interface Operation {
   region?: string | undefined;
   /** The number of attempts after the first. */
   retries?: number;
+  /** Set if the attempts went to more than one region. */
+  changedRegion?: true;
   /** The request that a read used, if it was not `get`. */
   via?: 'getMany' | 'range' | 'find';
   /** Error code. */

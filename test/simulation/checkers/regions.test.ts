@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Operation } from '../history.ts';
-import { checkRegionalQuorums, checkServedLocally } from './regions.ts';
+import { checkRegionalQuorums, checkServedLocally, withoutSecondAttempts } from './regions.ts';
 import { checkBoundedReads, checkBounds, checkExpiry } from './staleness.ts';
 
 const ms = 1e6;
@@ -25,6 +25,19 @@ test.each([
   // The same holds for a value that an earlier read returned.
   const shown = [{ ...write, status: 'unknown' }, { ...earlier, op: 'read' }, later] as const;
   expect(checkRegionalQuorums(shown)).toHaveLength(isPromised ? 1 : 0);
+});
+
+test('only a write that was retried in another region may appear beside its replacement', () => {
+  const check = (first: Operation) =>
+    checkRegionalQuorums(
+      withoutSecondAttempts([
+        first,
+        { ...write, value: 2, replaced: [1], start: 20 * ms, end: 30 * ms },
+        { ...read, value: [1, 2] },
+      ]),
+    );
+  expect(check({ ...write, retries: 1, changedRegion: true })).toEqual([]);
+  expect(check({ ...write, retries: 1 })).not.toEqual([]);
 });
 
 test('a request in a region that is cut off must succeed within a round trip', () => {

@@ -1,7 +1,7 @@
 import { valuesOf, type Operation } from '../history.ts';
 import { checkCausal } from './causal.ts';
 import { checkQuorum, endedBefore, type MustSee } from './quorum.ts';
-import { nameOf } from './versions.ts';
+import { byKey, nameOf } from './versions.ts';
 
 const everywhere = ['EACH_QUORUM', 'ALL'];
 const quorumLevels = ['LOCAL_QUORUM', 'QUORUM', ...everywhere];
@@ -52,6 +52,24 @@ export function checkSessions(
       { travels, ofReads: true },
     ),
   ].map((message) => `SESSION: ${message}`);
+}
+
+/**
+ * A write that is retried in another region has two attempts until the regions meet, so a read can show the second
+ * beside the version that replaced the first. Removes only those values from reads. The final state has no such excuse.
+ */
+export function withoutSecondAttempts(operations: readonly Operation[]): readonly Operation[] {
+  const keys = byKey(operations);
+  return operations.map((operation) => {
+    if (operation.op !== 'read') return operation;
+    const { writeOf } = keys.get(operation.key)!;
+    const shown = valuesOf(operation.value);
+    const replaced = shown.flatMap((value) => writeOf.get(value)?.replaced ?? []);
+    const kept = shown.filter(
+      (value) => !(writeOf.get(value)?.changedRegion && replaced.includes(value)),
+    );
+    return kept.length === shown.length ? operation : { ...operation, value: kept };
+  });
 }
 
 /** `find` may omit a key because of a write that has not reached a quorum, and it does not repair an omitted key. */

@@ -1,6 +1,11 @@
 import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
 import { checkChanges, type Subscriber } from '../../checkers/changes.ts';
-import { checkRegionalQuorums, checkServedLocally, checkSessions } from '../../checkers/regions.ts';
+import {
+  checkRegionalQuorums,
+  checkServedLocally,
+  checkSessions,
+  withoutSecondAttempts,
+} from '../../checkers/regions.ts';
 import { checkSiblings } from '../../checkers/siblings.ts';
 import { Client } from '../../client.ts';
 import { finalState } from '../../final-state.ts';
@@ -136,7 +141,9 @@ async function readEverything(
 function checkKeyspace(world: World, space: Space): readonly string[] {
   const keyspace = world.keyspaces.find(({ name }) => name === space)!;
   const keys: readonly string[] = keysOf[space];
-  const shared = world.history.operations.filter(({ key }) => keys.includes(key));
+  const shared = withoutSecondAttempts(
+    world.history.operations.filter(({ key }) => keys.includes(key)),
+  );
   const alone = world.history.operations.filter(({ key }) => key.startsWith(`alone/${space}/`));
   const { length: replicationFactor } = world.owners(keyspace, keysOf[space][0]);
   const final = finalState(world, { ...keyspace, replicationFactor });
