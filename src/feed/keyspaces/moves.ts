@@ -96,7 +96,7 @@ export function isKeyMoving(topology: Topology, keyspace: Keyspace, key: string)
   if (!topology.move) return false;
   const step = movesInProgress.get(topology) ?? new MoveStep(topology, topology);
   movesInProgress.set(topology, step);
-  return step.affects({ keyspace, selector: { key } });
+  return step.affects({ keyspace, selector: { key, from: undefined, to: undefined } });
 }
 
 /** Returns the layout before the topology's move and, if it has a move, the layout after it. */
