@@ -73,6 +73,8 @@ export interface Plan {
   readonly deadlineMs: number;
   /** The part of `need` that was added because the key is moving. See `planForKey`. */
   readonly extra?: number | undefined;
+  /** The count that the client gave explicitly. `need` stays at least this, even if a move leaves fewer replicas. */
+  readonly minNeed?: number | undefined;
   /** Requires regional majorities in addition to `need`. */
   readonly scope?: RegionScope | undefined;
   /**
@@ -121,7 +123,8 @@ function withExtraResponses({ targets, replicationFactor }: QuorumSource, plan: 
   const extra = extraResponses(targets.length, replicationFactor);
   const previousExtra = plan.extra ?? 0;
   if (extra === previousExtra && plan.need <= targets.length) return plan;
-  return { ...plan, need: Math.min(plan.need - previousExtra + extra, targets.length), extra };
+  const capped = Math.min(plan.need - previousExtra + extra, targets.length);
+  return { ...plan, need: Math.max(capped, plan.minNeed ?? 0), extra };
 }
 
 /** Returns the number of responses that guarantees a majority; during a move, of both the old and the new replicas. */

@@ -120,7 +120,8 @@ export function includeLateKeyspaces(state: RegionState): TopologyRecord | undef
   if (keyspaces.length === 0) return undefined;
   const { before, after } = plannedCopies({ record, keyspaces }, change);
   const copies = { ...after, ...change.copies };
-  return startChange({ ...record, copies: before }, { ...change, to: change.members, copies });
+  const { plan, members: to, lost } = change;
+  return startChange({ ...record, copies: before }, { plan, to, lost, copies });
 }
 
 /** Returns the keyspace's regions, or undefined if it has a plain replication factor. */

@@ -20,6 +20,8 @@ export interface PlacedRange extends KeyBounds {
   readonly groups: readonly (readonly string[])[];
   /** The distinct regional quorums in the range. Empty or absent if the keyspace has no regions. */
   readonly regions?: readonly RegionQuorums[] | undefined;
+  /** Lost replicas that `regions` still lists, but that the move in progress no longer counts. */
+  readonly abandoned?: readonly string[] | undefined;
   readonly primariesOf: (key: string) => readonly string[];
   /** Places one key under the same topology as the range. */
   readonly placeKey: (key: string) => PlacedKey;

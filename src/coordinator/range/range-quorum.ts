@@ -68,7 +68,8 @@ export class RangeQuorum {
   }
 
   #countOf(replicas: readonly string[]): GroupQuorum {
-    const need = requiredResponses(this.placed, replicas, this.#plan.need);
+    const capped = requiredResponses(this.placed, replicas, this.#plan.need);
+    const need = Math.max(capped, this.#plan.minNeed ?? 0);
     return { region: undefined, replicas, need };
   }
 
@@ -76,15 +77,19 @@ export class RangeQuorum {
     const cached = this.#byRegions?.get(regions);
     if (cached) return cached;
     const { need, groups = [] } = this.#planFor(regions);
-    const count = { region: undefined, replicas: replicasIn(regions.each), need };
+    const count = { region: undefined, replicas: this.#primariesIn(regions), need };
     const conditions = this.isLocal ? groups : [...groups, count];
     this.#byRegions?.set(regions, conditions);
     return conditions;
   }
 
+  #primariesIn({ each }: RegionQuorums): readonly string[] {
+    return replicasIn(each).filter((id) => !this.placed.abandoned?.includes(id));
+  }
+
   #planFor(regions: RegionQuorums): Plan {
     const { keyspace, replicationFactor } = this.placed;
-    const targets = replicasIn(regions.each);
+    const targets = this.#primariesIn(regions);
     return planForKey({ keyspace, replicationFactor, regions, targets }, this.#plan);
   }
 }

@@ -279,7 +279,11 @@ export class Cluster {
       groups.set(ids.join('\0'), ids);
       if (preferred.regions) regions.set(layoutIdOf(preferred.regions), preferred.regions);
     }
+    const inRegions = [...regions.values()].flatMap(({ each }) =>
+      each.flatMap(({ replicas }) => replicas),
+    );
     const owners = {
+      abandoned: [...new Set(inRegions)].filter((id) => !targets.has(id)),
       targets: [...targets.values()],
       groups: [...groups.values()],
       regions: [...regions.values()],
@@ -349,4 +353,4 @@ interface PlacedPartition {
   readonly primaries: readonly string[];
 }
 
-type Owners = Pick<PlacedRange, 'targets' | 'groups' | 'regions'>;
+type Owners = Pick<PlacedRange, 'targets' | 'groups' | 'regions' | 'abandoned'>;

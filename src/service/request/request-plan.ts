@@ -207,7 +207,7 @@ function resolveReplicaCount(
     side,
     name: undefined,
     level: replicaCountLevel,
-    plan: { ...times, need: replicas, writeBack: replicas > 1 },
+    plan: { ...times, need: replicas, minNeed: replicas, writeBack: replicas > 1 },
   };
 }
 
