@@ -10,6 +10,7 @@ import { silentLog } from '../../../src/runtime/log.ts';
 import { createMetrics } from '../../../src/runtime/metrics.ts';
 import type { Random } from '../../../src/runtime/random.ts';
 import { createFeed, type Feed, type FeedSettings } from '../../../src/feed/feed.ts';
+import { isKeyMoving } from '../../../src/feed/keyspaces/moves.ts';
 import { startTrimming } from '../../../src/feed/trim.ts';
 import type { Defects } from '../controls/defects.ts';
 import { changeSource } from './change-log.ts';
@@ -140,6 +141,7 @@ export class Gateway {
       store,
       epoch: () => cluster.topology.epoch,
       isClearing: () => cluster.topology.move?.stage === 'NEW',
+      isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
       onMoved: (listener) => cluster.onMoved(listener),
       replicasOf: (keyspace, key) =>
         cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
