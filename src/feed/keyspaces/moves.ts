@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { jointPlacement } from '../../placement/joint-placement.ts';
+import { keyAfter } from '../../placement/key-bounds.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { createPlacement, type Placement } from '../../placement/preference-list.ts';
 import { fitsOn } from '../../placement/regions.ts';
@@ -96,7 +97,7 @@ export function isKeyMoving(topology: Topology, keyspace: Keyspace, key: string)
   if (!topology.move) return false;
   const step = movesInProgress.get(topology) ?? new MoveStep(topology, topology);
   movesInProgress.set(topology, step);
-  return step.affects({ keyspace, selector: { key, from: undefined, to: undefined } });
+  return step.affects({ keyspace, selector: { key, from: key, to: keyAfter(key) } });
 }
 
 /** Returns the layout before the topology's move and, if it has a move, the layout after it. */
