@@ -5,6 +5,11 @@ import { GatewayKilled } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import { caller } from '../writer.ts';
 
+interface MemberChange {
+  readonly add: readonly string[];
+  readonly remove: readonly string[];
+}
+
 /** After this time, the operator starts no further change. */
 const limitMs = 25_000;
 
@@ -46,10 +51,20 @@ export class Operator {
     return this.#change(JSON.stringify(regions), start, mayCancel && this.#random.next() < 0.3);
   }
 
-  #changeMembers(members: { add: readonly string[]; remove: readonly string[] }): Promise<void> {
+  #changeMembers(members: MemberChange): Promise<void> {
     return this.#change(JSON.stringify(members), async (admin) => {
+      // An earlier commit may have succeeded without a response.
+      if (this.#hasFinished(members)) return;
       const { id } = await admin.plan({ ...members, replace: [], acceptLoss: false });
       await admin.commit(id);
+    });
+  }
+
+  #hasFinished({ add, remove }: MemberChange): boolean {
+    return this.#world.gateways.some(({ assembled }) => {
+      const { epoch, members, move } = assembled.cluster.topology;
+      const isMember = (id: string): boolean => members.some((member) => member.id === id);
+      return epoch > 1 && !move && add.every(isMember) && !remove.some(isMember);
     });
   }
 
