@@ -33,14 +33,14 @@ const levels = ['ONE', 'SESSION', 'LOCAL_QUORUM', 'QUORUM', 'EACH_QUORUM', 'ALL'
 type Operation = (level: string, key: string) => string;
 
 const receipt = 'receipt { level }';
-const operations: Readonly<Record<string, Operation>> = {
+const operations = {
   get: (level, key) =>
     `{ get(keyspace: "newest", key: "${key}", consistency: ${level}) { entry { current { value } } ${receipt} } }`,
   'put, LWW': (level, key) =>
     `mutation { put(keyspace: "newest", key: "${key}", value: "text", consistency: ${level}) { ${receipt} } }`,
   'overwrite with an idempotency key': (level, key) =>
     `mutation($id: String) { put(keyspace: "versions", key: "${level}-${key}", value: "text", overwrite: true, idempotencyKey: $id, consistency: ${level}) { ${receipt} } }`,
-};
+} satisfies Record<string, Operation>;
 const boundedGet: Operation = (level) =>
   `{ get(keyspace: "newest", key: "key-0", consistency: ${level}, maxStalenessMs: 1000) { ${receipt} } }`;
 
@@ -86,18 +86,18 @@ async function warmUp(cluster: Running): Promise<void> {
   };
   await Promise.all(Array.from({ length: keys }, (_, index) => client(`warm-${index}`)));
   for (let index = 0; index < keys; index += 1)
-    await time(cluster, operations['put, LWW']!('ALL', `key-${index}`));
+    await time(cluster, operations['put, LWW']('ALL', `key-${index}`));
   await sleep(2_000);
 }
 
 async function compare(operation: Operation, level: string): Promise<string> {
-  const samples = clusters.map((): number[] => []);
+  const runs = clusters.map((cluster) => ({ cluster, latencies: new Array<number>() }));
   for (let index = 0; index < requests; index += 1)
-    for (const [at, cluster] of clusters.entries()) {
+    for (const { cluster, latencies } of runs) {
       await sleep(pauseMs);
-      samples[at]!.push(await time(cluster, operation(level, `key-${index % keys}`)));
+      latencies.push(await time(cluster, operation(level, `key-${index % keys}`)));
     }
-  return samples.map((latencies) => median(latencies).toFixed(1)).join(' / ');
+  return runs.map(({ latencies }) => median(latencies).toFixed(1)).join(' / ');
 }
 
 /** Returns the latency of a request. Throws if it fails. */
