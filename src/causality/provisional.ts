@@ -7,7 +7,7 @@ import { parseRetryableId } from './write-id.ts';
 /**
  * Provisional LWW versions (docs/internals/unknown-outcomes.md).
  *
- * A region cannot tell a new write from the retry of one that another region has acknowledged. A keyed write therefore
+ * A region cannot distinguish a new write from a retry that another region has acknowledged. A keyed write therefore
  * has a provisional rank, which drops to the stamp of its first attempt once that is known. Until the rank is final,
  * the cell keeps the versions that could still win. The best of these *candidates* is the cell's only sibling, and it
  * carries the others as `rivals`.
@@ -117,7 +117,7 @@ function hasPrevailingRank(a: Sibling, b: Sibling): boolean {
   return a.isProvisional ? order <= 0 : order >= 0;
 }
 
-/** The rank of every candidate that has lost for good, so that the order of merges leaves no trace. */
+/** The rank of every candidate that has lost permanently, so that the order of merges leaves no trace. */
 const lowestRank: Dot = { actor: '', counter: 0 };
 
 /** Drops the candidates stamped before a final rank, and sorts the others, best first. */

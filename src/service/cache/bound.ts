@@ -71,7 +71,7 @@ function impliedLevel(keyspace: Keyspace, ms: number): LevelName {
   return keepsDefault ? defaultReadLevel : 'ONE';
 }
 
-/** A level without a quorum of its own uses the one that the keyspace relies on to see its writes. */
+/** A level that defines no quorum uses the one that the keyspace relies on to see its writes. */
 function fillLevelOf({ defaultReadLevel, replication }: Keyspace, level: LevelName): LevelName {
   if (levels[level].strength >= levels.LOCAL_QUORUM.strength) return level;
   // A leader commits every write to a majority of all replicas, which a local quorum can miss.
