@@ -103,6 +103,19 @@ describe('a watched list', () => {
     await list.shows('bc');
   });
 
+  test('keeps its last row when it is complete and grows before it subscribes', async () => {
+    const [board, ada] = [await world.board('ab'), await world.open('ada')];
+    ada.device.hasSockets = false;
+    const list = ada.column({ boardId: board.boardId, first: 2 });
+    await list.shows('ab');
+    await board.add('x', 15);
+    ada.device.hasSockets = true;
+    await list.shows('axb');
+    await board.update('b', { title: 'B' });
+    await list.shows('axB');
+    expect(list.history()).toEqual(['ab', 'axb', 'axB']);
+  });
+
   test('is not set back by a late response', async () => {
     const [board, ada] = [await world.board('abc'), await world.open('ada')];
     const list = ada.column({ boardId: board.boardId });

@@ -5,7 +5,7 @@ import { hasCode } from '../../errors.ts';
 import type { RereadLevel } from '../../links/named-level.ts';
 import { retryAfterMsOf } from '../../links/retry-policy.ts';
 import { scheduleRetry } from '../../network.ts';
-import { edgeAfter, type ListState, type Page } from '../data/list-state.ts';
+import { edgeAfter, type ListState, type Page, type Row } from '../data/list-state.ts';
 import type { ModelData } from '../data/model-data.ts';
 import { applyDenial, applyNextPage, applyReread } from '../data/pages.ts';
 import type { RecordState } from '../data/record-state.ts';
@@ -99,8 +99,9 @@ export class Rereads {
       const { data } = this.#deps;
       const rows = Math.max(list.minRows, data.countConfirmed(list));
       const pageSize = Math.min(rows, Math.max(list.spec.pageSize, maxPageSize));
+      const lastShown = data.rows(list).at(-1);
       let all = await this.#readPage(list, { ...list.spec, pageSize });
-      while (all.hasMore && pageSize > 0 && !isEnough(list, all)) {
+      while (all.hasMore && pageSize > 0 && !isEnough(list, all, lastShown)) {
         const page = await this.#readPage(list, { ...list.spec, pageSize, origin: all.lastCursor });
         const { hasMore, lastCursor = all.lastCursor } = page;
         all = { ...all, rows: [...all.rows, ...page.rows], hasMore, lastCursor };
@@ -213,10 +214,15 @@ export class Rereads {
   }
 }
 
-/** A list that had reached its end stops at the number of rows that it had, however much it has grown since. */
-function isEnough(list: ListState, all: Page): boolean {
+/**
+ * A list that had reached its end is read as far as the last row that it showed. No shown row drops out, and rows that
+ * were appended meanwhile, however many, wait for `fetchMore`.
+ */
+function isEnough(list: ListState, all: Page, lastShown: Row | undefined): boolean {
   if (all.rows.length < list.minRows) return false;
-  return list.edge?.hasMore === false || list.isCoveredBy(edgeAfter(all));
+  if (list.edge?.hasMore !== false) return list.isCoveredBy(edgeAfter(all));
+  const lastRead = all.rows.at(-1);
+  return !lastShown || (!!lastRead && list.compare(lastRead.position, lastShown.position) >= 0);
 }
 
 /** These errors concern one record or list, and reading again would not help. */
