@@ -283,8 +283,8 @@ browserTest(
     expect(await page.getByRole('navigation').getByRole('link').allInnerTexts()).toEqual([
       'Keys',
       'Conflicts',
-      'Levels',
       'Indexes',
+      'Levels',
       'Tenants',
     ]);
     await page.getByRole('button', { name: 'Sign out' }).click();

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { test } from '@jest/globals';
 import type { run } from 'axe-core';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import { chromium, type Browser, type Locator, type Page } from 'playwright-core';
 import type { Edge } from './edge.ts';
 
 const named = process.env['CHROMIUM'];
@@ -64,6 +64,14 @@ export async function openPage(
     return route.abort();
   });
   return { page, blocked, problems };
+}
+
+/** Opens the console's menu if a narrow screen hides it, and returns the main navigation. */
+export async function openMenu(page: Page): Promise<Locator> {
+  await page.getByRole('link', { name: 'Quorate home' }).waitFor();
+  const button = page.getByRole('button', { name: 'Menu', exact: true, expanded: false });
+  if (await button.isVisible()) await button.click();
+  return page.getByRole('navigation', { name: 'Main' });
 }
 
 /** Returns the page's horizontal overflow in pixels. */

@@ -1,4 +1,5 @@
 import type { Keyspace } from '../api/models.ts';
+import { useChooseKeyspace } from '../shell/chosen-keyspace.ts';
 
 interface KeyspaceSelectProps {
   readonly keyspaces: readonly Keyspace[];
@@ -7,6 +8,7 @@ interface KeyspaceSelectProps {
 }
 
 export function KeyspaceSelect({ keyspaces, name, onChange }: KeyspaceSelectProps) {
+  useChooseKeyspace(keyspaces.find((keyspace) => keyspace.name === name)?.name);
   return (
     <label>
       Keyspace

@@ -53,15 +53,15 @@ export function Layout({ caller: ownCaller, onSignOut }: LayoutProps) {
 }
 
 /**
- * Returns the requested page, or the first page if the caller cannot open it. The URL is left as it is, so that
+ * Returns the requested page, or the caller's home page if the caller cannot open it. The URL is left as it is, so that
  * the requested page returns when the user view ends.
  */
 function usePage(caller: Caller) {
   const { path, search } = useRoute();
   const [requested, ...rest] = path;
   const allowed = pagesFor(caller);
-  const [name = '', page] =
-    allowed.find(([pageName]) => pageName === requested) ?? allowed[0] ?? [];
+  const find = (wanted?: string) => allowed.find(([pageName]) => pageName === wanted);
+  const [name = '', page] = find(requested) ?? find('cluster') ?? allowed[0] ?? [];
   return { name, page, route: { path: rest, search } };
 }
 

@@ -1,7 +1,9 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { credential } from '../api/client.ts';
 import type { Caller } from '../api/models.ts';
+import { useChosenKeyspace } from './chosen-keyspace.ts';
 import { Logo } from './logo.tsx';
-import { pagesFor } from './pages.tsx';
+import { groups, pagesFor } from './pages.tsx';
 import { hasRole } from './roles.ts';
 import { linkTo } from './route.ts';
 
@@ -13,36 +15,96 @@ interface NavbarProps {
   readonly onSignOut: () => void;
 }
 
-export function Navbar({ caller, current, onViewAsUser, onSignOut }: NavbarProps) {
+/** A sidebar on wide screens, and a header with a Menu button on narrow ones. */
+export function Navbar(props: NavbarProps) {
+  const { caller, current } = props;
+  const [isOpen, setOpen] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  useEffect(() => setOpen(false), [current, caller.role]);
+  const closeOnEscape = ({ key }: KeyboardEvent): void => {
+    if (key !== 'Escape' || !isOpen) return;
+    setOpen(false);
+    button.current?.focus();
+  };
   return (
-    <header class="navbar">
+    <header class="navbar" onKeyDown={closeOnEscape}>
       <a class="home" href={linkTo([])} aria-label="Quorate home">
         <Logo />
         <span>Quorate</span>
       </a>
-      <nav aria-label="Main">
-        {pagesFor(caller).map(([name, { title }]) => (
-          <a key={name} href={linkTo([name])} aria-current={name === current ? 'page' : undefined}>
-            {title}
-          </a>
-        ))}
-      </nav>
-      <p class="caller">
+      <button
+        ref={button}
+        type="button"
+        class="menu-button"
+        aria-expanded={isOpen}
+        aria-controls="main-menu"
+        onClick={() => setOpen(!isOpen)}
+      >
+        <svg viewBox="0 0 16 16" aria-hidden="true">
+          <path d={isOpen ? 'M3 3l10 10M13 3L3 13' : 'M2 3h12M2 8h12M2 13h12'} />
+        </svg>
+        Menu
+      </button>
+      <div id="main-menu" class={`main-menu ${isOpen ? 'open' : ''}`}>
+        <PageLinks caller={caller} current={current} onFollow={() => setOpen(false)} />
+        <CallerPanel {...props} />
+      </div>
+    </header>
+  );
+}
+
+interface PageLinksProps extends Pick<NavbarProps, 'caller' | 'current'> {
+  readonly onFollow: () => void;
+}
+
+function PageLinks({ caller, current, onFollow }: PageLinksProps) {
+  const keyspace = useChosenKeyspace();
+  const sections = groups
+    .map((group) => ({ group, pages: pagesFor(caller).filter(([, page]) => page.group === group) }))
+    .filter(({ pages }) => pages.length > 0);
+  return (
+    <nav aria-label="Main">
+      {sections.map(({ group, pages }) => (
+        <div key={group}>
+          <p id={`menu-${group}`}>{group}</p>
+          <ul aria-labelledby={`menu-${group}`}>
+            {pages.map(([name, { title, perKeyspace }]) => (
+              <li key={name}>
+                <a
+                  href={linkTo(perKeyspace && keyspace !== undefined ? [name, keyspace] : [name])}
+                  aria-current={name === current ? 'page' : undefined}
+                  onClick={onFollow}
+                >
+                  {title}
+                </a>
+              </li>
+            ))}
+          </ul>
+        </div>
+      ))}
+    </nav>
+  );
+}
+
+function CallerPanel({ caller, onViewAsUser, onSignOut }: NavbarProps) {
+  return (
+    <div class="caller">
+      <p class="identity">
         <span class="tenant">
           <bdi>{caller.tenant}</bdi>
         </span>
         <span class="role">{caller.role.toLowerCase()}</span>
-        {hasRole(caller, 'ADMIN') && (
-          <button type="button" class="quiet" aria-haspopup="dialog" onClick={onViewAsUser}>
-            View as user
-          </button>
-        )}
-        {credential.get() !== null && (
-          <button type="button" class="quiet" onClick={onSignOut}>
-            Sign out
-          </button>
-        )}
       </p>
-    </header>
+      {hasRole(caller, 'ADMIN') && (
+        <button type="button" class="quiet" aria-haspopup="dialog" onClick={onViewAsUser}>
+          View as user
+        </button>
+      )}
+      {credential.get() !== null && (
+        <button type="button" class="quiet" onClick={onSignOut}>
+          Sign out
+        </button>
+      )}
+    </div>
   );
 }

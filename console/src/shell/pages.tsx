@@ -13,26 +13,49 @@ import { WritePage } from '../write/write-page.tsx';
 import type { PageProps } from './page-props.ts';
 import { hasRole } from './roles.ts';
 
+/** The sections of the menu, in order. */
+export const groups = ['Browse', 'Schema', 'Operate', 'Access'] as const;
+
 interface Page {
   readonly title: string;
+  readonly group: (typeof groups)[number];
   /** The minimum role needed to open the page. */
   readonly role: Exclude<Role, 'USER'>;
   /** Set if the page is available while viewing as a user. */
   readonly allowsUsers?: true;
+  /** Set if the page's route starts with a keyspace. The menu then links to the chosen keyspace. */
+  readonly perKeyspace?: true;
   readonly View: ComponentType<PageProps>;
 }
 
+const browse = { group: 'Browse', allowsUsers: true, perKeyspace: true } as const;
+
 /** All pages by route name, in menu order. */
 const pages: Readonly<Record<string, Page>> = {
-  cluster: { title: 'Cluster', role: 'OPERATOR', View: ClusterPage },
-  keys: { title: 'Keys', role: 'READER', allowsUsers: true, View: KeysPage },
-  conflicts: { title: 'Conflicts', role: 'READER', allowsUsers: true, View: ConflictsPage },
-  write: { title: 'Write', role: 'WRITER', allowsUsers: true, View: WritePage },
-  levels: { title: 'Levels', role: 'READER', View: LevelsPage },
-  indexes: { title: 'Indexes', role: 'READER', View: IndexesPage },
-  rules: { title: 'Rules', role: 'ADMIN', View: RulesPage },
-  tenants: { title: 'Tenants', role: 'READER', View: TenantsPage },
-  audit: { title: 'Audit', role: 'ADMIN', View: AuditPage },
+  keys: { ...browse, title: 'Keys', role: 'READER', View: KeysPage },
+  conflicts: { ...browse, title: 'Conflicts', role: 'READER', View: ConflictsPage },
+  write: { ...browse, title: 'Write', role: 'WRITER', View: WritePage },
+
+  indexes: {
+    title: 'Indexes',
+    group: 'Schema',
+    role: 'READER',
+    perKeyspace: true,
+    View: IndexesPage,
+  },
+  rules: { title: 'Rules', group: 'Schema', role: 'ADMIN', perKeyspace: true, View: RulesPage },
+
+  cluster: { title: 'Cluster', group: 'Operate', role: 'OPERATOR', View: ClusterPage },
+  levels: {
+    title: 'Levels',
+    group: 'Operate',
+    role: 'READER',
+    perKeyspace: true,
+    View: LevelsPage,
+  },
+
+  tenants: { title: 'Tenants', group: 'Access', role: 'READER', View: TenantsPage },
+  audit: { title: 'Audit', group: 'Access', role: 'ADMIN', View: AuditPage },
 };
 
 export function pagesFor(caller: Caller): readonly (readonly [name: string, page: Page])[] {
