@@ -39,6 +39,9 @@ export function addIdempotent(
 /**
  * Folds resets, and increments whose idempotency records have expired, into the minting replica's own totals. This is
  * safe because the document contains everything that this replica has minted.
+ *
+ * Until then, an increment stays separate so that a retry on another replica counts once. It survives a reset that is
+ * concurrent with its folding.
  */
 export function compactCounters(editor: DocumentEditor): void {
   for (const at of [...editor.subtree('')]) {

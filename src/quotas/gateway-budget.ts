@@ -188,7 +188,8 @@ export class Reservation {
 
 /**
  * Measures an operation's response as values arrive from the replicas. A cheap query can return a lot (1,000 entries of
- * 256 KiB each), so an oversized response must be rejected while it is being collected.
+ * 256 KiB each), so an oversized response must be rejected while it is being collected. Charging `maxValueBytes` in
+ * advance would overprice small values.
  */
 export class ResponseMeter implements ResponseSizeMeter {
   readonly #reservation: Reservation;

@@ -51,7 +51,10 @@ export interface Change {
   readonly cell: Cell;
   /** True if the row reports an expiry instead of a write (see `Retirement`). */
   readonly expired?: true;
-  /** True if the row only takes or drops a transaction's lock. The replica already held these versions. */
+  /**
+   * True if the row only takes or drops a transaction's lock. The replica already held these versions. A gateway cannot
+   * infer this, because a prepare may share its round with a write, or be the first that the replica sees of one.
+   */
   readonly isLock?: true;
   /** The reader's position after this change. */
   readonly position: ChangePosition;

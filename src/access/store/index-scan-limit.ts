@@ -10,6 +10,7 @@ import { scanBudget, type Stop } from './visible-page.ts';
  * Decides where a scan of an index ends early. The user chooses the bounds, so with a fixed limit they could move one
  * bound across a single hidden row, watch the page change, and find the row's value by bisection. The limit and the
  * stopping place are therefore random, and the cursor holds a prefix that lies between two rows instead of a position.
+ * Padding a position would not hide it, because a user can locate it by writing rows around it.
  */
 export class IndexScanLimit {
   readonly #request: UserRequest;

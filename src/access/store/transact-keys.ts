@@ -96,7 +96,10 @@ function intendedWrite(write: TransactionWrite, isChecked: boolean): IntendedWri
 const absentKeyAdvice =
   'A check requires READ, and a rule on "value" does not grant it for a key that does not exist.';
 
-/** A key that is only checked requires READ. A hidden key cannot pass as absent, because the check would be false. */
+/**
+ * A key that is only checked requires READ. A hidden key cannot pass as absent, because the check would be false.
+ * Allowing the check only for keys that are really absent would reveal which ones exist.
+ */
 async function authorizeCheck(
   request: UserRequest,
   key: string,

@@ -27,7 +27,10 @@ export type Sizing = (field: FieldNode, parent: string | undefined, valueOf: Val
 const defaultPageSize = 100;
 /** Cap on list lengths. Argument validation rejects longer lists with a more specific error. */
 const maxListLength = 1_000;
-/** The assumed length of a `@belongsTo` list. Further records are charged as they are resolved. */
+/**
+ * The assumed length of a `@belongsTo` list. Further records are charged as they are resolved. Assuming the maximum
+ * would reject ordinary queries.
+ */
 export const assumedListLength = 10;
 /** The extra cost of fields that query every replica, however little they return. */
 const surcharges: ReadonlyMap<string, number> = new Map([

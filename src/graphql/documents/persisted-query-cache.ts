@@ -14,6 +14,7 @@ const entryOverheadBytes = 256;
 
 /**
  * Caches automatic persisted queries by hash. Each tenant has its own LRU cache and cannot read another's documents.
+ * Gateways do not share the cache, because that would cost a write to save one round trip.
  *
  * When the total exceeds its limit, the largest cache evicts first, so a tenant below its fair share loses nothing.
  */

@@ -6,7 +6,10 @@ export interface HintSettings {
   readonly enabled: boolean;
   /** Lifetime of a hint, except for those stored with `untilDelivered`. */
   readonly expireMs: number;
-  /** Approximate limit per holder. Each gateway polls the count and adds its own hints between polls. */
+  /**
+   * Approximate limit per holder. Each gateway polls the count and adds its own hints between polls, because an exact
+   * counter would be a hot row.
+   */
   readonly maxHints: number;
   readonly maxBytes: number;
   /** Maximum delivery rate per gateway, over all targets. */

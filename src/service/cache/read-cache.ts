@@ -32,7 +32,7 @@ export interface Lookup<T> {
 /** The wall clock may gain this much on the monotonic one before the gateway assumes that it was suspended. */
 const suspendSlackMs = 100;
 
-/** Keeps the results of quorum reads for requests with a staleness bound. See docs/internals/read-cache.md. */
+/** Keeps the results of quorum reads for requests with a staleness bound. See docs/internals/sessions.md. */
 export class ReadCache {
   readonly slots: SlotTable;
   readonly isEnabled: boolean;

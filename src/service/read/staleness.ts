@@ -16,7 +16,7 @@ const maxCacheBytes = 16_000_000;
  *
  * Replicas do not know each other, so a follower cannot report its lag. But a majority holds every acknowledged write,
  * and the gateway knows when it last read each key from one. No clocks are compared. An evicted key only costs another
- * majority read.
+ * majority read. The age of hints would be no bound, because a gateway that crashes leaves no hint.
  */
 export class StalenessTracker {
   readonly #keys = new LRUCache<string, Confirmation>({

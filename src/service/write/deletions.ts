@@ -71,6 +71,9 @@ export async function deleteMany(
 /**
  * Deletes up to `first` keys of a range, or as many as the timeout allows. The returned cursor points just before the
  * first key that was not deleted. Throws only if no key was deleted.
+ *
+ * Unlike `deleteMany`, it does not read within the region at QUORUM: a local range would skip keys that are deleted
+ * only there.
  */
 export async function deleteRange(
   store: DeletionStore,
