@@ -89,8 +89,10 @@ export type AmountAtPath = {
 export type ApiKey = {
   readonly __typename?: 'ApiKey';
   readonly createdAt: Scalars['DateTime']['output'];
+  readonly expired: Scalars['Boolean']['output'];
   readonly expiresAt?: Maybe<Scalars['DateTime']['output']>;
   readonly keyspaces?: Maybe<ReadonlyArray<Scalars['String']['output']>>;
+  readonly name?: Maybe<Scalars['String']['output']>;
   readonly prefix: Scalars['String']['output'];
   readonly revokedAt?: Maybe<Scalars['DateTime']['output']>;
   readonly role: Role;
@@ -567,6 +569,7 @@ export type MutationCompareAndSetArgs = {
 export type MutationCreateApiKeyArgs = {
   expiresAt?: InputMaybe<Scalars['DateTime']['input']>;
   keyspaces?: InputMaybe<ReadonlyArray<Scalars['String']['input']>>;
+  name?: InputMaybe<Scalars['String']['input']>;
   role: Role;
   tenant: Scalars['String']['input'];
 };
@@ -1857,8 +1860,10 @@ export type AccessRuleResultResolvers<ContextType = RequestContext, ParentType e
 
 export type ApiKeyResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ApiKey'] = ResolversParentTypes['ApiKey']> = {
   createdAt?: Resolver<ResolversTypes['DateTime'], ParentType, ContextType>;
+  expired?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   expiresAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
   keyspaces?: Resolver<Maybe<ReadonlyArray<ResolversTypes['String']>>, ParentType, ContextType>;
+  name?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   prefix?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   revokedAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
   role?: Resolver<ResolversTypes['Role'], ParentType, ContextType>;

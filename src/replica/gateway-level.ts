@@ -19,6 +19,8 @@ export const featureLevels = {
   models: 5,
   /** Regions, the levels that count them, and default staleness bounds. An older gateway would misplace keys. */
   regions: 6,
+  /** Names of API keys. An older gateway would drop the name when it revokes the key, and leave it out of backups. */
+  apiKeyNames: 7,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

@@ -1,13 +1,14 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import type { Records } from '../service/system/system-records.ts';
-import { badInput } from '../errors.ts';
+import { badInput, StoreError } from '../errors.ts';
+import type { Feature } from '../replica/gateway-level.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Random } from '../runtime/random.ts';
 import { checkPatterns } from './keyspace-patterns.ts';
 import { LookupBudget } from './lookup-budget.ts';
 import type { Role } from './principal.ts';
-import type { TenantDirectory } from './tenant-directory.ts';
+import type { Tenant, TenantDirectory } from './tenant-directory.ts';
 import type { ApiKeyRecord } from './tenant-record.ts';
 
 /** An API key without its secret. */
@@ -18,6 +19,7 @@ export interface ApiKey {
 
 export interface NewApiKey {
   readonly tenant: string;
+  readonly name?: string | undefined;
   readonly role: Role;
   readonly keyspaces?: readonly string[] | undefined;
   readonly expiresAtMs?: number | undefined;
@@ -26,7 +28,7 @@ export interface NewApiKey {
 interface Deps {
   readonly records: Records<ApiKeyRecord>;
   readonly tenants: TenantDirectory;
-  readonly fenceOlderGateways: (action: string) => Promise<void>;
+  readonly fenceOlderGateways: (action: string, feature?: Feature) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -34,6 +36,8 @@ interface Deps {
 /** A key is its public prefix (`qk_` and 12 hex digits) followed by a 256-bit secret. */
 const keyPattern = /^(qk_[0-9a-f]{12})_[0-9a-f]{64}$/;
 const prefixPattern = /^qk_[0-9a-f]{12}$/;
+
+const maxNameLength = 100;
 
 /** Size of the cache that saves hashing a key on every request. */
 const maxVerifiedKeys = 4_096;
@@ -61,20 +65,17 @@ export class ApiKeys {
 
   /**
    * Creates a key. The secret is returned once and never stored. Throws BAD_USER_INPUT, or LIMIT_EXCEEDED if the tenant
-   * has too many keys.
+   * has too many active keys.
    */
   async create(options: NewApiKey): Promise<{ apiKey: ApiKey; secret: string }> {
-    const { tenants, records, clock, random } = this.#deps;
+    const { records, clock, random } = this.#deps;
     checkNewKey(options, clock.nowMs());
-    const { tenant, role, keyspaces, expiresAtMs } = options;
-    if (role === 'USER') {
-      await tenants.requireLatest(tenant);
-      await this.#deps.fenceOlderGateways('create a USER API key');
-    }
+    const { tenant, name, role, keyspaces, expiresAtMs } = options;
+    await this.#fenceOlderGateways(options);
     const prefix = `qk_${random.hex(6)}`;
     const secret = `${prefix}_${random.hex(32)}`;
     // List the key in the tenant record first; otherwise it could outlive a dropped tenant.
-    const { generation } = (await tenants.addKey(tenant, prefix)).record;
+    const { generation } = (await this.#addToTenant(tenant, prefix)).record;
     const createdAtMs = clock.nowMs();
     const hash = hashOf(secret).toString('hex');
     const newRecord: ApiKeyRecord = {
@@ -83,6 +84,7 @@ export class ApiKeys {
       generation,
       role,
       createdAtMs,
+      ...(name !== undefined && { name }),
       ...(keyspaces && { keyspaces: [...keyspaces] }),
       ...(expiresAtMs !== undefined && { expiresAtMs }),
     };
@@ -104,7 +106,7 @@ export class ApiKeys {
     return exists;
   }
 
-  /** Deletes the record of a dropped tenant's key. Returns false if it does not exist. */
+  /** Deletes the record of an expired key, or of a dropped tenant's key. Returns false if it does not exist. */
   async remove(prefix: string): Promise<boolean> {
     let exists = false;
     await this.#deps.records.change(prefix, (current) => {
@@ -154,9 +156,46 @@ export class ApiKeys {
   findCached(prefix: string): ApiKeyRecord | undefined {
     return this.#deps.records.getFresh(prefix);
   }
+
+  isExpired({ expiresAtMs = Infinity }: ApiKeyRecord): boolean {
+    return expiresAtMs <= this.#deps.clock.nowMs();
+  }
+
+  /** An expiry needs no lockout, because every release enforces it. */
+  async #fenceOlderGateways({ tenant, name, role }: NewApiKey): Promise<void> {
+    if (name === undefined && role !== 'USER') return;
+    const { tenants, fenceOlderGateways } = this.#deps;
+    await tenants.requireLatest(tenant);
+    if (name === undefined) await fenceOlderGateways('create a USER API key');
+    else await fenceOlderGateways('create an API key with a name', 'apiKeyNames');
+  }
+
+  /** Lists a new key in its tenant's record. At the limit, it replaces the oldest expired or revoked key. */
+  async #addToTenant(name: string, prefix: string): Promise<Tenant> {
+    const { tenants } = this.#deps;
+    try {
+      return await tenants.addKey(name, prefix);
+    } catch (error) {
+      if (!(error instanceof StoreError) || error.code !== 'LIMIT_EXCEEDED') throw error;
+    }
+    const keys = await this.findAll((await tenants.requireLatest(name)).apiKeys);
+    const inactive = keys.filter(
+      ({ record }) => record.revokedAtMs !== undefined || this.isExpired(record),
+    );
+    const tenant = await tenants.addKey(name, prefix, new Set(inactive.map((key) => key.prefix)));
+    const listed = new Set(tenant.record.apiKeys);
+    // A key that is only revoked keeps its record. Otherwise, restoring an earlier backup would make it valid again.
+    const removable = inactive.filter(
+      (key) => !listed.has(key.prefix) && this.isExpired(key.record),
+    );
+    // A leftover record is harmless, so a failure must not stop the creation of the new key.
+    await Promise.allSettled(removable.map((key) => this.remove(key.prefix)));
+    return tenant;
+  }
 }
 
-function checkNewKey({ role, keyspaces, expiresAtMs }: NewApiKey, nowMs: number): void {
+function checkNewKey({ name, role, keyspaces, expiresAtMs }: NewApiKey, nowMs: number): void {
+  if (name !== undefined) checkName(name);
   if (keyspaces !== undefined) {
     checkPatterns(keyspaces);
     if (role === 'OPERATOR')
@@ -167,6 +206,20 @@ function checkNewKey({ role, keyspaces, expiresAtMs }: NewApiKey, nowMs: number)
   }
   if (expiresAtMs !== undefined && expiresAtMs <= nowMs)
     throw badInput('Argument "expiresAt" must be in the future.', 'expiresAt');
+}
+
+function checkName(name: string): void {
+  const { length } = Array.from(name);
+  if (length > maxNameLength)
+    throw badInput(
+      `The API key's name is too long: ${length} characters (limit ${maxNameLength}).`,
+      'name',
+      { limit: maxNameLength, value: length },
+    );
+  if (name.trim() === '')
+    throw badInput('The API key\'s name is blank. Omit "name" for a key without one.', 'name');
+  if (/\p{Cc}/u.test(name))
+    throw badInput("The API key's name cannot contain line breaks or control characters.", 'name');
 }
 
 function hashOf(text: string): Buffer {

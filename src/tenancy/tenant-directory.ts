@@ -161,14 +161,19 @@ export class TenantDirectory {
     return isFenced;
   }
 
-  /** Adds an API key prefix to the tenant's record. Throws BAD_USER_INPUT or LIMIT_EXCEEDED. */
-  async addKey(name: string, prefix: string): Promise<Tenant> {
+  /**
+   * Adds an API key prefix to the tenant's record. If the list is full, the oldest of the `evictable` prefixes make room.
+   * Throws BAD_USER_INPUT or LIMIT_EXCEEDED.
+   */
+  async addKey(name: string, prefix: string, evictable?: ReadonlySet<string>): Promise<Tenant> {
     const record = await this.#updateLive(name, (current) => {
-      if (current.apiKeys.length < maxApiKeys)
-        return { ...current, apiKeys: [...current.apiKeys, prefix] };
+      const excess = Math.max(0, current.apiKeys.length + 1 - maxApiKeys);
+      const evicted = current.apiKeys.filter((key) => evictable?.has(key)).slice(0, excess);
+      const kept = current.apiKeys.filter((key) => !evicted.includes(key));
+      if (kept.length < maxApiKeys) return { ...current, apiKeys: [...kept, prefix] };
       throw new StoreError(
         'LIMIT_EXCEEDED',
-        `Tenant "${name}" has too many API keys (limit ${maxApiKeys}, including revoked keys).`,
+        `Tenant "${name}" has too many API keys (limit ${maxApiKeys}). Revoke a key first.`,
         {
           limit: maxApiKeys,
           used: current.apiKeys.length,

@@ -69,6 +69,7 @@ const apiKeySchema = z.object({
   tenant: z.string(),
   /** The tenant's generation when the key was created. */
   generation: z.int(),
+  name: z.string().optional(),
   role: z.enum(['USER', ...roles]),
   keyspaces: z.array(z.string()).optional(),
   createdAtMs: z.number(),

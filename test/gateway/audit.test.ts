@@ -100,7 +100,7 @@ describe('an administrative action', () => {
   test('by an operator appears in the affected tenant’s log, without secrets', async () => {
     const created = await as(
       'operator',
-      'mutation { createApiKey(tenant: "shop", role: WRITER) { secret apiKey { prefix } } }',
+      'mutation { createApiKey(tenant: "shop", role: WRITER, name: "till", expiresAt: "2100-01-01T00:00:00Z") { secret apiKey { prefix } } }',
     );
     const { secret, apiKey } = (created.data as never as { createApiKey: CreatedKey }).createApiKey;
     await as('operator', `mutation { revokeApiKey(prefix: "${apiKey.prefix}") }`);
@@ -111,6 +111,11 @@ describe('an administrative action', () => {
         `${configured('operator')} Mutation.createApiKey OK 1`,
       ]);
       expect(nodes[1]?.target).toContainEqual({ name: 'prefix', value: apiKey.prefix });
+      expect(nodes[1]?.target).toContainEqual({ name: 'name', value: 'till' });
+      expect(nodes[1]?.target).toContainEqual({
+        name: 'expiresAt',
+        value: expect.stringMatching(/^2100-01-01/),
+      });
     }
     expect(JSON.stringify([...log.streams.values(), lines])).not.toContain(secret.slice(16));
     const others = await send(edge, '', { headers: bearer('other') });

@@ -4,6 +4,7 @@ import { type Flags, UsageError, stringFlag } from '../args.ts';
 import { type Action, type SendQuery, runAction } from '../client/action.ts';
 import { newField } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
+import { printable } from '../output/printable.ts';
 import { formatTable } from '../output/table.ts';
 import {
   type ProviderData,
@@ -14,10 +15,13 @@ import {
 
 interface ApiKeyData {
   readonly prefix: string;
+  /** Absent, like `expired`, in responses from older gateways. */
+  readonly name?: string | null;
   readonly role: string;
   readonly keyspaces: readonly string[] | null;
   readonly createdAt: string;
   readonly expiresAt: string | null;
+  readonly expired?: boolean;
   readonly revokedAt: string | null;
 }
 interface TenantData {
@@ -30,7 +34,7 @@ interface TenantData {
 }
 
 const quotaFields = `quota { requestsPerSecond costPerSecond storedBytes keys keyspaces valueBytes concurrentRequests sockets subscriptions documentTokens documentDepth documentCost weight allowedLevels ${newField('userRequestsPerSecond')} ${newField('userSubscriptions')} ${newField('indexes')} }`;
-const apiKeyFields = 'prefix role keyspaces createdAt expiresAt revokedAt';
+const apiKeyFields = `prefix role keyspaces createdAt expiresAt revokedAt ${newField('name')} ${newField('expired')}`;
 const tenantFields = `name createdAt ${quotaFields} apiKeys { ${apiKeyFields} } ${newField('identityProviders', providerFields)}`;
 
 /** The fields that `CreateTenantInput` and `UpdateTenantInput` share. */
@@ -103,7 +107,10 @@ const tenantActions = {
 const keyActions = {
   list: (name: string) =>
     selectTenant(name, ({ apiKeys }) =>
-      formatTable(['PREFIX', 'ROLE', 'KEYSPACES', 'CREATED', 'EXPIRES'], apiKeys.map(keyRow)),
+      formatTable(
+        ['PREFIX', 'ROLE', 'KEYSPACES', 'CREATED', 'EXPIRES', 'NAME'],
+        apiKeys.map(keyRow),
+      ),
     ),
   create: (
     name: string,
@@ -112,11 +119,16 @@ const keyActions = {
     const role = stringFlag(flags, 'role');
     if (role === undefined)
       throw new UsageError('--role is required: USER, READER, WRITER, ADMIN or OPERATOR.');
+    const keyName = stringFlag(flags, 'name');
+    // Older gateways reject the argument even if its value is null.
+    const [variable, argument] =
+      keyName === undefined ? ['', ''] : [', $name: String', ', name: $name'];
     return {
-      query: `mutation ($tenant: String!, $role: Role!, $keyspaces: [String!], $expiresAt: DateTime) {
-        createApiKey(tenant: $tenant, role: $role, keyspaces: $keyspaces, expiresAt: $expiresAt) { secret apiKey { ${apiKeyFields} } } }`,
+      query: `mutation ($tenant: String!, $role: Role!, $keyspaces: [String!], $expiresAt: DateTime${variable}) {
+        createApiKey(tenant: $tenant, role: $role, keyspaces: $keyspaces, expiresAt: $expiresAt${argument}) { secret apiKey { ${apiKeyFields} } } }`,
       variables: {
         tenant: name,
+        name: keyName,
         role: role.toUpperCase(),
         keyspaces: stringFlag(flags, 'keyspaces')?.split(','),
         expiresAt: parseExpiry(stringFlag(flags, 'expires')),
@@ -162,14 +174,20 @@ async function findTenant(sendQuery: SendQuery, name: string): Promise<TenantDat
 }
 
 function tenantRow({ name, createdAt, apiKeys, quota }: TenantData): readonly string[] {
-  const live = apiKeys.filter(({ revokedAt }) => revokedAt === null);
+  const live = apiKeys.filter(({ revokedAt, expired }) => revokedAt === null && !expired);
   return [name, createdAt, String(live.length), formatQuota(quota)];
 }
 
-function keyRow({ prefix, role, keyspaces, ...times }: ApiKeyData): readonly string[] {
-  const { createdAt, expiresAt, revokedAt } = times;
-  const expiry = revokedAt === null ? (expiresAt ?? 'never') : `revoked ${revokedAt}`;
-  return [prefix, role, keyspaces?.join(',') ?? 'all', createdAt, expiry];
+function keyRow(key: ApiKeyData): readonly string[] {
+  const { prefix, role, keyspaces, createdAt, name } = key;
+  const scope = keyspaces?.join(',') ?? 'all';
+  return [prefix, role, scope, createdAt, formatExpiry(key), printable(name ?? '-')];
+}
+
+function formatExpiry({ expiresAt, expired, revokedAt }: ApiKeyData): string {
+  if (revokedAt !== null) return `revoked ${revokedAt}`;
+  if (expiresAt === null) return 'never';
+  return expired ? `expired ${expiresAt}` : expiresAt;
 }
 
 function formatQuota(quota: TenantData['quota']): string {

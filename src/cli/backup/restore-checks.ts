@@ -46,6 +46,8 @@ export async function prepareCluster(
   await tenants.check([...names]);
   const { deps, cluster } = deployment.assembled;
   // The highest level goes first, so that a refusal leaves no gateway locked out.
+  if (selected.some(isNamedApiKey))
+    await fenceOlderGateways(deps, cluster, 'restore API keys with names', 'apiKeyNames');
   if (selected.some(usesRegions))
     await fenceOlderGateways(
       deps,
@@ -61,4 +63,8 @@ export async function prepareCluster(
     await fenceOlderGateways(deps, cluster, 'restore indexes or their quota', 'indexes');
   const action = 'restore access rules, USER API keys, identity providers or per-user quotas';
   if (selected.some(usesUserFeatures)) await fenceOlderGateways(deps, cluster, action, 'users');
+}
+
+function isNamedApiKey(record: BackupRecord): boolean {
+  return 'apiKey' in record && record.apiKey.record.name !== undefined;
 }

@@ -113,6 +113,7 @@ export const adminCommands = {
         help: 'Role of the new key: USER, READER, WRITER, ADMIN or OPERATOR. A USER key is for visitors who have not signed in',
         choices: ['USER', 'READER', 'WRITER', 'ADMIN', 'OPERATOR'],
       },
+      name: { value: 'TEXT', help: 'Name of the new key, such as the service that uses it' },
       keyspaces: {
         value: 'A,B*',
         help: 'Keyspaces that the new key may access. * matches any characters',
@@ -135,7 +136,7 @@ export const adminCommands = {
     },
     examples: [
       `quorate tenant create shop --quota '{"requestsPerSecond":500}'`,
-      'quorate tenant key create shop --role WRITER --expires 2030-01-31',
+      'quorate tenant key create shop --role WRITER --name checkout --expires 2030-01-31',
       'quorate tenant update shop --identity-providers providers.yaml',
     ],
   },

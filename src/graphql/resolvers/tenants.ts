@@ -47,10 +47,12 @@ export const tenantResolvers: Pick<
     expiresAt: ({ expiresAtMs }) => formatOptionalTime(expiresAtMs),
   },
   ApiKey: {
+    name: ({ record }) => record.name ?? null,
     role: ({ record }) => record.role,
     keyspaces: ({ record }) => record.keyspaces ?? null,
     createdAt: ({ record }) => formatTime(record.createdAtMs),
     expiresAt: ({ record }) => formatOptionalTime(record.expiresAtMs),
+    expired: ({ record }, _args, { tenants }) => tenants.apiKeys.isExpired(record),
     revokedAt: ({ record }) => formatOptionalTime(record.revokedAtMs),
   },
 };
@@ -69,9 +71,10 @@ export const tenantMutations: Required<Pick<MutationResolvers, TenantMutationNam
   updateTenant: (_root, { name, input }, { tenants }) =>
     tenants.update(name, input.quota ? { ...input.quota } : undefined, providersOf(input)),
   dropTenant: (_root, { name }, { tenants }) => tenants.drop(name),
-  createApiKey: (_root, { tenant, role, keyspaces, expiresAt }, { tenants }) =>
+  createApiKey: (_root, { tenant, name, role, keyspaces, expiresAt }, { tenants }) =>
     tenants.createKey({
       tenant,
+      name: orUndefined(name),
       role,
       keyspaces: orUndefined(keyspaces),
       expiresAtMs: expiresAt ? Date.parse(expiresAt) : undefined,

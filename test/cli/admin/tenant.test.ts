@@ -73,6 +73,19 @@ test('creates a working API key, lists it without its secret and revokes it', as
   expect((await run('key revoke qk_000000000000'))[0]).toBe(1);
 });
 
+test('creates a key with a name, and lists the name and expiry as text and JSON', async () => {
+  await run('create named');
+  await run('key create named --role reader --name checkout --expires 2100-01-01');
+  await run('key create named --role reader');
+  const [, listed] = await run('key list named');
+  expect(listed).toMatch(/EXPIRES +NAME\n.* 2100-01-01T00:00:00\S* +checkout\n.* never +-\n/);
+  const { tenant } = JSON.parse((await run('show named --json'))[1]);
+  expect(tenant.apiKeys).toMatchObject([
+    { name: 'checkout', expired: false },
+    { name: null, expiresAt: null },
+  ]);
+});
+
 test.each([
   'nothing',
   'create',
