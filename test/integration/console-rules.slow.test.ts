@@ -445,6 +445,14 @@ browserTest('signing in with a USER credential explains what to use instead', as
   await page.getByLabel('API key or token').fill(await createKey('WRITER'));
   await click(page, 'Sign in');
   await page.getByRole('navigation').waitFor();
-  expect(await menu(page)).toEqual(['Keys', 'Conflicts', 'Write', 'Indexes', 'Levels', 'Tenants']);
+  expect(await menu(page)).toEqual([
+    'Keys',
+    'Conflicts',
+    'Write',
+    'Indexes',
+    'Levels',
+    'Connect',
+    'Tenants',
+  ]);
   expect(await button(page, 'View as user').count()).toBe(0);
 });

@@ -285,6 +285,7 @@ browserTest(
       'Conflicts',
       'Indexes',
       'Levels',
+      'Connect',
       'Tenants',
     ]);
     await page.getByRole('button', { name: 'Sign out' }).click();

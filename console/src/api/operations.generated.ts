@@ -215,6 +215,14 @@ export type RegionCopiesInput = {
   readonly region: string;
 };
 
+/** A replica and its replacement. */
+export type ReplacementInput = {
+  /** The database that replaces it, which must be empty. */
+  readonly new: string | number;
+  /** The replica to remove. */
+  readonly old: string | number;
+};
+
 /** A replica's role in a request. */
 export type ReplicaRole =
   /** A replica that stands in for an unavailable primary. */
@@ -423,7 +431,7 @@ export type AuditQuery = { readonly auditLog: { readonly nodes: ReadonlyArray<{ 
 export type ClusterQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
+export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type RangesQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -432,22 +440,22 @@ export type RangesQuery = { readonly cluster: { readonly ranges: ReadonlyArray<{
 
 export type RangeFragment = { readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly bytes: number | null, readonly requestsPerSecond: number | null };
 
-export type MoveFragment = { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null };
+export type MoveFragment = { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> };
 
 export type PauseMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 
-export type PauseMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
+export type PauseMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type ResumeMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ResumeMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
+export type ResumeMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type CancelMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 
-export type CancelMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly waitsFor: string | null } | null };
+export type CancelMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type LeadersQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -474,6 +482,11 @@ export type ConflictsPageQueryVariables = Exact<{
 
 
 export type ConflictsPageQuery = { readonly conflicts: { readonly nodes: ReadonlyArray<{ readonly key: string }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly endCursor: string | null } } };
+
+export type ConnectModelsQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type ConnectModelsQuery = { readonly models: { readonly json: string } };
 
 export type FindQueryVariables = Exact<{
   keyspace: string;
@@ -747,14 +760,14 @@ export type UseFragment = { readonly name: string, readonly createdAt: string, r
 export type OwnKeysQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type OwnKeysQuery = { readonly tenant: { readonly apiKeys: ReadonlyArray<{ readonly prefix: string, readonly role: Role, readonly keyspaces: ReadonlyArray<string> | null, readonly createdAt: string, readonly expiresAt: string | null, readonly revokedAt: string | null }> } };
+export type OwnKeysQuery = { readonly tenant: { readonly apiKeys: ReadonlyArray<{ readonly prefix: string, readonly name: string | null, readonly role: Role, readonly keyspaces: ReadonlyArray<string> | null, readonly createdAt: string, readonly expiresAt: string | null, readonly revokedAt: string | null }> } };
 
 export type AllKeysQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type AllKeysQuery = { readonly tenants: ReadonlyArray<{ readonly name: string, readonly apiKeys: ReadonlyArray<{ readonly prefix: string, readonly role: Role, readonly keyspaces: ReadonlyArray<string> | null, readonly createdAt: string, readonly expiresAt: string | null, readonly revokedAt: string | null }> }> };
+export type AllKeysQuery = { readonly tenants: ReadonlyArray<{ readonly name: string, readonly apiKeys: ReadonlyArray<{ readonly prefix: string, readonly name: string | null, readonly role: Role, readonly keyspaces: ReadonlyArray<string> | null, readonly createdAt: string, readonly expiresAt: string | null, readonly revokedAt: string | null }> }> };
 
-export type ApiKeyFragment = { readonly prefix: string, readonly role: Role, readonly keyspaces: ReadonlyArray<string> | null, readonly createdAt: string, readonly expiresAt: string | null, readonly revokedAt: string | null };
+export type ApiKeyFragment = { readonly prefix: string, readonly name: string | null, readonly role: Role, readonly keyspaces: ReadonlyArray<string> | null, readonly createdAt: string, readonly expiresAt: string | null, readonly revokedAt: string | null };
 
 export type CreateTenantMutationVariables = Exact<{
   name: string;
@@ -773,8 +786,10 @@ export type SetQuotaMutation = { readonly updateTenant: { readonly name: string 
 
 export type CreateKeyMutationVariables = Exact<{
   tenant: string;
+  name?: string | null | undefined;
   role: Role;
   keyspaces?: ReadonlyArray<string> | string | null | undefined;
+  expiresAt?: string | null | undefined;
 }>;
 
 
@@ -798,6 +813,99 @@ export type AllProvidersQueryVariables = Exact<{ [key: string]: never; }>;
 export type AllProvidersQuery = { readonly tenants: ReadonlyArray<{ readonly name: string, readonly identityProviders: ReadonlyArray<{ readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly isConfigured: boolean }> }> };
 
 export type ProviderFragment = { readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly isConfigured: boolean };
+
+export type TopologyStateQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type TopologyStateQuery = { readonly cluster: { readonly epoch: number, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly reason: string | null, readonly isMember: boolean, readonly ownedPartitions: number }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+
+export type TopologyReplicaFragment = { readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly reason: string | null, readonly isMember: boolean, readonly ownedPartitions: number };
+
+export type PlanTopologyQueryVariables = Exact<{
+  add: ReadonlyArray<string | number> | string | number;
+  remove: ReadonlyArray<string | number> | string | number;
+  replace: ReadonlyArray<ReplacementInput> | ReplacementInput;
+  acceptLoss: boolean;
+}>;
+
+
+export type PlanTopologyQuery = { readonly topologyPlan: { readonly id: string, readonly epoch: number, readonly expiresAt: string, readonly keys: number, readonly keysMoving: number, readonly bytesMoving: number, readonly minutes: number, readonly maxMinutes: number, readonly lost: ReadonlyArray<string>, readonly notes: ReadonlyArray<string>, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly partitionsBefore: number, readonly partitionsAfter: number, readonly keysBefore: number, readonly keysAfter: number, readonly bytesBefore: number, readonly bytesAfter: number }> } };
+
+export type PlanFragment = { readonly id: string, readonly epoch: number, readonly expiresAt: string, readonly keys: number, readonly keysMoving: number, readonly bytesMoving: number, readonly minutes: number, readonly maxMinutes: number, readonly lost: ReadonlyArray<string>, readonly notes: ReadonlyArray<string>, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly partitionsBefore: number, readonly partitionsAfter: number, readonly keysBefore: number, readonly keysAfter: number, readonly bytesBefore: number, readonly bytesAfter: number }> };
+
+export type CommitPlanMutationVariables = Exact<{
+  plan: string | number;
+}>;
+
+
+export type CommitPlanMutation = { readonly commitTopology: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } };
+
+export type TopologyKeyspacesQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type TopologyKeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }> }> };
+
+export type KeyspaceCopiesFragment = { readonly name: string, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }> };
+
+export type SetCopiesMutationVariables = Exact<{
+  name: string;
+  input: UpdateKeyspaceInput;
+}>;
+
+
+export type SetCopiesMutation = { readonly updateKeyspace: { readonly name: string, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }> } };
+
+export type TopologyRangesQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type TopologyRangesQuery = { readonly cluster: { readonly ranges: ReadonlyArray<{ readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly bytes: number | null, readonly requestsPerSecond: number | null }> } };
+
+export type SplitRangeMutationVariables = Exact<{
+  tenant: string;
+  keyspace: string;
+  at: string;
+}>;
+
+
+export type SplitRangeMutation = { readonly splitRange: ReadonlyArray<{ readonly from: string }> };
+
+export type MergeRangeMutationVariables = Exact<{
+  tenant: string;
+  keyspace: string;
+  at: string;
+}>;
+
+
+export type MergeRangeMutation = { readonly mergeRange: ReadonlyArray<{ readonly from: string }> };
+
+export type MoveRangeMutationVariables = Exact<{
+  tenant: string;
+  keyspace: string;
+  at: string;
+  to: ReadonlyArray<string | number> | string | number;
+}>;
+
+
+export type MoveRangeMutation = { readonly moveRange: ReadonlyArray<{ readonly from: string }> };
+
+export type TopologyLeadersQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type TopologyLeadersQuery = { readonly cluster: { readonly leaders: { readonly replicas: ReadonlyArray<{ readonly id: string, readonly partitions: number, readonly moved: boolean }> } } };
+
+export type MoveLeadersMutationVariables = Exact<{
+  replica: string | number;
+}>;
+
+
+export type MoveLeadersMutation = { readonly moveLeaders: { readonly term: number } };
+
+export type ReturnLeadersMutationVariables = Exact<{
+  replica: string | number;
+}>;
+
+
+export type ReturnLeadersMutation = { readonly returnLeaders: { readonly term: number } };
 
 export type CreateUserTokenMutationVariables = Exact<{
   claimsJson: string;
@@ -847,7 +955,10 @@ export const MoveFragmentDoc = new TypedDocumentString(`
   partitionsMoving
   done
   keysCopied
+  bytesCopied
+  minutesLeft
   waitsFor
+  notes
 }
     `, {"fragmentName":"Move"}) as unknown as TypedDocumentString<MoveFragment, unknown>;
 export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
@@ -958,6 +1069,7 @@ export const UseFragmentDoc = new TypedDocumentString(`
 export const ApiKeyFragmentDoc = new TypedDocumentString(`
     fragment ApiKey on ApiKey {
   prefix
+  name
   role
   keyspaces
   createdAt
@@ -975,6 +1087,53 @@ export const ProviderFragmentDoc = new TypedDocumentString(`
   isConfigured
 }
     `, {"fragmentName":"Provider"}) as unknown as TypedDocumentString<ProviderFragment, unknown>;
+export const TopologyReplicaFragmentDoc = new TypedDocumentString(`
+    fragment TopologyReplica on ReplicaInfo {
+  id
+  region
+  zone
+  state
+  reason
+  isMember
+  ownedPartitions
+}
+    `, {"fragmentName":"TopologyReplica"}) as unknown as TypedDocumentString<TopologyReplicaFragment, unknown>;
+export const PlanFragmentDoc = new TypedDocumentString(`
+    fragment Plan on TopologyPlan {
+  id
+  epoch
+  expiresAt
+  keys
+  keysMoving
+  bytesMoving
+  minutes
+  maxMinutes
+  lost
+  notes
+  replicas {
+    id
+    region
+    zone
+    partitionsBefore
+    partitionsAfter
+    keysBefore
+    keysAfter
+    bytesBefore
+    bytesAfter
+  }
+}
+    `, {"fragmentName":"Plan"}) as unknown as TypedDocumentString<PlanFragment, unknown>;
+export const KeyspaceCopiesFragmentDoc = new TypedDocumentString(`
+    fragment KeyspaceCopies on Keyspace {
+  name
+  replicationFactor
+  targetReplicationFactor
+  regions {
+    region
+    copies
+  }
+}
+    `, {"fragmentName":"KeyspaceCopies"}) as unknown as TypedDocumentString<KeyspaceCopiesFragment, unknown>;
 export const AuditDocument = new TypedDocumentString(`
     query Audit($first: Int!, $after: Cursor, $tenant: String) {
   auditLog(first: $first, after: $after, tenant: $tenant) {
@@ -1038,7 +1197,10 @@ export const ClusterDocument = new TypedDocumentString(`
   partitionsMoving
   done
   keysCopied
+  bytesCopied
+  minutesLeft
   waitsFor
+  notes
 }`) as unknown as TypedDocumentString<ClusterQuery, ClusterQueryVariables>;
 export const RangesDocument = new TypedDocumentString(`
     query Ranges {
@@ -1074,7 +1236,10 @@ export const PauseMoveDocument = new TypedDocumentString(`
   partitionsMoving
   done
   keysCopied
+  bytesCopied
+  minutesLeft
   waitsFor
+  notes
 }`) as unknown as TypedDocumentString<PauseMoveMutation, PauseMoveMutationVariables>;
 export const ResumeMoveDocument = new TypedDocumentString(`
     mutation ResumeMove {
@@ -1093,7 +1258,10 @@ export const ResumeMoveDocument = new TypedDocumentString(`
   partitionsMoving
   done
   keysCopied
+  bytesCopied
+  minutesLeft
   waitsFor
+  notes
 }`) as unknown as TypedDocumentString<ResumeMoveMutation, ResumeMoveMutationVariables>;
 export const CancelMoveDocument = new TypedDocumentString(`
     mutation CancelMove {
@@ -1112,7 +1280,10 @@ export const CancelMoveDocument = new TypedDocumentString(`
   partitionsMoving
   done
   keysCopied
+  bytesCopied
+  minutesLeft
   waitsFor
+  notes
 }`) as unknown as TypedDocumentString<CancelMoveMutation, CancelMoveMutationVariables>;
 export const LeadersDocument = new TypedDocumentString(`
     query Leaders {
@@ -1155,6 +1326,13 @@ export const ConflictsPageDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<ConflictsPageQuery, ConflictsPageQueryVariables>;
+export const ConnectModelsDocument = new TypedDocumentString(`
+    query ConnectModels {
+  models {
+    json: models
+  }
+}
+    `) as unknown as TypedDocumentString<ConnectModelsQuery, ConnectModelsQueryVariables>;
 export const FindDocument = new TypedDocumentString(`
     query Find($keyspace: String!, $index: String!, $equalJson: [JSON], $fromJson: JSON, $toJson: JSON, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel) {
   find(
@@ -1869,6 +2047,7 @@ export const OwnKeysDocument = new TypedDocumentString(`
 }
     fragment ApiKey on ApiKey {
   prefix
+  name
   role
   keyspaces
   createdAt
@@ -1886,6 +2065,7 @@ export const AllKeysDocument = new TypedDocumentString(`
 }
     fragment ApiKey on ApiKey {
   prefix
+  name
   role
   keyspaces
   createdAt
@@ -1907,8 +2087,14 @@ export const SetQuotaDocument = new TypedDocumentString(`
 }
     `) as unknown as TypedDocumentString<SetQuotaMutation, SetQuotaMutationVariables>;
 export const CreateKeyDocument = new TypedDocumentString(`
-    mutation CreateKey($tenant: String!, $role: Role!, $keyspaces: [String!]) {
-  createApiKey(tenant: $tenant, role: $role, keyspaces: $keyspaces) {
+    mutation CreateKey($tenant: String!, $name: String, $role: Role!, $keyspaces: [String!], $expiresAt: DateTime) {
+  createApiKey(
+    tenant: $tenant
+    name: $name
+    role: $role
+    keyspaces: $keyspaces
+    expiresAt: $expiresAt
+  ) {
     secret
   }
 }
@@ -1951,6 +2137,194 @@ export const AllProvidersDocument = new TypedDocumentString(`
   hasSecret
   isConfigured
 }`) as unknown as TypedDocumentString<AllProvidersQuery, AllProvidersQueryVariables>;
+export const TopologyStateDocument = new TypedDocumentString(`
+    query TopologyState {
+  cluster {
+    epoch
+    replicas {
+      ...TopologyReplica
+    }
+  }
+  topologyChange {
+    ...Move
+  }
+}
+    fragment Move on TopologyChange {
+  epoch
+  stage
+  paused
+  cancelled
+  joining
+  leaving
+  lost
+  partitionsMoving
+  done
+  keysCopied
+  bytesCopied
+  minutesLeft
+  waitsFor
+  notes
+}
+fragment TopologyReplica on ReplicaInfo {
+  id
+  region
+  zone
+  state
+  reason
+  isMember
+  ownedPartitions
+}`) as unknown as TypedDocumentString<TopologyStateQuery, TopologyStateQueryVariables>;
+export const PlanTopologyDocument = new TypedDocumentString(`
+    query PlanTopology($add: [ID!]!, $remove: [ID!]!, $replace: [ReplacementInput!]!, $acceptLoss: Boolean!) {
+  topologyPlan(
+    add: $add
+    remove: $remove
+    replace: $replace
+    acceptLoss: $acceptLoss
+  ) {
+    ...Plan
+  }
+}
+    fragment Plan on TopologyPlan {
+  id
+  epoch
+  expiresAt
+  keys
+  keysMoving
+  bytesMoving
+  minutes
+  maxMinutes
+  lost
+  notes
+  replicas {
+    id
+    region
+    zone
+    partitionsBefore
+    partitionsAfter
+    keysBefore
+    keysAfter
+    bytesBefore
+    bytesAfter
+  }
+}`) as unknown as TypedDocumentString<PlanTopologyQuery, PlanTopologyQueryVariables>;
+export const CommitPlanDocument = new TypedDocumentString(`
+    mutation CommitPlan($plan: ID!) {
+  commitTopology(plan: $plan) {
+    ...Move
+  }
+}
+    fragment Move on TopologyChange {
+  epoch
+  stage
+  paused
+  cancelled
+  joining
+  leaving
+  lost
+  partitionsMoving
+  done
+  keysCopied
+  bytesCopied
+  minutesLeft
+  waitsFor
+  notes
+}`) as unknown as TypedDocumentString<CommitPlanMutation, CommitPlanMutationVariables>;
+export const TopologyKeyspacesDocument = new TypedDocumentString(`
+    query TopologyKeyspaces {
+  keyspaces {
+    ...KeyspaceCopies
+  }
+}
+    fragment KeyspaceCopies on Keyspace {
+  name
+  replicationFactor
+  targetReplicationFactor
+  regions {
+    region
+    copies
+  }
+}`) as unknown as TypedDocumentString<TopologyKeyspacesQuery, TopologyKeyspacesQueryVariables>;
+export const SetCopiesDocument = new TypedDocumentString(`
+    mutation SetCopies($name: String!, $input: UpdateKeyspaceInput!) {
+  updateKeyspace(name: $name, input: $input) {
+    ...KeyspaceCopies
+  }
+}
+    fragment KeyspaceCopies on Keyspace {
+  name
+  replicationFactor
+  targetReplicationFactor
+  regions {
+    region
+    copies
+  }
+}`) as unknown as TypedDocumentString<SetCopiesMutation, SetCopiesMutationVariables>;
+export const TopologyRangesDocument = new TypedDocumentString(`
+    query TopologyRanges {
+  cluster {
+    ranges {
+      ...Range
+    }
+  }
+}
+    fragment Range on KeyRange {
+  tenant
+  keyspace
+  from
+  replicas
+  movingTo
+  bytes
+  requestsPerSecond
+}`) as unknown as TypedDocumentString<TopologyRangesQuery, TopologyRangesQueryVariables>;
+export const SplitRangeDocument = new TypedDocumentString(`
+    mutation SplitRange($tenant: String!, $keyspace: String!, $at: String!) {
+  splitRange(tenant: $tenant, keyspace: $keyspace, at: $at) {
+    from
+  }
+}
+    `) as unknown as TypedDocumentString<SplitRangeMutation, SplitRangeMutationVariables>;
+export const MergeRangeDocument = new TypedDocumentString(`
+    mutation MergeRange($tenant: String!, $keyspace: String!, $at: String!) {
+  mergeRange(tenant: $tenant, keyspace: $keyspace, at: $at) {
+    from
+  }
+}
+    `) as unknown as TypedDocumentString<MergeRangeMutation, MergeRangeMutationVariables>;
+export const MoveRangeDocument = new TypedDocumentString(`
+    mutation MoveRange($tenant: String!, $keyspace: String!, $at: String!, $to: [ID!]!) {
+  moveRange(tenant: $tenant, keyspace: $keyspace, from: $at, to: $to) {
+    from
+  }
+}
+    `) as unknown as TypedDocumentString<MoveRangeMutation, MoveRangeMutationVariables>;
+export const TopologyLeadersDocument = new TypedDocumentString(`
+    query TopologyLeaders {
+  cluster {
+    leaders {
+      replicas {
+        id
+        partitions
+        moved
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<TopologyLeadersQuery, TopologyLeadersQueryVariables>;
+export const MoveLeadersDocument = new TypedDocumentString(`
+    mutation MoveLeaders($replica: ID!) {
+  moveLeaders(from: $replica) {
+    term
+  }
+}
+    `) as unknown as TypedDocumentString<MoveLeadersMutation, MoveLeadersMutationVariables>;
+export const ReturnLeadersDocument = new TypedDocumentString(`
+    mutation ReturnLeaders($replica: ID!) {
+  returnLeaders(to: $replica) {
+    term
+  }
+}
+    `) as unknown as TypedDocumentString<ReturnLeadersMutation, ReturnLeadersMutationVariables>;
 export const CreateUserTokenDocument = new TypedDocumentString(`
     mutation CreateUserToken($claimsJson: JSON!) {
   createUserToken(claims: $claimsJson) {

@@ -1,13 +1,14 @@
-import { useState } from 'preact/hooks';
-import { request, RequestError } from '../api/client.ts';
+import { request } from '../api/client.ts';
 import {
   CancelMoveDocument,
   PauseMoveDocument,
   ResumeMoveDocument,
   type MoveFragment,
 } from '../api/operations.generated.ts';
+import { useAction } from '../api/use-action.ts';
+import { ConfirmButton } from '../ui/confirm-button.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
-import { listFormat, plural } from '../ui/format.ts';
+import { formatBytes, formatDuration, listFormat, plural } from '../ui/format.ts';
 
 interface TopologyChangeProps {
   readonly move: MoveFragment;
@@ -15,41 +16,54 @@ interface TopologyChangeProps {
 }
 
 export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
-  const [error, setError] = useState<RequestError>();
-  const runMutation = (document: typeof PauseMoveDocument): void => {
-    setError(undefined);
-    request(document, {}).then(onChanged, (reason: unknown) => {
-      if (reason instanceof RequestError) setError(reason);
-    });
-  };
-  const { stage, paused, cancelled, done, keysCopied, waitsFor } = move;
+  const control = useAction(async (document: typeof PauseMoveDocument) => {
+    await request(document, {});
+    onChanged();
+  });
+  const { stage, paused, cancelled, done, waitsFor, notes } = move;
   return (
     <section class="move" aria-labelledby="move-title">
       <h2 id="move-title">{formatTitle(move)}</h2>
       <progress {...(done !== null && { value: done })} max={1} aria-labelledby="move-title" />
-      <p>
-        {stage === 'COPYING' ? 'Step 1 of 2: copying data' : 'Step 2 of 2: removing old copies'}
-        {done !== null && `, ${Math.floor(done * 100)}% done`}
-        {keysCopied !== null && `, ${plural(keysCopied, 'key')} copied`}. The cluster continues to
-        serve requests.
-      </p>
+      <p>{formatProgress(move)}. The cluster continues to serve requests.</p>
       {waitsFor !== null && <p class="error-text">Waiting: {waitsFor}.</p>}
+      {notes.map((note) => (
+        <p key={note} class="caution">
+          {note}.
+        </p>
+      ))}
       <p class="actions">
         <button
           type="button"
-          onClick={() => runMutation(paused ? ResumeMoveDocument : PauseMoveDocument)}
+          onClick={() => void control.run(paused ? ResumeMoveDocument : PauseMoveDocument)}
         >
           {paused ? 'Resume' : 'Pause'}
         </button>
         {stage === 'COPYING' && !cancelled && (
-          <button type="button" onClick={() => runMutation(CancelMoveDocument)}>
-            Cancel and roll back
-          </button>
+          <ConfirmButton
+            label="Cancel and roll back"
+            confirmLabel="Confirm rollback"
+            warning="The data stays on its previous replicas, and the new copies are deleted."
+            onConfirm={() => void control.run(CancelMoveDocument)}
+          />
         )}
       </p>
-      {error && <ErrorMessage error={error} />}
+      {control.error && <ErrorMessage error={control.error} />}
     </section>
   );
+}
+
+function formatProgress(move: MoveFragment): string {
+  const { stage, cancelled, done, keysCopied, bytesCopied, minutesLeft } = move;
+  if (cancelled) return 'Rolling back: removing the new copies';
+  return [
+    stage === 'COPYING' ? 'Step 1 of 2: copying data' : 'Step 2 of 2: removing old copies',
+    done !== null && `${Math.floor(done * 100)}% done`,
+    keysCopied && `${plural(keysCopied, 'key')} copied (${formatBytes(bytesCopied ?? 0)})`,
+    minutesLeft && `about ${formatDuration(Math.max(1_000, minutesLeft * 60_000))} left`,
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
 function formatTitle({

@@ -4,11 +4,13 @@ import type { Role } from '../api/operations.generated.ts';
 import { AuditPage } from '../audit/audit-page.tsx';
 import { ClusterPage } from '../cluster/cluster-page.tsx';
 import { ConflictsPage } from '../conflicts/conflicts-page.tsx';
+import { ConnectPage } from '../connect/connect-page.tsx';
 import { IndexesPage } from '../indexes/indexes-page.tsx';
 import { KeysPage } from '../keys/keys-page.tsx';
 import { LevelsPage } from '../levels/levels-page.tsx';
 import { RulesPage } from '../rules/rules-page.tsx';
 import { TenantsPage } from '../tenants/tenants-page.tsx';
+import { TopologyPage } from '../topology/topology-page.tsx';
 import { WritePage } from '../write/write-page.tsx';
 import type { PageProps } from './page-props.ts';
 import { hasRole } from './roles.ts';
@@ -46,6 +48,7 @@ const pages: Readonly<Record<string, Page>> = {
   rules: { title: 'Rules', group: 'Schema', role: 'ADMIN', perKeyspace: true, View: RulesPage },
 
   cluster: { title: 'Cluster', group: 'Operate', role: 'OPERATOR', View: ClusterPage },
+  topology: { title: 'Topology', group: 'Operate', role: 'OPERATOR', View: TopologyPage },
   levels: {
     title: 'Levels',
     group: 'Operate',
@@ -54,6 +57,13 @@ const pages: Readonly<Record<string, Page>> = {
     View: LevelsPage,
   },
 
+  connect: {
+    title: 'Connect',
+    group: 'Access',
+    role: 'READER',
+    perKeyspace: true,
+    View: ConnectPage,
+  },
   tenants: { title: 'Tenants', group: 'Access', role: 'READER', View: TenantsPage },
   audit: { title: 'Audit', group: 'Access', role: 'ADMIN', View: AuditPage },
 };

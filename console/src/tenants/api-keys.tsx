@@ -1,22 +1,21 @@
-import { useState } from 'preact/hooks';
-import { request } from '../api/client.ts';
+import { gatewayNowMs, request } from '../api/client.ts';
 import type { Caller } from '../api/models.ts';
 import {
   AllKeysDocument,
-  CreateKeyDocument,
   OwnKeysDocument,
   RevokeKeyDocument,
   type ApiKeyFragment,
-  type Role,
 } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
 import { useQuery } from '../api/use-query.ts';
-import { hasRole, roles } from '../shell/roles.ts';
+import { hasRole } from '../shell/roles.ts';
 import { ConfirmButton } from '../ui/confirm-button.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { RelativeTime } from '../ui/relative-time.tsx';
 import { Table, type Column } from '../ui/table.tsx';
-import { parsePatterns } from './keyspace-patterns.ts';
+import { UserText } from '../ui/user-text.tsx';
+import { CreateKeyForm } from './create-key-form.tsx';
+import { keyStatus } from './key-expiry.ts';
 
 interface ApiKeysProps {
   readonly caller: Caller;
@@ -40,6 +39,7 @@ export function ApiKeys({ caller, tenant }: ApiKeysProps) {
       <h2>API keys</h2>
       {error && <ErrorMessage error={error} onRetry={refetch} />}
       {revoke.error && <ErrorMessage error={revoke.error} />}
+      {!keys && !error && <p class="muted">Loading…</p>}
       {keys?.length === 0 && <p class="muted">No API keys yet.</p>}
       {keys && keys.length > 0 && (
         <Table
@@ -47,7 +47,7 @@ export function ApiKeys({ caller, tenant }: ApiKeysProps) {
           columns={columns}
           rows={keys}
           keyOf={({ prefix }) => prefix}
-          classOf={({ revokedAt }) => (revokedAt === null ? undefined : 'revoked')}
+          classOf={(key) => (isUsable(key) ? undefined : 'revoked')}
         />
       )}
       {isOperator && <CreateKeyForm tenant={tenant} onCreated={refetch} />}
@@ -63,6 +63,11 @@ function useKeys(tenant: string, isOperator: boolean) {
 }
 
 const baseColumns: readonly Column<ApiKeyFragment>[] = [
+  {
+    title: 'Name',
+    cell: ({ name }) =>
+      name === null ? <span class="muted">Unnamed</span> : <UserText>{name}</UserText>,
+  },
   { title: 'Key', cell: ({ prefix }) => <code>{prefix}…</code> },
   { title: 'Role', cell: ({ role }) => role.toLowerCase() },
   {
@@ -73,106 +78,44 @@ const baseColumns: readonly Column<ApiKeyFragment>[] = [
   { title: 'Expires', cell: renderExpiry },
 ];
 
-function renderExpiry({ expiresAt, revokedAt }: ApiKeyFragment) {
+const dateFormat = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+
+function renderExpiry(key: ApiKeyFragment) {
+  const { expiresAt, revokedAt } = key;
   if (revokedAt !== null)
     return (
-      <>
+      <span>
         Revoked <RelativeTime at={revokedAt} />
-      </>
+      </span>
     );
-  return expiresAt === null ? 'never' : new Date(expiresAt).toLocaleString();
+  if (expiresAt === null) return 'never';
+  const time = <time dateTime={expiresAt}>{dateFormat.format(new Date(expiresAt))}</time>;
+  const status = keyStatus(key, gatewayNowMs());
+  if (status === 'active') return time;
+  return (
+    <span>
+      <span class={`state ${status === 'expired' ? 'bad' : 'warn'}`}>
+        {status === 'expired' ? 'Expired' : 'Soon'}
+      </span>{' '}
+      {time}
+    </span>
+  );
+}
+
+function isUsable(key: ApiKeyFragment): boolean {
+  return ['active', 'expiring'].includes(keyStatus(key, gatewayNowMs()));
 }
 
 function actionsColumn(revoke: (prefix: string) => void): Column<ApiKeyFragment> {
   return {
     title: 'Actions',
-    cell: ({ prefix, revokedAt }) =>
-      revokedAt === null && (
+    cell: (key) =>
+      isUsable(key) && (
         <ConfirmButton
           label="Revoke"
           confirmLabel="Confirm revoke"
-          onConfirm={() => revoke(prefix)}
+          onConfirm={() => revoke(key.prefix)}
         />
       ),
   };
-}
-
-const patternsHelp =
-  'Enter keyspace names separated by commas (* is a wildcard), or leave the field empty to allow every keyspace.';
-
-const userKeyHelp =
-  'A user key is meant to be published in a frontend. It acts as a visitor who has not signed in, and can do only what access rules allow.';
-
-function RoleSelect({
-  role,
-  onChange,
-}: {
-  readonly role: Role;
-  readonly onChange: (role: Role) => void;
-}) {
-  return (
-    <label>
-      Role
-      <select value={role} onChange={({ currentTarget }) => onChange(currentTarget.value as Role)}>
-        {roles.map((option) => (
-          <option key={option} value={option}>
-            {option.toLowerCase()}
-          </option>
-        ))}
-      </select>
-    </label>
-  );
-}
-
-function CreateKeyForm({
-  tenant,
-  onCreated,
-}: {
-  readonly tenant: string;
-  readonly onCreated: () => void;
-}) {
-  const [role, setRole] = useState<Role>('READER');
-  const [patterns, setPatterns] = useState('');
-  const [created, setCreated] = useState<{ readonly role: Role; readonly secret: string }>();
-  const parsed = parsePatterns(patterns);
-  const create = useAction(async (keyspaces: readonly string[] | undefined) => {
-    const variables = { tenant, role, ...(keyspaces && { keyspaces }) };
-    // Reload the list even after an error: if only the response was lost, the key exists and should be revoked.
-    const { createApiKey } = await request(CreateKeyDocument, variables).finally(onCreated);
-    setCreated({ role, secret: createApiKey.secret });
-  });
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    if ('patterns' in parsed) void create.run(parsed.patterns);
-  };
-  return (
-    <>
-      <form class="inline-form" onSubmit={submit}>
-        <RoleSelect role={role} onChange={setRole} />
-        <label>
-          Keyspaces
-          <input
-            value={patterns}
-            aria-describedby="patterns-help"
-            aria-invalid={'problem' in parsed}
-            onInput={({ currentTarget }) => setPatterns(currentTarget.value)}
-          />
-        </label>
-        <button disabled={create.isRunning}>Create API key</button>
-      </form>
-      <p id="patterns-help" class={'problem' in parsed ? 'error-text' : 'muted'} aria-live="polite">
-        {'problem' in parsed ? parsed.problem : patternsHelp}
-      </p>
-      {role === 'USER' && <p class="caution">{userKeyHelp}</p>}
-      {create.error && <ErrorMessage error={create.error} />}
-      <div aria-live="polite">
-        {created && (
-          <p class="secret">
-            Copy this {created.role.toLowerCase()} API key now. It will not be shown again:{' '}
-            <code>{created.secret}</code>
-          </p>
-        )}
-      </div>
-    </>
-  );
 }

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Caller, Tenant } from '../api/models.ts';
+import { ConnectGuide } from '../connect/connect-guide.tsx';
 import { hasRole } from '../shell/roles.ts';
 import { linkTo } from '../shell/route.ts';
 import { formatBytes, formatCount } from '../ui/format.ts';
@@ -48,6 +49,7 @@ export function TenantView({ caller, tenant, showBackLink, onChanged }: TenantVi
           {formatCount(usage.refused)}.
         </p>
       </div>
+      {usage.keyspaces === 0 && <GetStarted caller={caller} tenant={name} />}
       <dl class="meters">
         {metrics.map(([title, metric, format]) => (
           <UsageMeter
@@ -80,6 +82,15 @@ export function TenantView({ caller, tenant, showBackLink, onChanged }: TenantVi
       {hasRole(caller, 'ADMIN') && <ApiKeys caller={caller} tenant={name} />}
       {hasRole(caller, 'ADMIN') && <IdentityProviders caller={caller} tenant={name} />}
     </>
+  );
+}
+
+function GetStarted({ caller, tenant }: { readonly caller: Caller; readonly tenant: string }) {
+  return (
+    <section class="connect-section">
+      <h2>Connect to this tenant</h2>
+      <ConnectGuide caller={caller} tenant={tenant} hasKeysBelow />
+    </section>
   );
 }
 
