@@ -74,6 +74,11 @@ export function configuredTenants({
   return new Set(tenants.filter((tenant) => tenant !== undefined));
 }
 
+/** Returns the configured keyspaces as `tenant/name`. */
+export function configuredKeyspaces({ keyspaces }: Pick<Config, 'keyspaces'>): ReadonlySet<string> {
+  return new Set(keyspaces.map(({ tenant, name }) => `${tenant}/${name}`));
+}
+
 /** Logs a configured provider that overlaps another tenant's stored one. The check is skipped during an outage. */
 async function reportOverride(
   { deps }: AssembledStore,

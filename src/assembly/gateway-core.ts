@@ -5,7 +5,7 @@ import { openTracing } from './tracing.ts';
 import { openTenancy } from './tenancy.ts';
 import { assembleAccess } from './access.ts';
 import { assembleSchemas } from './schemas.ts';
-import { bootstrap, type Bootstrap } from './bootstrap.ts';
+import { bootstrap, configuredKeyspaces, type Bootstrap } from './bootstrap.ts';
 import { Connections } from './connections.ts';
 import { Mirrors } from './mirrors.ts';
 import { readinessDetails, whyNotReady } from './readiness.ts';
@@ -98,6 +98,7 @@ export async function openCore(
       ...services,
       ...{ log, metrics, tracing, clock, random, mode, ready, documents, extensions },
       ...{ limits, corsOrigins: cors.origins, fastLane, httpShortcut },
+      configuredKeyspaces: configuredKeyspaces(config),
       readinessDetails: () => readinessDetails(readiness),
     },
     async start() {

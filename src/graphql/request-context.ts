@@ -27,6 +27,8 @@ export interface Services {
   readonly schemas: SchemaService;
   readonly tenants: TenantAdministration;
   readonly topology: TopologyAdmin;
+  /** The keyspaces that the configuration lists, as `tenant/name`. */
+  readonly configuredKeyspaces?: ReadonlySet<string> | undefined;
   readonly admission: Admission;
   readonly audit: AuditLog;
   readonly usage: UsageReport;
@@ -94,6 +96,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     schemas: services.schemas,
     tenants: services.tenants,
     topology: services.topology,
+    configuredKeyspaces: services.configuredKeyspaces,
     admission,
     audit: services.audit,
     usage: services.usage,

@@ -452,6 +452,7 @@ export type KeyRef = {
 
 export type Keyspace = Node & {
   readonly __typename?: 'Keyspace';
+  readonly configured: Scalars['Boolean']['output'];
   readonly conflicts: ConflictPolicy;
   readonly defaultMaxStalenessMs?: Maybe<Scalars['Int']['output']>;
   readonly defaultReadLevel: ConsistencyLevel;
@@ -472,9 +473,11 @@ export type Keyspace = Node & {
   readonly replicationFactor: Scalars['Int']['output'];
   readonly resolve: ResolveRule;
   readonly rules: ReadonlyArray<AccessRule>;
+  readonly storesModel: Scalars['Boolean']['output'];
   readonly strictContext: Scalars['Boolean']['output'];
   readonly targetRegions?: Maybe<ReadonlyArray<RegionCopies>>;
   readonly targetReplicationFactor?: Maybe<Scalars['Int']['output']>;
+  readonly version: Scalars['String']['output'];
 };
 
 export type LeaderInfo = {
@@ -1452,6 +1455,7 @@ export type UpdateKeyspaceInput = {
   readonly defaultTtlSeconds?: InputMaybe<Scalars['Int']['input']>;
   readonly defaultWriteLevel?: InputMaybe<ConsistencyLevel>;
   readonly expectedRules?: InputMaybe<ReadonlyArray<AccessRuleInput>>;
+  readonly expectedVersion?: InputMaybe<Scalars['String']['input']>;
   readonly leaderRegion?: InputMaybe<Scalars['String']['input']>;
   readonly maxSiblings?: InputMaybe<Scalars['Int']['input']>;
   readonly maxValueBytes?: InputMaybe<Scalars['Int']['input']>;
@@ -2118,6 +2122,7 @@ export type KeyRefResolvers<ContextType = RequestContext, ParentType extends Res
 };
 
 export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Keyspace'] = ResolversParentTypes['Keyspace']> = {
+  configured?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   conflicts?: Resolver<ResolversTypes['ConflictPolicy'], ParentType, ContextType>;
   defaultMaxStalenessMs?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   defaultReadLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
@@ -2138,9 +2143,11 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   resolve?: Resolver<ResolversTypes['ResolveRule'], ParentType, ContextType>;
   rules?: Resolver<ReadonlyArray<ResolversTypes['AccessRule']>, ParentType, ContextType>;
+  storesModel?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   strictContext?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   targetRegions?: Resolver<Maybe<ReadonlyArray<ResolversTypes['RegionCopies']>>, ParentType, ContextType>;
   targetReplicationFactor?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
+  version?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
 };
 

@@ -29,6 +29,8 @@ interface KeyspaceData {
   readonly regions?: readonly RegionCopies[];
   readonly targetRegions?: readonly RegionCopies[] | null;
   readonly leaderRegion?: string | null;
+  readonly defaultTtlSeconds?: number | null;
+  readonly defaultMaxStalenessMs?: number | null;
   readonly defaultReadLevel: string;
   readonly defaultWriteLevel: string;
 }
@@ -140,6 +142,8 @@ function hasSettings(keyspace: KeyspaceData, input: Readonly<Record<string, unkn
     replicationFactor,
     regions: keyspace.targetRegions ?? keyspace.regions,
     leaderRegion: keyspace.leaderRegion ?? '',
+    defaultTtlSeconds: keyspace.defaultTtlSeconds ?? 0,
+    defaultMaxStalenessMs: keyspace.defaultMaxStalenessMs ?? 0,
   };
   return Object.entries(input).every(([field, value]) => isDeepStrictEqual(actual[field], value));
 }
@@ -249,7 +253,9 @@ function parseChanges(flags: Flags): Readonly<Record<string, unknown>> {
   const immutable = immutableOptions.find((option) => flags[option] !== undefined);
   if (immutable !== undefined)
     throw new UsageError(`--${immutable} cannot be changed after a keyspace is created.`);
-  const changes = parseSettings(flags);
+  const { 'default-ttl-seconds': ttl, ...otherFlags } = flags;
+  const changes =
+    ttl === '0' ? { ...parseSettings(otherFlags), defaultTtlSeconds: 0 } : parseSettings(flags);
   if (Object.keys(changes).length === 0 && flags['rules'] === undefined)
     throw new UsageError(
       '"keyspace update" requires a setting to change, such as --strict-context.',

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isEmptySchema } from '../../models/empty-schema.ts';
 import { RejectedError, type GatewayAddress } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
 import { pushTimeoutMs } from '../specs/schema-commands.ts';
@@ -68,7 +69,8 @@ async function push(
   }
   const { sdl } = contents;
   try {
-    const response = await sendPush(address, { sdl, force: true }, ctx);
+    // Without force, the gateway refuses an empty file, which would remove every model.
+    const response = await sendPush(address, { sdl, force: !isEmptySchema(sdl) }, ctx);
     if ('refused' in response) {
       ctx.printErr(formatRefusal({ file, sdl }, response.refused) + keepsServing);
       return true;

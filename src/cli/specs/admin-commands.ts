@@ -73,7 +73,7 @@ export const adminCommands = {
       'max-siblings': { value: 'N', help: 'Maximum concurrent versions per key', default: '100' },
       'default-ttl-seconds': {
         value: 'N',
-        help: 'TTL of writes that do not specify one',
+        help: 'TTL of writes that do not specify one; 0 removes it',
         default: 'no expiry',
       },
       'default-max-staleness-ms': {

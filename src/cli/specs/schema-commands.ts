@@ -13,7 +13,9 @@ export const schemaCommands = {
     operands: 'FILE',
     options: {
       'dry-run': { help: 'Run all checks and print the plan, without applying it' },
-      force: { help: 'Allow changes that can break clients. Stored data must still fit' },
+      force: {
+        help: 'Allow changes that can break clients, and an empty file, which removes all models. Stored data must still fit',
+      },
       'expected-version': {
         value: 'N',
         help: 'Fail unless this is the current version of the schema; 0 means that there is none',

@@ -1,4 +1,6 @@
+import { publicVersion } from '../../service/keyspaces/keyspace-version.ts';
 import type { KeyspaceChanges, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
+import { tenantNameOf } from '../../tenancy/principal.ts';
 import { orUndefined } from './arguments.ts';
 import { keyspaceId } from './global-id.ts';
 import { levelStatisticsOf } from './level-statistics.ts';
@@ -12,6 +14,10 @@ import { toRules } from './access.ts';
 export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
   Keyspace: {
     id: ({ name }) => keyspaceId(name),
+    version: (keyspace) => publicVersion(keyspace),
+    storesModel: ({ model }) => model !== undefined,
+    configured: ({ tenant, name }, _args, { configuredKeyspaces }) =>
+      configuredKeyspaces?.has(`${tenantNameOf(tenant)}/${name}`) ?? false,
     targetReplicationFactor: (keyspace, _args, { topology }) =>
       topology.targetReplicationFactor(keyspace) ?? null,
     regions: ({ regions }) => regions ?? [],

@@ -88,12 +88,13 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
       const { replicationFactor: factor, regions, ...otherChanges } = input;
       const copies = { replicationFactor: orUndefined(factor), regions: orUndefined(regions) };
       const changes = toKeyspaceChanges(otherChanges);
-      // Validate the rules first, because the copies change in a separate step that cannot be undone here.
-      if ((copies.regions ?? copies.replicationFactor) !== undefined) {
-        if (changes.rules) await rules.validate(principal, name, changes.rules);
-        await topology.setCopies(principal.tenant, name, { ...changes, ...copies });
-      }
-      return store.updateKeyspace(principal, name, changes);
+      const update = () => store.updateKeyspace(principal, name, changes);
+      if ((copies.regions ?? copies.replicationFactor) === undefined) return update();
+      // The copies change in a separate step that cannot be undone here, so the version and rules are checked first.
+      const updated = changes.expectedVersion === undefined ? undefined : await update();
+      if (!updated && changes.rules) await rules.validate(principal, name, changes.rules);
+      await topology.setCopies(principal.tenant, name, { ...changes, ...copies });
+      return updated ?? update();
     },
     dropKeyspace: (_root, { name }, { store, principal }) => store.dropKeyspace(principal, name),
     resolveWrite: ({ timeoutMs }, { keyspace, key, writeId }, { store, principal }) =>

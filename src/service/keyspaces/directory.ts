@@ -26,6 +26,7 @@ import {
   usesRegionFeatures,
   withCopies,
 } from './keyspace-regions.ts';
+import { checkExpectedVersion } from './keyspace-version.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
 import { fenceOlderGateways } from './older-gateways.ts';
@@ -252,7 +253,7 @@ export class Directory {
   async update(
     tenant: string,
     name: string,
-    { expectedRules, ...changes }: KeyspaceChanges,
+    { expectedRules, expectedVersion, ...changes }: KeyspaceChanges,
   ): Promise<Keyspace> {
     if (usesRegionFeatures(changes)) await this.#prepareRegions(tenant, name, changes);
     await fenceForModes(this.#deps, this.#cluster, changes);
@@ -263,6 +264,8 @@ export class Directory {
     }
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (!before || before.dropped) return undefined;
+      if (expectedVersion !== undefined)
+        checkExpectedVersion(keyspaceOf(tenant, name, before), expectedVersion);
       if (expectedRules) checkExpectedRules(name, before.settings, expectedRules);
       const settings = applyChanges(before.settings, changes);
       checkModelSettingsKept(name, before.settings, settings);

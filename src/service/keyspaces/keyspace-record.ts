@@ -254,14 +254,16 @@ export function checkExpectedRules(
   throw new StoreError('CONFLICT', message, { keyspace: name });
 }
 
-/** Returns the settings with every change that is not undefined. */
+/** Returns the settings with every change that is not undefined. A default TTL of 0 removes it. */
 export function applyChanges(
   settings: KeyspaceSettings,
   changes: KeyspaceChanges,
 ): KeyspaceSettings {
   const defined = Object.entries(changes).filter(([, value]) => value !== undefined);
   const kept = changes.replication === 'LEADERLESS' ? { ...settings, leaderRegion: '' } : settings;
-  return normalize({ ...kept, ...Object.fromEntries(defined) });
+  const changed = { ...kept, ...Object.fromEntries(defined) };
+  if (changed.defaultTtlSeconds === 0) delete changed.defaultTtlSeconds;
+  return normalize(changed);
 }
 
 /** An empty list of rules and a bound of 0 are not stored, so that the record stays as older gateways write it. */

@@ -70,6 +70,8 @@ export type KeyspaceChanges = Partial<
 > & {
   /** If set, the change fails with CONFLICT unless these are the current rules. */
   readonly expectedRules?: readonly Rule[] | undefined;
+  /** If set, the change fails with CONFLICT unless this is the keyspace's `publicVersion`. */
+  readonly expectedVersion?: string | undefined;
 };
 
 export const keyspaceDefaults: KeyspaceSettings = {

@@ -24,7 +24,7 @@ export function checkModelSettingsKept(
 export function checkNotModel(name: string, { model }: KeyspaceSettings): void {
   if (!model) return;
   throw badInput(
-    `Cannot drop keyspace "${name}", because it stores a model. Remove the model from the schema file, run "quorate push --force", and then drop the keyspace. The file must keep at least one other model.`,
+    `Cannot drop keyspace "${name}", because it stores a model. Remove the model from the schema file, run "quorate push --force", and then drop the keyspace.`,
     'name',
     { value: name },
   );

@@ -112,10 +112,32 @@ test('watching pushes every good save, and keeps the last good schema after a br
     await eventually(async () => expect(output).toMatch(/schema.graphql:1:19: [^]*Still serving/));
     rmSync(file);
     await eventually(async () => expect(output.match(/Still serving/g)).toHaveLength(2));
+    save('# Nothing yet.\n');
+    await eventually(async () => expect(output).toMatch(/The schema is empty[^]*Still serving/));
     expect((await printed()).out).toBe(sdl('done: Boolean\n'));
     save(sdl());
     await eventually(async () => expect(output).toMatch(/Breaking[^]*as version 5\./));
   } finally {
     watch.stop();
   }
+});
+
+test('an empty file removes the last model only with --force, and its data stays', async () => {
+  expect(await push('')).toMatchObject({ code: 1, err: expect.stringContaining('--force') });
+  expect((await push('', '--force')).out).toMatch(/Remove model Task[^]*as version 6\./);
+  await eventually(async () => {
+    const { code } = await send(gateways[1], '{ tasks { nodes { id } } }');
+    expect(code).toBe('GRAPHQL_VALIDATION_FAILED');
+  });
+  const read = '{ get(keyspace: "Task", key: "a") { entry { current { value } } } }';
+  expect((await send(gateways[1], read)).data.get.entry.current.value).toEqual({ title: 'x' });
+});
+
+test('"keyspace update" removes a default TTL', async () => {
+  const update = async (seconds) => {
+    const line = `keyspace update Task --default-ttl-seconds ${seconds} --json`;
+    const { out } = await runAt(gateways[0], line.split(' '));
+    return JSON.parse(out).updateKeyspace.defaultTtlSeconds;
+  };
+  expect([await update(60), await update(0)]).toEqual([60, null]);
 });

@@ -1,4 +1,5 @@
 import type { GraphQLSchema } from 'graphql';
+import { isEmptySchema, noModels } from '../../../models/empty-schema.ts';
 import type { CompiledSchema, ModelNames, SchemaProblem } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
 import { printApi } from './api/print-api.ts';
@@ -8,7 +9,7 @@ import { readDefaults } from './defaults.ts';
 import { stringArgument } from './directives.ts';
 import { readIndexes } from './indexes.ts';
 import { schemaLimits } from './limits.ts';
-import { modelExample, parseSource, withoutBom } from './parse-source.ts';
+import { checkText, modelExample, parseSource, withoutBom } from './parse-source.ts';
 import { Problems, TooManyProblems } from './problems.ts';
 import { withQueriedDefaults } from './queried-defaults.ts';
 import { isInheritedName, readDeclarations } from './read-declarations.ts';
@@ -26,9 +27,15 @@ export type CompileResult =
  * Compiles a tenant's schema file, or returns its problems in the order of the file. `baseSchema` is the API that the
  * result extends, including the operator's extensions.
  */
-export function compileSchema(sdl: string, baseSchema: GraphQLSchema): CompileResult {
+export function compileSchema(
+  sdl: string,
+  baseSchema: GraphQLSchema,
+  { allowsEmpty = false } = {},
+): CompileResult {
   const source = withoutBom(sdl);
   const problems = new Problems(source);
+  if (!checkText(source, problems, { allowsEmpty })) return { problems: problems.list() };
+  if (isEmptySchema(source)) return { compiled: noModels };
   try {
     const document = parseSource(source, problems);
     if (document && checkSize(document, problems)) {

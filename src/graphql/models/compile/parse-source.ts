@@ -1,4 +1,5 @@
 import { GraphQLError, Lexer, parse, Source, TokenKind, type DocumentNode } from 'graphql';
+import { isEmptySchema } from '../../../models/empty-schema.ts';
 import { schemaLimits } from './limits.ts';
 import type { Problems } from './problems.ts';
 
@@ -9,9 +10,8 @@ export function withoutBom(sdl: string): string {
   return sdl.startsWith('\uFEFF') ? sdl.slice(1) : sdl;
 }
 
-/** Returns undefined if the file is too large or has syntax errors. */
+/** Returns undefined if the file has syntax errors. */
 export function parseSource(source: string, problems: Problems): DocumentNode | undefined {
-  if (!checkText(source, problems)) return undefined;
   // After an error, parsing resumes at the next definition, to report one error for each.
   const definitionStart = /^(?:type|enum)[ \t]+\w+\s*[@{]/gm;
   for (let start: number | undefined = 0; start !== undefined;) {
@@ -26,7 +26,8 @@ export function parseSource(source: string, problems: Problems): DocumentNode | 
   return undefined;
 }
 
-function checkText(source: string, problems: Problems): boolean {
+/** Returns false if the file is too large, has a NUL character, or is empty although that is not allowed. */
+export function checkText(source: string, problems: Problems, { allowsEmpty = false }): boolean {
   const bytes = Buffer.byteLength(source);
   if (bytes > schemaLimits.bytes) {
     const message = `The schema is too large: ${bytes} bytes (limit ${schemaLimits.bytes}).`;
@@ -34,8 +35,9 @@ function checkText(source: string, problems: Problems): boolean {
   } else if (source.includes('\0')) {
     const message = 'The schema contains a NUL character.';
     problems.add(source.indexOf('\0'), message, 'Save the file as UTF-8, not UTF-16.');
-  } else if (source.replace(/#.*/g, '').trim() === '') {
-    problems.add(0, 'The schema is empty.', `Declare a model, such as: ${modelExample}`);
+  } else if (!allowsEmpty && isEmptySchema(source)) {
+    const hint = `To remove all models, run "quorate push --force". Otherwise declare a model, such as: ${modelExample}`;
+    problems.add(0, 'The schema is empty.', hint);
   }
   return problems.count === 0;
 }

@@ -13,7 +13,7 @@ export function pushMutations(
 ): Pick<MutationResolvers, 'pushSchema'> {
   return {
     pushSchema: (_root, { sdl, expectedVersion, dryRun, force }, { schemas, principal }) => {
-      const result = compileSchema(sdl, baseSchema());
+      const result = compileSchema(sdl, baseSchema(), { allowsEmpty: force });
       if ('problems' in result) throw schemaRefused(result.problems);
       const { compiled } = result;
       return schemas.push(principal, {

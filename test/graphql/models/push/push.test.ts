@@ -216,3 +216,20 @@ test('the audit record has the hash, version and plan of a push instead of its t
     expect(target.changes).toMatch(/Task/);
     expect(target).not.toHaveProperty('sdl');
   }));
+
+test('only a forced push of an empty schema removes the last model, and its data stays', () =>
+  withGateways(async ({ here }) => {
+    await here.push(task('', byTitle));
+    await here.put('Task', 'a', { title: 'a' });
+    const before = await here.state();
+    expect((await failure(here.push('# None.'))).message).toContain('The schema is empty');
+    const { changes } = await here.push('', { force: true, dryRun: true });
+    expect(changes).toContainEqual({ description: 'Task was removed.', breaking: true });
+    expect(await here.state()).toEqual(before);
+    expect(await here.push('', { force: true })).toMatchObject({ version: 2, applied: true });
+    expect(await here.push('', { force: true })).toMatchObject({ version: 2, applied: false });
+    expect(await here.run('{ models { models } }')).toEqual({ models: [] });
+    expect(await here.value('Task', 'a')).toEqual({ title: 'a' });
+    expect(await here.run('mutation { dropKeyspace(name: "Task") }')).toBe(true);
+    expect(await here.push(note)).toMatchObject({ version: 3, applied: true });
+  }));
