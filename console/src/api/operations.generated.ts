@@ -107,6 +107,77 @@ export type ConsistencyLevelOperation =
   /** A write, delete or transaction. */
   | 'WRITE';
 
+/** The input of `createKeyspace`. */
+export type CreateKeyspaceInput = {
+  /** How concurrent writes are handled. Cannot be changed later. Default: SIBLINGS. */
+  readonly conflicts?: ConflictPolicy | null | undefined;
+  /** The `maxStalenessMs` of reads that name no level, count or bound (up to 3600000). Default: none. */
+  readonly defaultMaxStalenessMs?: number | null | undefined;
+  /**
+   * The level for reads that do not specify one. Raised to `minimumReadLevel` if that is stronger.
+   * Default: QUORUM.
+   */
+  readonly defaultReadLevel?: ConsistencyLevel | null | undefined;
+  /** The time to live for writes that do not specify one, in seconds (at least 1). Default: no expiry. */
+  readonly defaultTtlSeconds?: number | null | undefined;
+  /**
+   * The level for writes that do not specify one. Raised to `minimumWriteLevel` if that is stronger.
+   * Default: QUORUM.
+   */
+  readonly defaultWriteLevel?: ConsistencyLevel | null | undefined;
+  /** The region whose replicas lead whenever they can. Requires `replication: LEADER`. Default: none. */
+  readonly leaderRegion?: string | null | undefined;
+  /**
+   * The maximum number of live versions per key. A write that would exceed it fails with
+   * TOO_MANY_SIBLINGS. Default: 100.
+   */
+  readonly maxSiblings?: number | null | undefined;
+  /** The maximum size of a value, in bytes of JSON text. Default: 262144. */
+  readonly maxValueBytes?: number | null | undefined;
+  /** The weakest level allowed for reads. Default: ONE. */
+  readonly minimumReadLevel?: ConsistencyLevel | null | undefined;
+  /** The weakest level allowed for writes. Default: ONE. */
+  readonly minimumWriteLevel?: ConsistencyLevel | null | undefined;
+  /**
+   * The name: 1 to 63 letters, digits, `.`, `-` or `_`, starting with a letter or digit. Must be
+   * unique within the tenant.
+   */
+  readonly name: string;
+  /** How keys are assigned to replicas. Cannot be changed later. Default: CONSISTENT_HASH. */
+  readonly partitioner?: Partitioner | null | undefined;
+  /**
+   * The number of copies in each region; `replicationFactor` is their sum. Default, if the cluster has
+   * regions and `replicationFactor` is omitted: the cluster's setting in every region, capped at the
+   * region's number of replicas.
+   */
+  readonly regions?: ReadonlyArray<RegionCopiesInput> | null | undefined;
+  /**
+   * Whether a leader orders the writes of each partition. LEADER raises `minimumWriteLevel` to
+   * LINEARIZABLE. Default: LEADERLESS.
+   */
+  readonly replication?: Replication | null | undefined;
+  /**
+   * N: the number of replicas that store each key, from 1 to the number of replicas. Default: the
+   * cluster's setting (normally 3), capped at the number of replicas.
+   */
+  readonly replicationFactor?: number | null | undefined;
+  /** How `value` is chosen for a key that is in conflict. Only for SIBLINGS keyspaces. Default: NONE. */
+  readonly resolve?: ResolveRule | null | undefined;
+  /** Up to 100 access rules for the USER role. Default: none, so a USER has no access. */
+  readonly rules?: ReadonlyArray<AccessRuleInput> | null | undefined;
+  /**
+   * The initial range boundaries of a RANGE keyspace, in byte order. `splitRange` can add more later.
+   * Default: none.
+   */
+  readonly splitKeys?: ReadonlyArray<string> | null | undefined;
+  /**
+   * Whether to check each LINEARIZABLE `put` and `delete` against its `context` (recommended). A write
+   * that would replace an unseen version fails with CONFLICT; in a MERGE keyspace, it changes only
+   * what differs from what the writer read. Default: false.
+   */
+  readonly strictContext?: boolean | null | undefined;
+};
+
 /** The precondition of `compareAndSet` or of a check in `transact`. Set exactly one field. */
 export type Expectation =
   {   /** If true, the key must not exist. If false, it must exist. */
@@ -348,12 +419,17 @@ export type UpdateKeyspaceInput = {
   readonly defaultMaxStalenessMs?: number | null | undefined;
   /** The level for reads that do not specify one. */
   readonly defaultReadLevel?: ConsistencyLevel | null | undefined;
-  /** The time to live for writes that do not specify one, in seconds (at least 1). */
+  /** The time to live for writes that do not specify one, in seconds. 0 removes it. */
   readonly defaultTtlSeconds?: number | null | undefined;
   /** The level for writes that do not specify one. */
   readonly defaultWriteLevel?: ConsistencyLevel | null | undefined;
   /** Fails the update with CONFLICT unless the keyspace has exactly these rules. Default: no check. */
   readonly expectedRules?: ReadonlyArray<AccessRuleInput> | null | undefined;
+  /**
+   * Fails the update with CONFLICT, and changes nothing, unless this is the keyspace's `version`. The
+   * other settings are then applied before the copies start to change. Default: no check.
+   */
+  readonly expectedVersion?: string | null | undefined;
   /**
    * The region whose replicas lead whenever they can. Requires `replication: LEADER`. An empty string
    * removes the preference.
@@ -702,6 +778,53 @@ export type ResolveWriteMutationVariables = Exact<{
 
 export type ResolveWriteMutation = { readonly resolveWrite: WriteResolution };
 
+export type KeyspaceSettingsFragment = { readonly name: string, readonly version: string, readonly storesModel: boolean, readonly configured: boolean, readonly conflicts: ConflictPolicy, readonly resolve: ResolveRule, readonly strictContext: boolean, readonly partitioner: Partitioner, readonly replication: Replication, readonly leaderRegion: string | null, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly maxSiblings: number, readonly defaultTtlSeconds: number | null, readonly defaultMaxStalenessMs: number | null, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }>, readonly targetRegions: ReadonlyArray<{ readonly region: string, readonly copies: number }> | null };
+
+export type KeyspaceNamesQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type KeyspaceNamesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string }> };
+
+export type KeyspaceListQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type KeyspaceListQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly storesModel: boolean, readonly configured: boolean, readonly conflicts: ConflictPolicy, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel }> };
+
+export type KeyspaceDetailsQueryVariables = Exact<{
+  name: string;
+  withRules: boolean;
+}>;
+
+
+export type KeyspaceDetailsQuery = { readonly keyspace: { readonly name: string, readonly version: string, readonly storesModel: boolean, readonly configured: boolean, readonly conflicts: ConflictPolicy, readonly resolve: ResolveRule, readonly strictContext: boolean, readonly partitioner: Partitioner, readonly replication: Replication, readonly leaderRegion: string | null, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly maxSiblings: number, readonly defaultTtlSeconds: number | null, readonly defaultMaxStalenessMs: number | null, readonly indexes: ReadonlyArray<{ readonly name: string }>, readonly rules?: ReadonlyArray<{ readonly keys: string }>, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }>, readonly targetRegions: ReadonlyArray<{ readonly region: string, readonly copies: number }> | null } | null };
+
+export type LatestKeyspaceSettingsQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type LatestKeyspaceSettingsQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly version: string, readonly storesModel: boolean, readonly configured: boolean, readonly conflicts: ConflictPolicy, readonly resolve: ResolveRule, readonly strictContext: boolean, readonly partitioner: Partitioner, readonly replication: Replication, readonly leaderRegion: string | null, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly maxSiblings: number, readonly defaultTtlSeconds: number | null, readonly defaultMaxStalenessMs: number | null, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }>, readonly targetRegions: ReadonlyArray<{ readonly region: string, readonly copies: number }> | null }> };
+
+export type CreateKeyspaceMutationVariables = Exact<{
+  input: CreateKeyspaceInput;
+}>;
+
+
+export type CreateKeyspaceMutation = { readonly createKeyspace: { readonly name: string } };
+
+export type UpdateKeyspaceMutationVariables = Exact<{
+  name: string;
+  input: UpdateKeyspaceInput;
+}>;
+
+
+export type UpdateKeyspaceMutation = { readonly updateKeyspace: { readonly name: string } };
+
+export type DropKeyspaceMutationVariables = Exact<{
+  name: string;
+}>;
+
+
+export type DropKeyspaceMutation = { readonly dropKeyspace: boolean };
+
 export type LevelStatisticsQueryVariables = Exact<{
   keyspace: string;
 }>;
@@ -710,6 +833,26 @@ export type LevelStatisticsQueryVariables = Exact<{
 export type LevelStatisticsQuery = { readonly keyspace: { readonly name: string, readonly replicationFactor: number, readonly leaderRegion: string | null, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }>, readonly targetRegions: ReadonlyArray<{ readonly region: string, readonly copies: number }> | null, readonly levelStatistics: ReadonlyArray<{ readonly operation: ConsistencyLevelOperation, readonly level: ConsistencyLevel | null, readonly requests: number, readonly latencyP50Ms: number, readonly latencyP99Ms: number, readonly comparedReads: number, readonly staleReads: number, readonly staleShare: number | null }> } | null };
 
 export type LevelRowFragment = { readonly operation: ConsistencyLevelOperation, readonly level: ConsistencyLevel | null, readonly requests: number, readonly latencyP50Ms: number, readonly latencyP99Ms: number, readonly comparedReads: number, readonly staleReads: number, readonly staleShare: number | null };
+
+export type ModelListQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type ModelListQuery = { readonly models: { readonly version: number, readonly json: string } };
+
+export type PushedSchemaQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type PushedSchemaQuery = { readonly pushedSchema: { readonly version: number, readonly sdl: string } | null };
+
+export type PushSchemaMutationVariables = Exact<{
+  sdl: string;
+  expectedVersion: number;
+  dryRun: boolean;
+  force: boolean;
+}>;
+
+
+export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -1010,6 +1153,38 @@ export const ReceiptFragmentDoc = new TypedDocumentString(`
   }
 }
     `, {"fragmentName":"Receipt"}) as unknown as TypedDocumentString<ReceiptFragment, unknown>;
+export const KeyspaceSettingsFragmentDoc = new TypedDocumentString(`
+    fragment KeyspaceSettings on Keyspace {
+  name
+  version
+  storesModel
+  configured
+  conflicts
+  resolve
+  strictContext
+  partitioner
+  replication
+  leaderRegion
+  replicationFactor
+  targetReplicationFactor
+  regions {
+    region
+    copies
+  }
+  targetRegions {
+    region
+    copies
+  }
+  defaultReadLevel
+  defaultWriteLevel
+  minimumReadLevel
+  minimumWriteLevel
+  maxValueBytes
+  maxSiblings
+  defaultTtlSeconds
+  defaultMaxStalenessMs
+}
+    `, {"fragmentName":"KeyspaceSettings"}) as unknown as TypedDocumentString<KeyspaceSettingsFragment, unknown>;
 export const LevelRowFragmentDoc = new TypedDocumentString(`
     fragment LevelRow on ConsistencyLevelStatistics {
   operation
@@ -1856,6 +2031,123 @@ export const ResolveWriteDocument = new TypedDocumentString(`
   resolveWrite(keyspace: $keyspace, key: $key, writeId: $writeId)
 }
     `) as unknown as TypedDocumentString<ResolveWriteMutation, ResolveWriteMutationVariables>;
+export const KeyspaceNamesDocument = new TypedDocumentString(`
+    query KeyspaceNames {
+  keyspaces {
+    name
+  }
+}
+    `) as unknown as TypedDocumentString<KeyspaceNamesQuery, KeyspaceNamesQueryVariables>;
+export const KeyspaceListDocument = new TypedDocumentString(`
+    query KeyspaceList {
+  keyspaces {
+    name
+    storesModel
+    configured
+    conflicts
+    replicationFactor
+    defaultReadLevel
+    defaultWriteLevel
+  }
+}
+    `) as unknown as TypedDocumentString<KeyspaceListQuery, KeyspaceListQueryVariables>;
+export const KeyspaceDetailsDocument = new TypedDocumentString(`
+    query KeyspaceDetails($name: String!, $withRules: Boolean!) {
+  keyspace(name: $name) {
+    ...KeyspaceSettings
+    indexes {
+      name
+    }
+    rules @include(if: $withRules) {
+      keys
+    }
+  }
+}
+    fragment KeyspaceSettings on Keyspace {
+  name
+  version
+  storesModel
+  configured
+  conflicts
+  resolve
+  strictContext
+  partitioner
+  replication
+  leaderRegion
+  replicationFactor
+  targetReplicationFactor
+  regions {
+    region
+    copies
+  }
+  targetRegions {
+    region
+    copies
+  }
+  defaultReadLevel
+  defaultWriteLevel
+  minimumReadLevel
+  minimumWriteLevel
+  maxValueBytes
+  maxSiblings
+  defaultTtlSeconds
+  defaultMaxStalenessMs
+}`) as unknown as TypedDocumentString<KeyspaceDetailsQuery, KeyspaceDetailsQueryVariables>;
+export const LatestKeyspaceSettingsDocument = new TypedDocumentString(`
+    query LatestKeyspaceSettings {
+  keyspaces {
+    ...KeyspaceSettings
+  }
+}
+    fragment KeyspaceSettings on Keyspace {
+  name
+  version
+  storesModel
+  configured
+  conflicts
+  resolve
+  strictContext
+  partitioner
+  replication
+  leaderRegion
+  replicationFactor
+  targetReplicationFactor
+  regions {
+    region
+    copies
+  }
+  targetRegions {
+    region
+    copies
+  }
+  defaultReadLevel
+  defaultWriteLevel
+  minimumReadLevel
+  minimumWriteLevel
+  maxValueBytes
+  maxSiblings
+  defaultTtlSeconds
+  defaultMaxStalenessMs
+}`) as unknown as TypedDocumentString<LatestKeyspaceSettingsQuery, LatestKeyspaceSettingsQueryVariables>;
+export const CreateKeyspaceDocument = new TypedDocumentString(`
+    mutation CreateKeyspace($input: CreateKeyspaceInput!) {
+  createKeyspace(input: $input) {
+    name
+  }
+}
+    `) as unknown as TypedDocumentString<CreateKeyspaceMutation, CreateKeyspaceMutationVariables>;
+export const UpdateKeyspaceDocument = new TypedDocumentString(`
+    mutation UpdateKeyspace($name: String!, $input: UpdateKeyspaceInput!) {
+  updateKeyspace(name: $name, input: $input) {
+    name
+  }
+}
+    `) as unknown as TypedDocumentString<UpdateKeyspaceMutation, UpdateKeyspaceMutationVariables>;
+export const DropKeyspaceDocument = new TypedDocumentString(`
+    mutation DropKeyspace($name: String!) {
+  dropKeyspace(name: $name)
+}
+    `) as unknown as TypedDocumentString<DropKeyspaceMutation, DropKeyspaceMutationVariables>;
 export const LevelStatisticsDocument = new TypedDocumentString(`
     query LevelStatistics($keyspace: String!) {
   keyspace(name: $keyspace) {
@@ -1887,6 +2179,42 @@ export const LevelStatisticsDocument = new TypedDocumentString(`
   staleReads
   staleShare
 }`) as unknown as TypedDocumentString<LevelStatisticsQuery, LevelStatisticsQueryVariables>;
+export const ModelListDocument = new TypedDocumentString(`
+    query ModelList {
+  models {
+    version
+    json: models
+  }
+}
+    `) as unknown as TypedDocumentString<ModelListQuery, ModelListQueryVariables>;
+export const PushedSchemaDocument = new TypedDocumentString(`
+    query PushedSchema {
+  pushedSchema {
+    version
+    sdl
+  }
+}
+    `) as unknown as TypedDocumentString<PushedSchemaQuery, PushedSchemaQueryVariables>;
+export const PushSchemaDocument = new TypedDocumentString(`
+    mutation PushSchema($sdl: String!, $expectedVersion: Int!, $dryRun: Boolean!, $force: Boolean!) {
+  pushSchema(
+    sdl: $sdl
+    expectedVersion: $expectedVersion
+    dryRun: $dryRun
+    force: $force
+  ) {
+    version
+    changes {
+      description
+      breaking
+    }
+    building {
+      keyspace
+      name
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<PushSchemaMutation, PushSchemaMutationVariables>;
 export const RulesDocument = new TypedDocumentString(`
     query Rules($keyspace: String!) {
   keyspace(name: $keyspace) {

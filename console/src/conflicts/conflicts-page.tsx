@@ -9,6 +9,7 @@ import { useQuery } from '../api/use-query.ts';
 import { isViewingAsUser } from '../api/user-session.ts';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
 import { useKeyspaces } from '../keys/use-keyspaces.ts';
+import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
 import { Versions } from '../keys/versions.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { mayWrite } from '../shell/roles.ts';
@@ -38,6 +39,7 @@ export function ConflictsPage({ caller, route }: PageProps) {
         </p>
       </div>
       {error && <ErrorMessage error={error} onRetry={refetch} />}
+      {data && !keyspace && <NoKeyspaces caller={caller} />}
       {keyspace && (
         <>
           <KeyspaceSelect

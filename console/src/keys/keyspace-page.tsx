@@ -1,4 +1,7 @@
 import type { ComponentChildren } from 'preact';
+import { useContext } from 'preact/hooks';
+import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
+import { RoleContext } from '../shell/role-context.ts';
 import { linkTo, navigate } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { KeyspaceSelect } from './keyspace-select.tsx';
@@ -18,6 +21,7 @@ interface KeyspacePageProps {
 /** Lays out a page that shows one keyspace at a time. */
 export function KeyspacePage(props: KeyspacePageProps) {
   const { data, error, refetch } = useKeyspaces();
+  const role = useContext(RoleContext);
   // An unknown name must not open another keyspace.
   const name = props.selected ?? data?.keyspaces[0]?.name;
   return (
@@ -27,7 +31,7 @@ export function KeyspacePage(props: KeyspacePageProps) {
         <p class="muted">{props.description}</p>
       </div>
       {error && <ErrorMessage error={error} onRetry={refetch} />}
-      {data && name === undefined && <p>This tenant has no keyspaces yet.</p>}
+      {data && name === undefined && <NoKeyspaces caller={{ role }} />}
       {data && name !== undefined && (
         <>
           <KeyspaceSelect

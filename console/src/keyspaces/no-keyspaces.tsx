@@ -6,7 +6,7 @@ import { linkTo } from '../shell/route.ts';
 export const createKeyspaceLink = linkTo(['keyspaces'], { create: 'true' });
 
 interface NoKeyspacesProps {
-  readonly caller: Caller;
+  readonly caller: Pick<Caller, 'role'>;
 }
 
 /** The empty state of every page that needs a keyspace. It goes below the page's own heading. */

@@ -6,7 +6,9 @@ import { ExpiredToken, UserBanner } from '../view-as/user-banner.tsx';
 import { ViewAsDialog } from '../view-as/view-as-dialog.tsx';
 import { Navbar } from './navbar.tsx';
 import { pagesFor } from './pages.tsx';
+import { RoleContext } from './role-context.ts';
 import { useRoute } from './route.ts';
+import { useFirstStep } from './use-first-step.ts';
 
 interface LayoutProps {
   readonly caller: Caller;
@@ -27,7 +29,7 @@ export function Layout({ caller: ownCaller, onSignOut }: LayoutProps) {
     if (previousPage.current !== undefined)
       moveFocus(previousPage.current === pageKey ? 'heading' : 'page', main.current);
     previousPage.current = pageKey;
-  }, [pageKey, route.path.join('/')]);
+  }, [pageKey, route.path.join('/'), 'create' in route.search]);
   return (
     <div class="layout">
       <a class="skip" href="#content" onClick={(event) => skipToContent(event, main.current)}>
@@ -44,7 +46,9 @@ export function Layout({ caller: ownCaller, onSignOut }: LayoutProps) {
         {session && isExpired ? (
           <ExpiredToken session={session} onRenewed={start} />
         ) : (
-          page && <page.View key={pageKey} caller={caller} route={route} />
+          <RoleContext.Provider value={caller.role}>
+            {page && <page.View key={pageKey} caller={caller} route={route} />}
+          </RoleContext.Provider>
         )}
       </main>
       {isChoosingUser && <ViewAsDialog onStart={start} onClose={() => setChoosingUser(false)} />}
@@ -59,6 +63,7 @@ export function Layout({ caller: ownCaller, onSignOut }: LayoutProps) {
 function usePage(caller: Caller) {
   const { path, search } = useRoute();
   const [requested, ...rest] = path;
+  useFirstStep(requested === undefined && caller.role !== 'USER');
   const allowed = pagesFor(caller);
   const find = (wanted?: string) => allowed.find(([pageName]) => pageName === wanted);
   const [name = '', page] = find(requested) ?? find('cluster') ?? allowed[0] ?? [];

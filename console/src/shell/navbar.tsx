@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { credential } from '../api/client.ts';
 import type { Caller } from '../api/models.ts';
-import { useChosenKeyspace } from './chosen-keyspace.ts';
+import { chooseKeyspace, useChosenKeyspace } from './chosen-keyspace.ts';
 import { Logo } from './logo.tsx';
 import { groups, pagesFor } from './pages.tsx';
 import { hasRole } from './roles.ts';
@@ -21,6 +21,8 @@ export function Navbar(props: NavbarProps) {
   const [isOpen, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => setOpen(false), [current, caller.role]);
+  // The next caller may belong to another tenant.
+  useEffect(() => () => chooseKeyspace(undefined), []);
   const closeOnEscape = ({ key }: KeyboardEvent): void => {
     if (key !== 'Escape' || !isOpen) return;
     setOpen(false);

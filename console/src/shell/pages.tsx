@@ -7,7 +7,9 @@ import { ConflictsPage } from '../conflicts/conflicts-page.tsx';
 import { ConnectPage } from '../connect/connect-page.tsx';
 import { IndexesPage } from '../indexes/indexes-page.tsx';
 import { KeysPage } from '../keys/keys-page.tsx';
+import { KeyspacesPage } from '../keyspaces/keyspaces-page.tsx';
 import { LevelsPage } from '../levels/levels-page.tsx';
+import { ModelsPage } from '../models/models-page.tsx';
 import { RulesPage } from '../rules/rules-page.tsx';
 import { TenantsPage } from '../tenants/tenants-page.tsx';
 import { TopologyPage } from '../topology/topology-page.tsx';
@@ -38,6 +40,8 @@ const pages: Readonly<Record<string, Page>> = {
   conflicts: { ...browse, title: 'Conflicts', role: 'READER', View: ConflictsPage },
   write: { ...browse, title: 'Write', role: 'WRITER', View: WritePage },
 
+  keyspaces: { title: 'Keyspaces', group: 'Schema', role: 'READER', View: KeyspacesPage },
+  models: { title: 'Models', group: 'Schema', role: 'READER', View: ModelsPage },
   indexes: {
     title: 'Indexes',
     group: 'Schema',

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { isViewingAsUser } from '../api/user-session.ts';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
 import { useKeyspaces } from '../keys/use-keyspaces.ts';
+import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { linkTo, navigate } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
@@ -9,7 +10,7 @@ import { UserText } from '../ui/user-text.tsx';
 import { Receipt } from './receipt.tsx';
 import { WriteForm, type WriteOutcome } from './write-form.tsx';
 
-export function WritePage({ route }: PageProps) {
+export function WritePage({ caller, route }: PageProps) {
   const { data, error, refetch } = useKeyspaces();
   const [outcome, setOutcome] = useState<WriteOutcome>();
   const [selected, key] = route.path;
@@ -25,6 +26,7 @@ export function WritePage({ route }: PageProps) {
           </p>
         </div>
         {error && <ErrorMessage error={error} onRetry={refetch} />}
+        {data && !keyspace && <NoKeyspaces caller={caller} />}
         {keyspace && (
           <>
             <KeyspaceSelect

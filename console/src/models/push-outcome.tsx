@@ -1,0 +1,146 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { linkTo } from '../shell/route.ts';
+import { plural } from '../ui/format.ts';
+import { UserText } from '../ui/user-text.tsx';
+import type { Changes, Outcome, Problem } from './push-schema.ts';
+
+interface PushOutcomeProps {
+  readonly outcome: Outcome | undefined;
+  readonly isRunning: boolean;
+  readonly onPush: (accepted: Changes) => void;
+  readonly onRebase: () => void;
+  readonly onGoTo: (problem: Problem) => void;
+}
+
+type PropsFor<Kind extends Outcome['kind']> = PushOutcomeProps & Extract<Outcome, { kind: Kind }>;
+
+/** Shows the result of a preview or push, and moves the focus to it. */
+export function PushOutcome(props: PushOutcomeProps) {
+  const { outcome } = props;
+  const panel = useRef<HTMLDivElement>(null);
+  useEffect(() => panel.current?.focus(), [outcome]);
+  if (!outcome)
+    return (
+      <p class="muted">
+        A preview checks the schema against your stored data and lists the changes, without applying
+        them. A push never deletes data.
+      </p>
+    );
+  return (
+    <div ref={panel} class="panel" role="group" aria-label="Result" tabIndex={-1}>
+      {outcome.kind === 'plan' && (
+        <Plan key={JSON.stringify(outcome.changes)} {...props} {...outcome} />
+      )}
+      {outcome.kind === 'problems' && <Problems {...props} {...outcome} />}
+      {outcome.kind === 'conflict' && <Conflict {...props} {...outcome} />}
+      {outcome.kind === 'pushed' && <Pushed {...props} {...outcome} />}
+    </div>
+  );
+}
+
+function Plan({ changes, isRevised, isRunning, onPush }: PropsFor<'plan'>) {
+  const [isConfirmed, setConfirmed] = useState(false);
+  const breaking = changes.filter((change) => change.breaking).length;
+  if (changes.length === 0) return <h3>The schema is up to date</h3>;
+  return (
+    <>
+      <h3>{plural(changes.length, 'change')}</h3>
+      {isRevised && (
+        <p class="caution">Nothing was pushed, because the plan has changed since the preview.</p>
+      )}
+      <ul class="push-list scrolls" aria-label="Changes" tabIndex={0}>
+        {changes.map((change, index) => (
+          <li key={index}>
+            {change.breaking && <span class="state bad">Breaking</span>} {change.description}
+          </li>
+        ))}
+      </ul>
+      {breaking > 0 && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={isConfirmed}
+            onChange={({ currentTarget }) => setConfirmed(currentTarget.checked)}
+          />
+          I accept {plural(breaking, 'change')} that can break clients
+        </label>
+      )}
+      <p>
+        <button
+          type="button"
+          class={breaking > 0 ? 'danger' : 'primary'}
+          disabled={breaking > 0 && !isConfirmed}
+          aria-disabled={isRunning}
+          onClick={() => onPush(changes)}
+        >
+          Push schema
+        </button>
+      </p>
+    </>
+  );
+}
+
+function Problems({ problems, onGoTo }: PropsFor<'problems'>) {
+  return (
+    <>
+      <h3 class="error-text">{plural(problems.length, 'problem')}</h3>
+      <ul class="push-list" aria-label="Problems">
+        {problems.map((problem, index) => (
+          <li key={index} class="problem">
+            <button type="button" onClick={() => onGoTo(problem)}>
+              Line {problem.line}, column {problem.column}
+            </button>
+            <strong>
+              <UserText>{problem.message}</UserText>
+            </strong>
+            {problem.ids && (
+              <span>
+                Records: <UserText>{problem.ids.join(', ')}</UserText>
+                {problem.hasMore && ', and more'}
+              </span>
+            )}
+            <span class="muted">{problem.hint}</span>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Conflict({ latest, onRebase }: PropsFor<'conflict'>) {
+  return (
+    <>
+      <h3>Someone else pushed version {latest.version}</h3>
+      <p>
+        Your edits were not pushed. Copy their changes into your text and continue, or discard your
+        edits.
+      </p>
+      <pre class="scrolls" role="group" aria-label={`Version ${latest.version}`} tabIndex={0}>
+        {latest.sdl}
+      </pre>
+      <p>
+        <button type="button" onClick={onRebase}>
+          Continue with my text
+        </button>
+      </p>
+    </>
+  );
+}
+
+function Pushed({ schema, building }: PropsFor<'pushed'>) {
+  return (
+    <>
+      <h3>Pushed version {schema.version}</h3>
+      <p>Every gateway serves it within about two seconds.</p>
+      {building.map(({ keyspace, name }) => (
+        <p key={`${keyspace}.${name}`}>
+          Index{' '}
+          <a href={linkTo(['indexes', keyspace])}>
+            {keyspace}.{name}
+          </a>{' '}
+          is being built.
+        </p>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+import type { Ref } from 'preact';
+import { useRef } from 'preact/hooks';
+import { ErrorMessage } from '../ui/error-message.tsx';
+import { PushOutcome } from './push-outcome.tsx';
+import type { Problem, Schema } from './push-schema.ts';
+import { offsetOf } from './schema-text.ts';
+import { starterSchema } from './starter-schema.ts';
+import { useSchemaDraft } from './use-schema-draft.ts';
+
+interface SchemaEditorProps {
+  readonly tenant: string;
+  readonly loaded: Schema;
+  readonly onPushed: () => void;
+}
+
+export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
+  const editor = useSchemaDraft(tenant, loaded, onPushed);
+  const { saved, draft, outcome, isDirty } = editor;
+  const input = useRef<HTMLTextAreaElement>(null);
+  const goTo = (position: Pick<Problem, 'line' | 'column'>): void => {
+    const offset = offsetOf(input.current?.value ?? '', position);
+    input.current?.setSelectionRange(offset, offset);
+    input.current?.focus();
+  };
+  const thenFocus = (action: () => void) => (): void => {
+    action();
+    input.current?.focus();
+  };
+  const problems = outcome?.kind === 'problems' ? outcome.problems : [];
+  const isNew = draft.sdl.trim() === '' && saved.sdl.trim() === '';
+  return (
+    <section class="schema-editor" aria-label="Schema editor">
+      <div class="title-row">
+        <h2>Schema</h2>
+        <p class="muted">
+          {saved.version === 0 ? 'Not pushed yet' : `Version ${saved.version}`}
+          {isDirty && ', with unpushed edits'}
+        </p>
+        {isNew && (
+          <button type="button" onClick={thenFocus(() => editor.edit(starterSchema))}>
+            Start from an example
+          </button>
+        )}
+      </div>
+      <CodeInput inputRef={input} text={draft.sdl} problems={problems} onChange={editor.edit} />
+      <div class="push-panel">
+        <p class="actions">
+          <button
+            type="button"
+            class={outcome?.kind === 'plan' ? undefined : 'primary'}
+            disabled={isNew}
+            aria-disabled={editor.isRunning}
+            onClick={editor.preview}
+          >
+            Preview changes
+          </button>
+          {isDirty && (
+            <button type="button" class="quiet" onClick={thenFocus(editor.discard)}>
+              Discard edits
+            </button>
+          )}
+        </p>
+        {editor.error && <ErrorMessage error={editor.error} />}
+        <PushOutcome
+          {...{ outcome, isRunning: editor.isRunning }}
+          {...{ onPush: editor.push, onRebase: thenFocus(editor.rebase), onGoTo: goTo }}
+        />
+      </div>
+    </section>
+  );
+}
+
+interface CodeInputProps {
+  readonly inputRef: Ref<HTMLTextAreaElement>;
+  readonly text: string;
+  readonly problems: readonly Problem[];
+  readonly onChange: (text: string) => void;
+}
+
+const minRows = 14;
+
+/** A text area with line numbers. It grows with its text, so the numbers never have to follow its scrolling. */
+function CodeInput({ inputRef, text, problems, onChange }: CodeInputProps) {
+  const lines = text.split(/\r\n?|\n/);
+  const invalid = new Set(problems.map(({ line }) => line));
+  return (
+    <div class="code-input">
+      <div class="line-numbers" aria-hidden="true">
+        {lines.map((_, index) => (
+          <span key={index} class={invalid.has(index + 1) ? 'invalid' : undefined}>
+            {index + 1}
+          </span>
+        ))}
+      </div>
+      <textarea
+        ref={inputRef}
+        aria-label="Schema (GraphQL SDL)"
+        aria-invalid={problems.length > 0}
+        placeholder="type Task @model { id: ID!  title: String! }"
+        wrap="off"
+        autocapitalize="off"
+        spellcheck={false}
+        rows={Math.max(minRows, lines.length + 1)}
+        value={text}
+        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+      />
+    </div>
+  );
+}

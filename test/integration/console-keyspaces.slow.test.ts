@@ -1,0 +1,273 @@
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
+import { buildConsole } from '../../console/build.js';
+import {
+  axeViolations,
+  browserTest,
+  hasBrowser,
+  launchBrowser,
+  openMenu,
+  openPage,
+  overflowPixels,
+} from '../support/browser.ts';
+import { send } from '../support/edge.ts';
+import { startRealEdge } from '../support/real-edge.ts';
+
+let edge;
+let browser;
+let opened = [];
+let tenants = 0;
+beforeAll(async () => {
+  await buildConsole();
+  edge = await startRealEdge();
+  if (hasBrowser()) browser = await launchBrowser();
+});
+afterEach(async () => {
+  const pages = opened;
+  opened = [];
+  for (const { page } of pages) await page.close();
+  expect(pages.flatMap(({ blocked, problems }) => [...blocked, ...problems])).toEqual([]);
+});
+afterAll(async () => {
+  await browser?.close();
+  await edge.close();
+});
+
+async function run(query, options = {}) {
+  const { data, errors } = await send(edge, query, options);
+  expect(errors).toBeUndefined();
+  return Object.values(data)[0];
+}
+
+async function open(path, secret) {
+  const one = await openPage(browser, edge);
+  opened.push(one);
+  await one.page.setViewportSize({ width: 1400, height: 900 });
+  if (secret)
+    await one.page.addInitScript(
+      (key) => sessionStorage.setItem('quorate.credential', key),
+      secret,
+    );
+  await one.page.goto(`${edge.origin}/console#/${path}`);
+  return one.page;
+}
+
+/** Creates an empty tenant, and returns helpers that act in it. */
+async function newTenant() {
+  const name = `tenant-${++tenants}`;
+  await run(`mutation { createTenant(input: { name: "${name}" }) { name } }`);
+  const createKey = async (role) =>
+    (await run(`mutation { createApiKey(tenant: "${name}", role: ${role}) { secret } }`)).secret;
+  const headers = { authorization: `Bearer ${await createKey('ADMIN')}` };
+  const runHere = (query, variables = {}) => run(query, { headers, variables });
+  return {
+    run: runHere,
+    open: async (path, role = 'ADMIN') => open(path, await createKey(role)),
+    create: (input) => runHere(`mutation { createKeyspace(input: { ${input} }) { id } }`),
+    push: (sdl) =>
+      runHere('mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }', { sdl }),
+  };
+}
+
+const button = (scope, name) => scope.getByRole('button', { name, exact: true });
+const click = (scope, name) => button(scope, name).click();
+const link = (scope, name) => scope.getByRole('link', { name, exact: true });
+const see = (scope, text) => scope.getByText(text).first().waitFor();
+const field = (page, label) => page.getByLabel(label, { exact: true });
+const hasFocus = (locator) => locator.evaluate((element) => element === document.activeElement);
+
+/** Checks a narrow dark and a wide light screen. Set SCREENSHOTS to a folder to save both. */
+async function expectAccessible(page, name) {
+  const folder = process.env.SCREENSHOTS;
+  for (const [width, colorScheme, rules] of [
+    [390, 'dark', ['color-contrast']],
+    [1400, 'light'],
+  ]) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme });
+    if (folder)
+      await page.screenshot({ path: join(folder, `${name}-${width}.png`), fullPage: true });
+    const found = [await axeViolations(page, rules), await overflowPixels(page)];
+    expect([name, width, ...found]).toEqual([name, width, [], 0]);
+  }
+}
+
+browserTest('an empty tenant shows the first step to every role, on every page', async () => {
+  const tenant = await newTenant();
+  const page = await tenant.open('', 'OPERATOR');
+  await link(page, 'Create a keyspace').waitFor();
+  await expectAccessible(page, 'empty');
+  for (const title of ['Keys', 'Conflicts', 'Write', 'Indexes', 'Rules', 'Levels']) {
+    await link(await openMenu(page), title).click();
+    await page.getByRole('heading', { name: title, level: 1 }).waitFor();
+    await link(page, 'Create a keyspace').waitFor();
+  }
+  const reader = await tenant.open('keyspaces?create=true', 'READER');
+  await see(reader, 'requires the ADMIN role');
+  expect(await link(reader, 'Connect an application').getAttribute('href')).toBe('#/connect');
+  expect(await link(reader, 'Create a keyspace').count()).toBe(0);
+});
+
+browserTest('a keyspace is created, configured and dropped', async () => {
+  const tenant = await newTenant();
+  const stored = () =>
+    tenant.run(
+      '{ keyspaces { name conflicts defaultTtlSeconds maxSiblings replicationFactor targetReplicationFactor } }',
+    );
+  const page = await tenant.open('');
+  await link(page, 'Create a keyspace').click();
+  await field(page, 'Name').fill('create');
+  await field(page, 'Concurrent writes').selectOption('MERGE');
+  await field(page, 'Default TTL (seconds)').fill('3600');
+  await page.getByText('Advanced').click();
+  await field(page, 'Maximum versions per key').fill('5000');
+  await page.getByText('Advanced').click();
+  await click(page, 'Create keyspace');
+  await see(page.getByRole('alert'), 'must be an integer from 1 to 1000');
+  expect(await hasFocus(field(page, 'Maximum versions per key'))).toBe(true);
+  await expectAccessible(page, 'create');
+  await field(page, 'Maximum versions per key').fill('50');
+  await click(page, 'Create keyspace');
+  await button(page, 'Edit settings').waitFor();
+  expect(await stored()).toMatchObject([
+    { name: 'create', conflicts: 'MERGE', defaultTtlSeconds: 3600, maxSiblings: 50 },
+  ]);
+  await expectAccessible(page, 'keyspace');
+  await click(page, 'Edit settings');
+  await field(page, 'Default TTL (seconds)').fill('');
+  await field(page, 'Copies').fill('2');
+  await click(page, 'Save settings');
+  await see(page, 'No expiry');
+  const [saved] = await stored();
+  expect(saved.defaultTtlSeconds).toBeNull();
+  expect(saved.targetReplicationFactor ?? saved.replicationFactor).toBe(2);
+  await click(page, 'Drop keyspace');
+  await field(page, 'Type create to confirm').fill('creat');
+  expect(await button(page, 'Drop keyspace and data').isDisabled()).toBe(true);
+  await expectAccessible(page, 'drop');
+  await field(page, 'Type create to confirm').fill('create');
+  await page.keyboard.press('Enter');
+  await see(page, 'No keyspaces yet');
+  expect(await stored()).toEqual([]);
+});
+
+browserTest("a save keeps another admin's changes, and asks before it replaces one", async () => {
+  const tenant = await newTenant();
+  await tenant.create('name: "carts"');
+  const update = (input) =>
+    tenant.run(`mutation { updateKeyspace(name: "carts", input: { ${input} }) { id } }`);
+  const stored = () => tenant.run('{ keyspaces { defaultTtlSeconds maxSiblings } }');
+  const page = await tenant.open('keyspaces/carts');
+  await click(page, 'Edit settings');
+  await field(page, 'Default TTL (seconds)').fill('60');
+  await update('defaultTtlSeconds: 90, maxSiblings: 7');
+  await click(page, 'Save settings');
+  await see(page.getByRole('alert'), 'Default TTL (seconds) is now 90; you entered 60.');
+  expect(await stored()).toEqual([{ defaultTtlSeconds: 90, maxSiblings: 7 }]);
+  await expectAccessible(page, 'concurrent');
+  await update('maxSiblings: 8');
+  await click(page, 'Replace their changes');
+  await see(page, 'Saved.');
+  expect(await stored()).toEqual([{ defaultTtlSeconds: 60, maxSiblings: 8 }]);
+});
+
+browserTest('the picker and the list search, and the choice carries over', async () => {
+  const tenant = await newTenant();
+  for (let index = 10; index < 65; index++) await tenant.create(`name: "space-${index}"`);
+  const page = await tenant.open('indexes');
+  const picker = page.getByRole('combobox', { name: 'Keyspace' });
+  await picker.click();
+  await see(page, 'Showing 50 of 55');
+  await expectAccessible(page, 'picker');
+  await picker.pressSequentially('nothing');
+  await see(page, 'No keyspace has this name.');
+  await picker.press('Escape');
+  await page.getByText('No keyspace has this name.').waitFor({ state: 'detached' });
+  expect(await picker.inputValue()).toBe('space-10');
+  await picker.fill('E-6');
+  await picker.press('ArrowUp');
+  await picker.press('Enter');
+  await page.waitForURL(/#\/indexes\/space-64$/);
+  await picker.click();
+  await page.getByRole('option', { name: 'space-12' }).click();
+  await page.locator('nav a[href="#/rules/space-12"]').waitFor();
+  await page.setViewportSize({ width: 390, height: 900 });
+  await link(await openMenu(page), 'Rules').click();
+  await page.waitForURL(/#\/rules\/space-12$/);
+  await page.getByRole('navigation').waitFor({ state: 'hidden' });
+  await link(await openMenu(page), 'Keyspaces').click();
+  await page.getByRole('searchbox').fill('-6');
+  await see(page, '5 of 55 keyspaces');
+  await openMenu(page);
+  await expectAccessible(page, 'list');
+});
+
+browserTest('a keyspace from the configuration says so', async () => {
+  const page = await open('keyspaces/demo');
+  await see(page, 'configuration lists this keyspace');
+  const tenant = await newTenant();
+  await tenant.create('name: "demo"');
+  expect(await tenant.run('{ keyspaces { configured } }')).toEqual([{ configured: false }]);
+});
+
+browserTest('a schema is previewed, pushed, corrected and removed', async () => {
+  const tenant = await newTenant();
+  const page = await tenant.open('models');
+  const editor = field(page, 'Schema (GraphQL SDL)');
+  await click(page, 'Start from an example');
+  await click(page, 'Preview changes');
+  await see(page, 'Create model Task.');
+  expect(await tenant.run('{ pushedSchema { version } }')).toBeNull();
+  await click(page, 'Push schema');
+  await see(page, 'Pushed version 1');
+  await link(page, 'Keyspace of Task').click();
+  await see(page, 'This keyspace stores a model');
+  expect(await button(page, 'Drop keyspace').count()).toBe(0);
+  await link(page, 'Models page').click();
+  const sdl = await editor.inputValue();
+  await editor.fill(sdl.replace('title: String', 'title: Strin'));
+  await click(page, 'Preview changes');
+  await click(page, 'Line 11, column 10');
+  expect(await editor.evaluate((input) => input.selectionStart)).toBe(sdl.indexOf('String'));
+  expect(await page.locator('.line-numbers .invalid').allInnerTexts()).toEqual(['11']);
+  await expectAccessible(page, 'problems');
+  await editor.fill('');
+  await click(page, 'Preview changes');
+  await see(page, 'Breaking');
+  expect(await button(page, 'Push schema').isDisabled()).toBe(true);
+  await expectAccessible(page, 'plan');
+  await page.getByRole('checkbox', { name: /can break clients/ }).check();
+  await click(page, 'Push schema');
+  await see(page, 'No models yet');
+  expect(await tenant.run('{ keyspaces { name storesModel } }')).toEqual([
+    { name: 'Task', storesModel: false },
+  ]);
+});
+
+browserTest('a push does not replace a concurrent one, and edits outlive the page', async () => {
+  const tenant = await newTenant();
+  const note = (fields) => `type Note @model { id: ID! ${fields} }`;
+  await tenant.push(note('a: Int'));
+  const page = await tenant.open('models');
+  const editor = field(page, 'Schema (GraphQL SDL)');
+  await editor.fill(note('a: Int mine: Int'));
+  await click(page, 'Preview changes');
+  await button(page, 'Push schema').waitFor();
+  const theirs = `${note('a: Int theirs: Int')} # <img src=x>`;
+  await tenant.push(theirs);
+  await click(page, 'Push schema');
+  await see(page, 'Someone else pushed version 2');
+  expect(await tenant.run('{ pushedSchema { sdl } }')).toEqual({ sdl: theirs });
+  await link(page, 'Keyspace of Note').click();
+  await link(page, 'Models page').click();
+  await see(page, theirs);
+  expect(await editor.inputValue()).toContain('mine');
+  await click(page, 'Continue with my text');
+  await editor.fill(note('a: Int theirs: Int mine: Int'));
+  await click(page, 'Preview changes');
+  await click(page, 'Push schema');
+  await see(page, 'Pushed version 3');
+  const reader = await tenant.open('models', 'READER');
+  await see(reader, 'mine');
+  expect(await reader.getByRole('textbox').count()).toBe(0);
+});
