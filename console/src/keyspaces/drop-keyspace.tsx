@@ -55,7 +55,7 @@ function DropDialog({ keyspace, onClose }: DropKeyspaceProps & { readonly onClos
   return (
     <dialog ref={dialog} aria-labelledby="drop-title" onClose={onClose}>
       <form onSubmit={submit}>
-        <h2 id="drop-title">Drop {name}?</h2>
+        <h2 id="drop-title">Drop keyspace “{name}”?</h2>
         <p>
           This permanently deletes {describeLoss(keyspace)}. Requests to the keyspace will fail.
           Only a backup can bring the data back.
@@ -66,7 +66,7 @@ function DropDialog({ keyspace, onClose }: DropKeyspaceProps & { readonly onClos
             start creates it again, empty.
           </p>
         )}
-        <TextField label={`Type ${name} to confirm`} value={typed} onChange={setTyped} />
+        <TextField label={`Type “${name}” to confirm`} value={typed} onChange={setTyped} />
         {drop.error && <ErrorMessage error={drop.error} />}
         <p class="actions">
           <button class="danger" disabled={typed !== name || drop.isRunning}>
@@ -83,7 +83,7 @@ function DropDialog({ keyspace, onClose }: DropKeyspaceProps & { readonly onClos
 
 function describeLoss({ indexes, rules = [] }: KeyspaceDetails): string {
   return listFormat.format([
-    'all its keys and values on every replica',
+    'every key and value in it',
     'their history',
     ...(indexes.length > 0 ? [plural(indexes.length, 'index', 'indexes')] : []),
     ...(rules.length > 0 ? [plural(rules.length, 'access rule')] : []),

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Caller } from '../api/models.ts';
 import { KeyspaceDetailsDocument } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
@@ -101,7 +101,7 @@ interface SettingsProps extends SectionProps {
 function Settings({ keyspace, canEdit, onChanged }: SettingsProps) {
   const [mode, setMode] = useState<'initial' | 'editing' | 'saved' | 'canceled'>('initial');
   const editButton = useRef<HTMLButtonElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (mode !== 'initial') editButton.current?.focus();
   }, [mode]);
   const close = (isSaved: boolean): void => {

@@ -23,10 +23,7 @@ export function ModelsPage({ caller }: PageProps) {
     <div class="models" aria-busy={!failed && (!models || (isAdmin && !schema.data))}>
       <div class="headline">
         <h1>Models</h1>
-        <p class="muted">
-          Declare types in GraphQL, and Quorate stores and validates their records and serves a
-          typed API for them.
-        </p>
+        <p class="muted">Declare types in GraphQL to get validated records and a typed API.</p>
       </div>
       {failed?.error && <ErrorMessage error={failed.error} onRetry={failed.refetch} />}
       {schema.data && (

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { linkTo } from '../shell/route.ts';
 import { plural } from '../ui/format.ts';
 import { UserText } from '../ui/user-text.tsx';
@@ -18,7 +18,7 @@ type PropsFor<Kind extends Outcome['kind']> = PushOutcomeProps & Extract<Outcome
 export function PushOutcome(props: PushOutcomeProps) {
   const { outcome } = props;
   const panel = useRef<HTMLDivElement>(null);
-  useEffect(() => panel.current?.focus(), [outcome]);
+  useLayoutEffect(() => panel.current?.focus(), [outcome]);
   if (!outcome)
     return (
       <p class="muted">

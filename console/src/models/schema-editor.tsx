@@ -96,7 +96,7 @@ function CodeInput({ inputRef, text, problems, onChange }: CodeInputProps) {
         ref={inputRef}
         aria-label="Schema (GraphQL SDL)"
         aria-invalid={problems.length > 0}
-        placeholder="type Task @model { id: ID!  title: String! }"
+        placeholder="The schema is empty."
         wrap="off"
         autocapitalize="off"
         spellcheck={false}

@@ -5,7 +5,10 @@ type Task
   # Signed-in users can reach only their own tasks.
   @allow(to: [READ, DELETE], when: "value.ownerId == auth.sub")
   @allow(to: [CREATE], when: "newValue.ownerId == auth.sub")
-  @allow(to: [UPDATE], when: "value.ownerId == auth.sub && newValue.ownerId == auth.sub") {
+  @allow(
+    to: [UPDATE]
+    when: "value.ownerId == auth.sub && newValue.ownerId == auth.sub"
+  ) {
   id: ID!
   ownerId: ID!
   title: String!

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Caller } from '../api/models.ts';
 import type { UserSession } from '../api/user-session.ts';
 import { useUserView } from '../view-as/use-user-view.ts';
@@ -24,7 +24,7 @@ export function Layout({ caller: ownCaller, onSignOut }: LayoutProps) {
   // Remounting the page for each token discards everything that was read with another credential.
   const pageKey = `${name} ${session?.token ?? ''}`;
   const previousPage = useRef<string | undefined>(undefined);
-  useEffect(() => {
+  useLayoutEffect(() => {
     document.title = titleOf([route.path.at(-1), page?.title], session);
     if (previousPage.current !== undefined)
       moveFocus(previousPage.current === pageKey ? 'heading' : 'page', main.current);

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { credential } from '../api/client.ts';
 import type { Caller } from '../api/models.ts';
 import { chooseKeyspace, useChosenKeyspace } from './chosen-keyspace.ts';
@@ -20,7 +20,7 @@ export function Navbar(props: NavbarProps) {
   const { caller, current } = props;
   const [isOpen, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
-  useEffect(() => setOpen(false), [current, caller.role]);
+  useLayoutEffect(() => setOpen(false), [current, caller.role]);
   // The next caller may belong to another tenant.
   useEffect(() => () => chooseKeyspace(undefined), []);
   const closeOnEscape = ({ key }: KeyboardEvent): void => {
