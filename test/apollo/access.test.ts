@@ -139,7 +139,7 @@ describe('the zero revision', () => {
     await client.query({ query: get });
     responses.Get = payload('get', entry(zero, null));
     await client.query({ query: get, fetchPolicy: 'network-only' });
-    const guide = readFileSync(new URL('../../docs/guides/apollo.md', import.meta.url), 'utf8');
+    const guide = readFileSync(new URL('../../docs/guides/react.md', import.meta.url), 'utf8');
     expect(guide).toContain(`graphql\n${texts.QuorateHidden}\n`);
   });
 

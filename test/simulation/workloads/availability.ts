@@ -15,7 +15,7 @@ const tried = new WeakMap<World, Attempt[]>();
 /** Requests may fail on either side until then: three timeouts mark a replica DOWN. */
 const noticedAfterMs = 2_500;
 
-/** Expected results for a new session during a partition, as in docs/guides/consistency-levels.md. */
+/** Expected results for a new session during a partition, as in docs/guides/choosing-a-level.md. */
 const expectedResults: Readonly<
   Record<LevelName, Readonly<Record<Side, { read: Expected; write: Expected }>>>
 > = {
