@@ -80,13 +80,13 @@ async function storedValues(key: string): Promise<unknown[]> {
   return data.get.entry.current.siblings.map(({ value }) => value);
 }
 
-test('the Apollo guide’s first example prints the documented output', async () => {
-  const [, expected] = /```text\n(.*?)```/s.exec(extractFiles('apollo.md')) ?? [];
+test('the React guide’s Apollo example prints the documented output', async () => {
+  const [, expected] = /```text\n(.*?)```/s.exec(extractFiles('react.md')) ?? [];
   expect(await runInNode("import './main.mjs';")).toBe(expected);
 });
 
-test('the Apollo guide’s custom client reaches the gateway', async () => {
-  extractFiles('apollo.md');
+test('the React guide’s custom client reaches the gateway', async () => {
+  extractFiles('react.md');
   const output = await runInNode(`
     import { gql } from '@apollo/client';
     import { client } from './client.mjs';
@@ -95,7 +95,7 @@ test('the Apollo guide’s custom client reaches the gateway', async () => {
 });
 
 browserTest(
-  'the React guide’s first example syncs two windows and resolves a conflict',
+  'the React guide’s useEntry example syncs two windows and resolves a conflict',
   async () => {
     extractFiles('react.md');
     const script = await bundle("import './main.tsx';");
@@ -112,24 +112,6 @@ browserTest(
       expect([blocked, problems]).toEqual([[], []]);
   },
 );
-
-browserTest('the quick start’s React app syncs two windows and resolves a conflict', async () => {
-  extractFiles('../quick-start.md');
-  const script = await bundle(`
-    import { createRoot } from 'react-dom/client';
-    import App from './App.tsx';
-    createRoot(document.getElementById('root')).render(<App />);`);
-  const [first, second] = [await openInBrowser(script), await openInBrowser(script)];
-  await first.page.getByRole('textbox').fill('Hello');
-  await eventually(async () =>
-    expect(await second.page.getByRole('textbox').inputValue()).toBe('Hello'),
-  );
-  expect(await storedValues('greeting')).toEqual(['Hello']);
-  await send(edge, 'mutation { put(keyspace: "demo", key: "greeting", value: "Hi") { writeId } }');
-  await second.page.getByRole('button', { name: 'Keep "Hi"' }).click();
-  await eventually(async () => expect(await storedValues('greeting')).toEqual(['Hi']));
-  expect([first.problems, second.problems]).toEqual([[], []]);
-});
 
 browserTest('the React guide’s form saves its draft on blur', async () => {
   extractFiles('react.md');

@@ -9,10 +9,12 @@ export const maintenanceCommands = {
     description: [
       'Queries the gateway at --url, which requires the OPERATOR role. Without a URL, or if the gateway is unreachable, it connects to the replicas directly.',
       [
-        'HINTS     Writes that other replicas store for this one because it missed them',
-        'LAG       Age of the oldest hint',
-        'P50, P99  Recent read latency at the gateway, or of 20 small statements if queried directly',
-        "CLOCK     Offset from the median of the replicas' clocks",
+        "INCARNATION  Identity of the replica's data",
+        'PARTITIONS   Hash partitions that it stores; 0 if it is not a member',
+        'HINTS        Writes that other replicas store for this one because it missed them',
+        'LAG          Age of the oldest hint',
+        'P50, P99     Recent read latency at the gateway, or of 20 small statements if queried directly',
+        "CLOCK        Offset from the median of the replicas' clocks",
       ].join('\n'),
     ],
     options: {

@@ -23,7 +23,7 @@ const cachedRevision = gql`
   }
 `;
 
-/** Applications copy this text from the Apollo guide into their trusted documents, so it must not change. */
+/** Applications copy this text from the React guide into their trusted documents, so it must not change. */
 const hiddenQuery = gql`
   query QuorateHidden($id: ID!) @consistency(read: QUORUM) {
     caller {
