@@ -279,7 +279,7 @@ describe('view as user', () => {
     await see(page, 'FORBIDDEN');
     await row(page, 'pro/tip').waitFor();
     expect(await page.locator('.list .key').allInnerTexts()).toEqual(['pro/tip', 'users/ada/note']);
-    expect(await menu(page)).toEqual(['Keys', 'Conflicts', 'Write']);
+    expect(await menu(page)).toEqual(['Data', 'Keys', 'Conflicts', 'Write']);
     await row(page, 'users/ada/note').click();
     await page.reload();
     await see(page, 'A user’s receipt does not name replicas');
@@ -300,6 +300,7 @@ describe('view as user', () => {
     await click(page, 'Team membership');
     await save(page);
     await viewAs(page, 'ada');
+    await page.getByRole('navigation').getByRole('link', { name: 'Keys' }).click();
     await row(page, 'posts/1').click();
     await see(page, /^One value/);
     await app.put('posts/1', { public: false, text: 'first' });

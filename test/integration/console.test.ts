@@ -281,6 +281,7 @@ browserTest(
     await page.keyboard.press('Enter');
     await page.getByRole('navigation').waitFor();
     expect(await page.getByRole('navigation').getByRole('link').allInnerTexts()).toEqual([
+      'Data',
       'Keys',
       'Conflicts',
       'Indexes',

@@ -581,6 +581,43 @@ export type FindQueryVariables = Exact<{
 
 export type FindQuery = { readonly find: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly inConflict: boolean, readonly updatedAt: string | null, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
+export type ModelShapesQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type ModelShapesQuery = { readonly models: { readonly json: string } };
+
+export type RowsByKeyQueryVariables = Exact<{
+  keyspace: string;
+  prefix?: string | null | undefined;
+  first?: number | null | undefined;
+  after?: string | null | undefined;
+  last?: number | null | undefined;
+  before?: string | null | undefined;
+  consistency?: ConsistencyLevel | null | undefined;
+}>;
+
+
+export type RowsByKeyQuery = { readonly rows: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
+
+export type RowsByIndexQueryVariables = Exact<{
+  keyspace: string;
+  index: string;
+  equalJson?: ReadonlyArray<string | null | undefined> | string | null | undefined;
+  fromJson?: string | null | undefined;
+  toJson?: string | null | undefined;
+  prefix?: string | null | undefined;
+  first?: number | null | undefined;
+  after?: string | null | undefined;
+  last?: number | null | undefined;
+  before?: string | null | undefined;
+  consistency?: ConsistencyLevel | null | undefined;
+}>;
+
+
+export type RowsByIndexQuery = { readonly rows: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
+
+export type RowPageFragment = { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } };
+
 export type IndexesQueryVariables = Exact<{
   keyspace: string;
 }>;
@@ -1104,14 +1141,6 @@ export const MoveFragmentDoc = new TypedDocumentString(`
   notes
 }
     `, {"fragmentName":"Move"}) as unknown as TypedDocumentString<MoveFragment, unknown>;
-export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
-    fragment IndexDefinition on Index {
-  name
-  fields
-  unique
-  state
-}
-    `, {"fragmentName":"IndexDefinition"}) as unknown as TypedDocumentString<IndexDefinitionFragment, unknown>;
 export const StateFragmentDoc = new TypedDocumentString(`
     fragment State on Revision {
   revision
@@ -1128,6 +1157,43 @@ export const StateFragmentDoc = new TypedDocumentString(`
   }
 }
     `, {"fragmentName":"State"}) as unknown as TypedDocumentString<StateFragment, unknown>;
+export const RowPageFragmentDoc = new TypedDocumentString(`
+    fragment RowPage on EntryConnection {
+  nodes {
+    key
+    current {
+      ...State
+    }
+  }
+  pageInfo {
+    hasNextPage
+    hasPreviousPage
+    startCursor
+    endCursor
+  }
+}
+    fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}`, {"fragmentName":"RowPage"}) as unknown as TypedDocumentString<RowPageFragment, unknown>;
+export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
+    fragment IndexDefinition on Index {
+  name
+  fields
+  unique
+  state
+}
+    `, {"fragmentName":"IndexDefinition"}) as unknown as TypedDocumentString<IndexDefinitionFragment, unknown>;
 export const ReceiptFragmentDoc = new TypedDocumentString(`
     fragment Receipt on Receipt {
   level
@@ -1569,6 +1635,101 @@ export const FindDocument = new TypedDocumentString(`
     reason
   }
 }`) as unknown as TypedDocumentString<FindQuery, FindQueryVariables>;
+export const ModelShapesDocument = new TypedDocumentString(`
+    query ModelShapes {
+  models {
+    json: models
+  }
+}
+    `) as unknown as TypedDocumentString<ModelShapesQuery, ModelShapesQueryVariables>;
+export const RowsByKeyDocument = new TypedDocumentString(`
+    query RowsByKey($keyspace: String!, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel) {
+  rows: range(
+    keyspace: $keyspace
+    prefix: $prefix
+    first: $first
+    after: $after
+    last: $last
+    before: $before
+    consistency: $consistency
+  ) {
+    ...RowPage
+  }
+}
+    fragment RowPage on EntryConnection {
+  nodes {
+    key
+    current {
+      ...State
+    }
+  }
+  pageInfo {
+    hasNextPage
+    hasPreviousPage
+    startCursor
+    endCursor
+  }
+}
+fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}`) as unknown as TypedDocumentString<RowsByKeyQuery, RowsByKeyQueryVariables>;
+export const RowsByIndexDocument = new TypedDocumentString(`
+    query RowsByIndex($keyspace: String!, $index: String!, $equalJson: [JSON], $fromJson: JSON, $toJson: JSON, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel) {
+  rows: find(
+    keyspace: $keyspace
+    index: $index
+    equal: $equalJson
+    from: $fromJson
+    to: $toJson
+    prefix: $prefix
+    first: $first
+    after: $after
+    last: $last
+    before: $before
+    consistency: $consistency
+  ) {
+    ...RowPage
+  }
+}
+    fragment RowPage on EntryConnection {
+  nodes {
+    key
+    current {
+      ...State
+    }
+  }
+  pageInfo {
+    hasNextPage
+    hasPreviousPage
+    startCursor
+    endCursor
+  }
+}
+fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}`) as unknown as TypedDocumentString<RowsByIndexQuery, RowsByIndexQueryVariables>;
 export const IndexesDocument = new TypedDocumentString(`
     query Indexes($keyspace: String!) {
   keyspace(name: $keyspace) {

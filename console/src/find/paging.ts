@@ -3,8 +3,8 @@ import type { FindQuery, FindQueryVariables } from '../api/operations.generated.
 type Connection = FindQuery['find'];
 
 /** A page in the order in which it is shown. */
-export interface Page {
-  readonly nodes: Connection['nodes'];
+export interface Page<Node = Connection['nodes'][number]> {
+  readonly nodes: readonly Node[];
   /** Undefined on the last page. A short or empty page can have one. */
   readonly next: string | undefined;
 }
@@ -22,10 +22,10 @@ export function pageArguments(
 }
 
 /** A connection is in ascending order even if it was read backward. */
-export function toPage(
+export function toPage<Node>(
   isDescending: boolean,
-  { nodes, pageInfo }: Pick<Connection, 'nodes' | 'pageInfo'>,
-): Page {
+  { nodes, pageInfo }: Pick<Connection, 'pageInfo'> & Pick<Page<Node>, 'nodes'>,
+): Page<Node> {
   const hasMore = isDescending ? pageInfo.hasPreviousPage : pageInfo.hasNextPage;
   const cursor = isDescending ? pageInfo.startCursor : pageInfo.endCursor;
   return {

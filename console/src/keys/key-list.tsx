@@ -23,7 +23,10 @@ export function KeyList({ keyspaces, keyspace, prefix, query, selected }: KeyLis
   const path = ['keys', keyspace.name, ...(selected === undefined ? [] : [selected])];
   return (
     <section class="list" aria-label="Keys">
-      {selected === undefined ? <h1>Keys</h1> : <h2 class="page-title">Keys</h2>}
+      <div class="list-title">
+        {selected === undefined ? <h1>Keys</h1> : <h2 class="page-title">Keys</h2>}
+        <a href={linkTo(['data', keyspace.name], query ? {} : { prefix })}>View as grid</a>
+      </div>
       <div class="list-source">
         <KeyspaceSelect
           keyspaces={keyspaces}

@@ -4,6 +4,7 @@ import { KeyDocument, type StateFragment } from '../api/operations.generated.ts'
 import { useChanges } from '../api/use-changes.ts';
 import { useQuery } from '../api/use-query.ts';
 import { hasRole, mayWrite } from '../shell/roles.ts';
+import { linkTo } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { formatAgo, plural } from '../ui/format.ts';
 import { UserText } from '../ui/user-text.tsx';
@@ -42,6 +43,9 @@ export function KeyView({ caller, keyspace, name, back }: KeyViewProps) {
           <UserText>{name}</UserText>
         </h1>
         {data && <p class="muted">{summarize(data.get.entry.current, isUser)}</p>}
+        <p>
+          <a href={linkTo(['data', keyspace.name], { prefix: name })}>Show in the data grid</a>
+        </p>
       </header>
       {error && <ErrorMessage error={error} onRetry={refetch} />}
       {data && (

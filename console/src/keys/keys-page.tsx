@@ -1,4 +1,5 @@
 import { fromSearch, toSearch } from '../find/index-query.ts';
+import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { linkTo } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
@@ -16,7 +17,13 @@ export function KeysPage({ caller, route }: PageProps) {
       <h1 aria-busy="true">Keys</h1>
     );
   const keyspace = data.keyspaces.find(({ name }) => name === selected) ?? data.keyspaces[0];
-  if (!keyspace) return <NoKeyspace />;
+  if (!keyspace)
+    return (
+      <>
+        <h1>Keys</h1>
+        <NoKeyspaces caller={caller} />
+      </>
+    );
   const { prefix = '' } = route.search;
   const query = fromSearch(route.search);
   return (
@@ -48,31 +55,5 @@ export function KeysPage({ caller, route }: PageProps) {
         />
       )}
     </div>
-  );
-}
-
-const createKeyspaceExample = `mutation {
-  createKeyspace(
-    input: { name: "carts", strictContext: true }
-  ) { name }
-}`;
-
-function NoKeyspace() {
-  return (
-    <section class="empty">
-      <h1>No keyspaces yet</h1>
-      <p>
-        A keyspace is a collection of keys that share a replication factor and a conflict policy. An
-        administrator can create one with <code>createKeyspace</code>:
-      </p>
-      <pre class="example">{createKeyspaceExample}</pre>
-      <p>
-        With <code>strictContext</code>, a LINEARIZABLE write cannot replace a version that its
-        writer has not read.
-      </p>
-      <a class="button" href="/graphql">
-        Open GraphiQL
-      </a>
-    </section>
   );
 }

@@ -14,6 +14,7 @@ import { RulesPage } from '../rules/rules-page.tsx';
 import { TenantsPage } from '../tenants/tenants-page.tsx';
 import { TopologyPage } from '../topology/topology-page.tsx';
 import { WritePage } from '../write/write-page.tsx';
+import { lazyPage } from './lazy-page.tsx';
 import type { PageProps } from './page-props.ts';
 import { hasRole } from './roles.ts';
 
@@ -32,10 +33,13 @@ interface Page {
   readonly View: ComponentType<PageProps>;
 }
 
+const DataPage = lazyPage(async () => (await import('../grid/data-page.tsx')).DataPage);
+
 const browse = { group: 'Browse', allowsUsers: true, perKeyspace: true } as const;
 
 /** All pages by route name, in menu order. */
 const pages: Readonly<Record<string, Page>> = {
+  data: { ...browse, title: 'Data', role: 'READER', View: DataPage },
   keys: { ...browse, title: 'Keys', role: 'READER', View: KeysPage },
   conflicts: { ...browse, title: 'Conflicts', role: 'READER', View: ConflictsPage },
   write: { ...browse, title: 'Write', role: 'WRITER', View: WritePage },

@@ -9,6 +9,7 @@ import {
   type ConsistencyLevel,
   type ReceiptFragment,
   type StateFragment,
+  type TypedDocumentString,
 } from '../api/operations.generated.ts';
 import { expiryArguments, type Expiry } from './expiry.ts';
 import { guardOf, wouldOverwrite } from './guard.ts';
@@ -29,8 +30,25 @@ export interface Write {
 /** The result of a write, with the key's state afterward. */
 export type WriteResult =
   | { readonly kind: 'written'; readonly current: StateFragment; readonly receipt: ReceiptFragment }
-  /** The key has changed. If `isUncertain` is set, an earlier attempt of this write may have changed it. */
-  | { readonly kind: 'rejected'; readonly current: StateFragment; readonly isUncertain: boolean };
+  | Rejection;
+
+/** The key has changed. If `isUncertain` is set, an earlier attempt of this write may have changed it. */
+export interface Rejection {
+  readonly kind: 'rejected';
+  readonly current: StateFragment;
+  readonly isUncertain: boolean;
+}
+
+/** A generated mutation of a model. It must declare `$consistency` and `$idempotencyKey`. */
+export interface RecordMutation {
+  readonly document: TypedDocumentString<
+    { readonly record: { readonly id: string } },
+    Readonly<Record<string, unknown>>
+  >;
+  readonly variables: Readonly<Record<string, unknown>>;
+}
+
+export type RecordResult = { readonly kind: 'written'; readonly key: string } | Rejection;
 
 /** A write whose outcome is not yet known. Retries must use identical arguments to be deduplicated. */
 interface Pending {
@@ -44,6 +62,7 @@ interface Pending {
 const maxRetries = 2;
 const backoff = { firstMs: 250, maxMs: 1_000, factor: 4 };
 const retriedCodes = new Set(['UNREACHABLE', 'WRITE_UNCERTAIN', 'CONTENDED']);
+const changedCodes = new Set(['CONFLICT', 'NOT_FOUND']);
 const weakerReadCodes = new Set(['QUORUM_UNAVAILABLE', 'READ_TIMEOUT', 'LEVEL_NOT_ALLOWED']);
 
 export function isUncertain({ code, details }: RequestError): boolean {
@@ -65,11 +84,23 @@ export class KeyWriter {
   }
 
   /** Sends a write, with retries. If any attempt may have been applied, a failure throws that attempt's error. */
-  async write(write: Write): Promise<WriteResult> {
+  write(write: Write): Promise<WriteResult> {
+    return this.#withRetries(write, (pending) => this.#attempt(write, pending));
+  }
+
+  /** Like `write`, but sends `mutation`, which must have the effect that `write` describes. */
+  writeRecord(write: Write, mutation: RecordMutation): Promise<RecordResult> {
+    return this.#withRetries(write, (pending) => this.#attemptRecord(write, mutation, pending));
+  }
+
+  async #withRetries<Result extends { readonly kind: 'written' } | Rejection>(
+    write: Write,
+    attempt: (pending: Pending) => Promise<Result>,
+  ): Promise<Result> {
     const pending = this.#getOrCreatePending(write);
     for (let retry = 0; ; retry++) {
       try {
-        const result = await this.#attempt(write, pending);
+        const result = await attempt(pending);
         if (result.kind === 'written' || !result.isUncertain) this.reset();
         return result;
       } catch (error) {
@@ -111,15 +142,42 @@ export class KeyWriter {
       if (current && wouldOverwrite(guard, { ...write, current }))
         return { kind: 'rejected', current, isUncertain: pending.uncertain !== undefined };
     }
-    try {
-      return await (guard === 'compare-and-set'
+    return trackUncertainty(
+      pending,
+      guard === 'compare-and-set'
         ? this.#compareAndSet(write, pending)
-        : this.#putOrDelete(write, pending));
+        : this.#putOrDelete(write, pending),
+    );
+  }
+
+  async #attemptRecord(
+    write: Write,
+    { document, variables }: RecordMutation,
+    pending: Pending,
+  ): Promise<RecordResult> {
+    const reject = (current: StateFragment): Rejection => ({
+      kind: 'rejected',
+      current,
+      isUncertain: pending.uncertain !== undefined,
+    });
+    // The gateway itself checks a context, and that a new record's ID is unused.
+    if (write.baseState && !('context' in variables)) {
+      const current = await this.#readLatest(write, write.level).catch(ignoreForbidden);
+      if (current && wouldOverwrite('check-key', { ...write, current })) return reject(current);
+    }
+    const { idempotencyKey } = pending;
+    const sent = this.#request(document, {
+      ...variables,
+      consistency: write.level,
+      idempotencyKey,
+    });
+    try {
+      return { kind: 'written', key: (await trackUncertainty(pending, sent)).record.id };
     } catch (error) {
-      const hasWriteId = typeof pending.uncertain?.details['writeId'] === 'string';
-      if (error instanceof RequestError && isUncertain(error) && !hasWriteId)
-        pending.uncertain = error;
-      throw error;
+      if (!(error instanceof RequestError && changedCodes.has(error.code))) throw error;
+      const current = await this.#readLatest(write, write.level).catch(ignoreForbidden);
+      if (!current) throw error;
+      return reject(current);
     }
   }
 
@@ -169,13 +227,28 @@ export class KeyWriter {
   }
 }
 
+/** Remembers the error of an attempt that may have been applied, preferring one that has a write ID. */
+async function trackUncertainty<Result>(pending: Pending, sent: Promise<Result>): Promise<Result> {
+  try {
+    return await sent;
+  } catch (error) {
+    const hasWriteId = typeof pending.uncertain?.details['writeId'] === 'string';
+    if (error instanceof RequestError && isUncertain(error) && !hasWriteId)
+      pending.uncertain = error;
+    throw error;
+  }
+}
+
 /** Access rules can let a user write a key without reading it. The gateway then decides on the write alone. */
 function ignoreForbidden(error: unknown): undefined {
   if (error instanceof RequestError && error.code === 'FORBIDDEN') return undefined;
   throw error;
 }
 
-/** Avoids `crypto.randomUUID`, which is unavailable on pages served over plain HTTP. */
+/** Returns a UUIDv7, from which the gateway derives record IDs that sort by time. */
 function randomKey(): string {
-  return `console-${crypto.getRandomValues(new Uint32Array(4)).join('-')}`;
+  const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0');
+  const random = Array.from(crypto.getRandomValues(new Uint8Array(9)), (byte) => hex(byte, 2));
+  const digits = hex(Math.floor(gatewayNowMs()), 12) + random.join('');
+  return digits.replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-7$3-8$4-');
 }

@@ -18,8 +18,13 @@ export interface WriteState {
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** Returns a writer that keeps the identity that the component was mounted with. */
+export function useKeyWriter(): KeyWriter {
+  return useState(() => new KeyWriter(pinRequest(), sleep))[0];
+}
+
 export function useWrite(onResult: (result: WriteResult, write: Write) => void): WriteState {
-  const [writer] = useState(() => new KeyWriter(pinRequest(), sleep));
+  const writer = useKeyWriter();
   const [lastWrite, setLastWrite] = useState<Write>();
   const [rejection, setRejection] = useState<WriteState['rejection']>();
   const { run, isRunning, error } = useAction(async (write: Write) => {

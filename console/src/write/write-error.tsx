@@ -18,9 +18,14 @@ export function WriteError({ writeState }: { readonly writeState: WriteState }) 
       </p>
     );
   if (!error || !lastWrite) return null;
-  if (error.code === 'UNIQUE_VIOLATION') return <UniqueViolation error={error} write={lastWrite} />;
+  return <WriteFailure error={error} write={lastWrite} onNever={reset} />;
+}
+
+/** Shows the error of a write, and offers to check its outcome if that is unknown. */
+export function WriteFailure({ error, write, onNever }: UncertainWriteProps) {
+  if (error.code === 'UNIQUE_VIOLATION') return <UniqueViolation error={error} write={write} />;
   if (!isUncertain(error)) return <ErrorMessage error={error} />;
-  return <UncertainWrite error={error} write={lastWrite} onNever={reset} />;
+  return <UncertainWrite {...{ error, write, onNever }} />;
 }
 
 /** The error names the other key only if the caller may read it. */
@@ -36,7 +41,8 @@ function UniqueViolation({ error, write }: Omit<UncertainWriteProps, 'onNever'>)
 
 interface UncertainWriteProps {
   readonly error: RequestError;
-  readonly write: Write;
+  /** The key is empty if the gateway was to generate it. */
+  readonly write: Pick<Write, 'keyspace' | 'key' | 'withoutRetry'>;
   readonly onNever: () => void;
 }
 
@@ -65,7 +71,7 @@ function UncertainWrite({ error, write, onNever }: UncertainWriteProps) {
       {resolve.error && (
         <ErrorMessage error={resolve.error} advice="The outcome of the write is still unknown." />
       )}
-      {typeof writeId === 'string' && (
+      {typeof writeId === 'string' && key !== '' && (
         <button
           type="button"
           disabled={resolve.isRunning}

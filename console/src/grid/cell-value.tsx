@@ -1,0 +1,41 @@
+import { UserText } from '../ui/user-text.tsx';
+import { appliesTo, cellOf, type Column } from './columns.ts';
+import { plainText } from './edit/drafts.ts';
+import { versionsOf, type Row } from './rows.ts';
+
+/** A cell shows less than this, and a value can be a megabyte long. */
+const maxChars = 200;
+
+/** Shows JSON text on one line. A string has quotes only if it could otherwise be taken for another value. */
+export function JsonValue({ json }: { readonly json: string | undefined }) {
+  if (json === undefined) return <span class="json-missing">missing</span>;
+  const isString = json.startsWith('"');
+  const text = isString ? plainText(json) : json.replace(/\s*\n\s*/g, ' ');
+  const shown = text.length > maxChars ? `${text.slice(0, maxChars).toWellFormed()}…` : text;
+  const type = isString ? 'string' : json === 'null' ? 'null' : 'literal';
+  return (
+    <span class={`json-${type}`}>
+      <UserText>{shown}</UserText>
+    </span>
+  );
+}
+
+/** Shows a field of a row, with each distinct value if the row is in conflict. */
+export function CellValue({ row, column }: { readonly row: Row; readonly column: Column }) {
+  const versions = versionsOf(row.current).filter((json) => appliesTo(column, json));
+  const values = [...new Set(versions.map((json) => cellOf(column, json)))];
+  const fallback = column.field?.defaultValue;
+  return (
+    <>
+      {values.map((json, position) => (
+        <span key={position} class={values.length > 1 ? 'version' : undefined}>
+          {position > 0 && <span class="json-missing"> or </span>}
+          <JsonValue json={json ?? fallback} />
+          {json === undefined && fallback !== undefined && (
+            <span class="json-missing"> (default)</span>
+          )}
+        </span>
+      ))}
+    </>
+  );
+}

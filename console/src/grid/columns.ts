@@ -1,0 +1,105 @@
+import { memberSpans, rootSource } from '../../../src/graphql/execution/json-source.ts';
+import { namedTypeOf } from '../../../src/models/field-types.ts';
+import type { Field } from '../../../src/models/model.ts';
+import { fieldValue } from '../find/field-values.ts';
+import { childPath, namesIn } from '../indexes/field-paths.ts';
+import { isObject, valueAt } from './rows.ts';
+import type { Source } from './source.ts';
+
+export interface Column {
+  /** A JSON Pointer. It is empty for the column of values that are not objects. */
+  readonly path: string;
+  readonly label: string;
+  /** The index field that sorts and filters the column, such as `/tags/*`. Undefined if there can be none. */
+  readonly indexPath: string | undefined;
+  /** Set for a nested field that an index reads. It is edited through its parent's column. */
+  readonly isNested?: true;
+  readonly field?: Field;
+}
+
+/** The top-level paths that were found in values, in order of appearance, and whether each held a list. */
+export type Observed = ReadonlyMap<string, boolean>;
+
+/** A value that is used as a map can have thousands of members. */
+export const maxColumns = 60;
+
+/** Adds the fields of some values. It never removes or reorders one, so columns stay put while rows change. */
+export function observe(previous: Observed, texts: readonly string[]): Observed {
+  const found = new Map(previous);
+  const add = (path: string, firstChar: string | undefined): void => {
+    if (found.has(path) || found.size <= maxColumns)
+      found.set(path, found.get(path) === true || firstChar === '[');
+  };
+  for (const { text, span } of texts.map(rootSource)) {
+    if (text[span.start] !== '{') add('', text[span.start]);
+    for (const [name, { start }] of memberSpans(text, span)) add(childPath('', name), text[start]);
+  }
+  return found;
+}
+
+/** `added` names the fields that the user has added, which may have no value yet. */
+export function columnsOf(
+  { model, indexes }: Pick<Source, 'model' | 'indexes'>,
+  observed: Observed,
+  added: readonly string[] = [],
+): readonly Column[] {
+  const indexed = new Set(indexes.flatMap(({ fields }) => fields));
+  const own = model
+    ? model.shape.fields.map(typedColumn)
+    : untypedColumns(observed, indexed, added);
+  const nested = [...indexed].filter((path) => !own.some(({ indexPath }) => indexPath === path));
+  return [
+    ...own,
+    ...nested
+      .filter((path) => !own.some((column) => column.path === path))
+      .map((path): Column => ({ path, label: labelOf(path), indexPath: path, isNested: true })),
+  ];
+}
+
+function typedColumn(field: Field): Column {
+  const path = `/${field.name}`;
+  const { kind, name } = namedTypeOf(field.type);
+  const isIndexable = kind !== 'object' && name !== 'JSON';
+  const indexPath = field.type.kind === 'list' ? `${path}/*` : path;
+  return { path, label: field.name, indexPath: isIndexable ? indexPath : undefined, field };
+}
+
+function untypedColumns(
+  observed: Observed,
+  indexed: ReadonlySet<string>,
+  added: readonly string[],
+): readonly Column[] {
+  const paths = new Set([
+    ...[...observed.keys()].slice(0, maxColumns),
+    ...[...indexed]
+      .map((path) => path.replace(/\/\*$/, ''))
+      .filter((path) => namesIn(path).length <= 1),
+    ...added.map((name) => childPath('', name)),
+  ]);
+  return [...paths].map((path) => {
+    const isList = !indexed.has(path) && (indexed.has(`${path}/*`) || observed.get(path) === true);
+    const indexPath = isList ? `${path}/*` : path;
+    const isIndexable = path !== '/' && path !== '/*';
+    return { path, label: labelOf(path), indexPath: isIndexable ? indexPath : undefined };
+  });
+}
+
+function labelOf(path: string): string {
+  if (path === '') return 'Value';
+  return namesIn(path).join('.') || '""';
+}
+
+/** Returns the name under which the grid shows an index field. */
+export function indexLabel(columns: readonly Column[], indexPath: string): string {
+  return columns.find((column) => column.indexPath === indexPath)?.label ?? labelOf(indexPath);
+}
+
+/** Returns whether a value can have this column: an object has fields, and any other value has only itself. */
+export function appliesTo({ path }: Column, json: string): boolean {
+  return isObject(json) === (path !== '');
+}
+
+/** Returns the JSON text of a cell, or undefined if the field is missing. */
+export function cellOf(column: Column, json: string): string | undefined {
+  return column.isNested ? fieldValue(json, column.path) : valueAt(json, column.path);
+}

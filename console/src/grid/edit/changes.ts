@@ -1,0 +1,62 @@
+import { memberSpans, rootSource } from '../../../../src/graphql/execution/json-source.ts';
+import { canonicalText } from '../../../../src/merging/json-tree.ts';
+import type { StateFragment } from '../../api/operations.generated.ts';
+import { namesIn } from '../../indexes/field-paths.ts';
+import { isObject, valueAt, versionsOf } from '../rows.ts';
+
+/** New JSON texts by the path of a top-level field. Undefined removes the field, and the empty path is the whole value. */
+export type Changes = ReadonlyMap<string, string | undefined>;
+
+/** Changes fields of a JSON object. The text of all other fields is copied, so their numbers keep every digit. */
+export function applyChanges(json: string, changes: Changes): string {
+  let result = json;
+  for (const [path, value] of changes) {
+    const [name] = namesIn(path);
+    result = name === undefined ? (value ?? result) : withMember(result, name, value);
+  }
+  return result;
+}
+
+function withMember(json: string, name: string, value: string | undefined): string {
+  const { text, span } = rootSource(json);
+  const members = memberSpans(text, span);
+  const old = members.get(name);
+  if (value === undefined) {
+    const others = [...members].filter(([other]) => other !== name);
+    const parts = others.map(
+      ([other, { start, end }]) => `${JSON.stringify(other)}:${text.slice(start, end)}`,
+    );
+    return old ? `{${parts.join(',')}}` : json;
+  }
+  if (old) return text.slice(0, old.start) + value + text.slice(old.end);
+  const separator = members.size > 0 ? ',' : '';
+  return `${text.slice(0, span.end - 1).trimEnd()}${separator}${JSON.stringify(name)}:${value}}`;
+}
+
+/** Ignores whitespace and the order of members, but not a number's digits. */
+export function isSameJson(a: string | undefined, b: string | undefined): boolean {
+  return a === b || (a !== undefined && b !== undefined && canonicalText(a) === canonicalText(b));
+}
+
+/** The reason why an edit cannot be applied to a row's newer state without the user's consent. */
+export type Clash =
+  | { readonly kind: 'gone' | 'conflict' | 'replaced' }
+  /** Both sides changed these fields, to different values. */
+  | { readonly kind: 'fields'; readonly paths: readonly string[] };
+
+/** Returns undefined if `current` differs from `base` only in ways that the changes leave intact. */
+export function findClash(
+  base: StateFragment,
+  current: StateFragment,
+  changes: Changes,
+): Clash | undefined {
+  const [[before], [after]] = [versionsOf(base), versionsOf(current)];
+  if (current.inConflict) return { kind: 'conflict' };
+  if (after === undefined) return { kind: 'gone' };
+  if (before !== undefined && isObject(before) !== isObject(after)) return { kind: 'replaced' };
+  const paths = [...changes].flatMap(([path, ours]) => {
+    const theirs = valueAt(after, path);
+    return isSameJson(theirs, valueAt(before, path)) || isSameJson(theirs, ours) ? [] : [path];
+  });
+  return paths.length === 0 ? undefined : { kind: 'fields', paths };
+}

@@ -1,0 +1,35 @@
+import type { RequestError } from '../../api/client.ts';
+import { childPath, namesIn } from '../../indexes/field-paths.ts';
+import type { Source } from '../source.ts';
+
+/** Stands for the key among the paths of a form's fields. No path looks like it. */
+export const keyInput = 'key';
+
+/** GraphQL reports a variable's problem only in its message. */
+const invalidInput =
+  /^Variable "\$inputJson" got invalid value .* at "inputJson\.(\w+)[^"]*"; (.+)$/s;
+
+/** Returns a server error's message by the path of each field that it is about. It is empty for other errors. */
+export function fieldErrors(
+  { code, message, details }: RequestError,
+  { model, indexes }: Pick<Source, 'model' | 'indexes'>,
+): ReadonlyMap<string, string> {
+  if (code === 'UNIQUE_VIOLATION') {
+    const fields = indexes.find(({ name }) => name === details['index'])?.fields ?? [];
+    const paths = fields.map((path) => namesIn(path).map((name) => childPath('', name))[0] ?? '');
+    return new Map(paths.map((path) => [path, uniqueMessage(fields.length, details)]));
+  }
+  const [, name = details['field'], problem = message] = invalidInput.exec(message) ?? [];
+  if (typeof name !== 'string') return new Map();
+  const [topLevel] = name.split(/[.[]/);
+  if (model?.shape.fields.some((field) => field.name === topLevel))
+    return new Map([[`/${topLevel}`, problem]]);
+  return new Map(['key', 'id', 'input.id'].includes(name) ? [[keyInput, problem]] : []);
+}
+
+/** The error names the other key only if the caller may read it. */
+function uniqueMessage(fieldCount: number, { existingKey }: RequestError['details']): string {
+  const row =
+    typeof existingKey === 'string' ? `Row ${JSON.stringify(existingKey)}` : 'Another row';
+  return `${row} already has this ${fieldCount > 1 ? 'combination of values' : 'value'}, which must be unique.`;
+}

@@ -1,0 +1,123 @@
+import type { ComponentChildren } from 'preact';
+import { useId } from 'preact/hooks';
+import { printFieldType } from '../../../../src/models/field-types.ts';
+import { TextField } from '../../ui/text-field.tsx';
+import { UserText } from '../../ui/user-text.tsx';
+import type { Source } from '../source.ts';
+import { DraftInput } from './draft-input.tsx';
+import { plainText, type Editor } from './drafts.ts';
+import { hintOf, newFieldId, type Input, type NewField } from './row-draft.ts';
+
+interface DraftFieldProps {
+  readonly label: ComponentChildren;
+  readonly editor: Editor;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly error: string | undefined;
+  readonly hint: string;
+  readonly placeholder?: string | undefined;
+  readonly isRequired?: boolean;
+}
+
+export function DraftField({ label, error, hint, isRequired = false, ...input }: DraftFieldProps) {
+  const helpId = useId();
+  return (
+    <div class="field">
+      <label>
+        <span>{label}</span>
+        <DraftInput
+          {...input}
+          aria-describedby={helpId}
+          aria-invalid={error !== undefined}
+          aria-required={isRequired}
+        />
+      </label>
+      {error === undefined ? (
+        <p id={helpId} class="muted" hidden={hint === ''}>
+          {hint}
+        </p>
+      ) : (
+        <p key="error" id={helpId} class="error-text" role="alert">
+          {error}
+        </p>
+      )}
+    </div>
+  );
+}
+
+interface ColumnFieldProps extends Pick<DraftFieldProps, 'value' | 'onChange' | 'error'> {
+  readonly source: Source;
+  readonly input: Input;
+}
+
+export function ColumnField({ source, input, ...props }: ColumnFieldProps) {
+  const { column, editor, isNew } = input;
+  const { field } = column;
+  const fallback = isNew ? field?.defaultValue : undefined;
+  const isRequired = !!field?.isRequired && fallback === undefined && field.type.kind !== 'list';
+  const isUnique = source.indexes.some(
+    ({ unique, fields }) => unique && fields.length === 1 && fields[0] === column.indexPath,
+  );
+  const traits = [
+    field && printFieldType({ ...field, isRequired: false }),
+    field?.merge,
+    isRequired && 'required',
+    isUnique && 'unique',
+  ].filter(Boolean);
+  const label = (
+    <>
+      <UserText>{column.label}</UserText> <small>{traits.join(' · ')}</small>
+    </>
+  );
+  const placeholder = fallback === undefined ? undefined : `Default: ${plainText(fallback)}`;
+  const hint = !field && props.value === '' ? '' : hintOf(source, input, props.value);
+  return (
+    <DraftField
+      {...{ ...props, label, editor, isRequired, placeholder }}
+      hint={editor.kind === 'date' && placeholder ? `${hint} ${placeholder}` : hint}
+    />
+  );
+}
+
+interface NewFieldsProps {
+  readonly fields: readonly NewField[];
+  readonly errorOf: (id: string) => string | undefined;
+  readonly onChange: (fields: readonly NewField[]) => void;
+}
+
+/** Inputs for fields that an untyped keyspace has no column for yet. */
+export function NewFields({ fields, errorOf, onChange }: NewFieldsProps) {
+  const add = ({ currentTarget }: { currentTarget: HTMLElement }): void => {
+    onChange([...fields, { name: '', draft: '' }]);
+    requestAnimationFrame(() => {
+      if (document.activeElement === currentTarget)
+        currentTarget.previousElementSibling?.querySelector('input')?.focus();
+    });
+  };
+  return (
+    <>
+      {fields.map((field, position) => (
+        <div key={position} class="new-field">
+          <TextField
+            label="Field name"
+            value={field.name}
+            onChange={(name) => onChange(fields.with(position, { ...field, name }))}
+          />
+          <TextField
+            label="Field value"
+            value={field.draft}
+            error={errorOf(newFieldId(position))}
+            onChange={(draft) => onChange(fields.with(position, { ...field, draft }))}
+          />
+        </div>
+      ))}
+      <button type="button" onClick={add}>
+        Add field
+      </button>
+      <p class="muted">
+        <code>5</code>, <code>true</code>, <code>null</code>, lists and objects are read as JSON.
+        Other text is a string, and so is <code>"5"</code>. A blank field is left out.
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+import type { StateFragment } from '../../api/operations.generated.ts';
+import { hasChanged } from '../../write/guard.ts';
+import type { KeyWriter, Rejection, Write } from '../../write/key-writer.ts';
+import { versionsOf } from '../rows.ts';
+import { writeLevelOf, type Source } from '../source.ts';
+import { applyChanges, findClash } from './changes.ts';
+import { recordMutation, type RecordEdit } from './record-mutation.ts';
+
+export interface Saved {
+  readonly kind: 'written';
+  readonly key: string;
+  /** Undefined for a typed record, whose mutation does not return its stored form. */
+  readonly current?: StateFragment;
+  /** Whether the row had newer changes to other fields, which were kept. */
+  readonly isRebased: boolean;
+}
+
+const maxRebases = 3;
+
+/**
+ * Writes a row on the condition that it has not changed. If only other fields have, it applies the edit to the newer
+ * state and tries again. It never replaces a value that the user has not seen. Throws RequestError.
+ */
+export async function saveRow(
+  writer: KeyWriter,
+  source: Pick<Source, 'keyspace' | 'model'>,
+  edit: RecordEdit,
+): Promise<Saved | Rejection> {
+  let { base } = edit;
+  for (let rebases = 0; ; rebases++) {
+    const result = await writeOnce(writer, source, { ...edit, base });
+    if (result.kind === 'written') {
+      const isRebased = base !== undefined && hasChanged(edit.base, base);
+      return { key: edit.key, ...result, isRebased };
+    }
+    if (result.isUncertain || rebases === maxRebases || !canRebase(edit, result.current))
+      return result;
+    base = result.current;
+  }
+}
+
+function canRebase({ base, changes }: RecordEdit, current: StateFragment): boolean {
+  if (!base) return false;
+  return changes ? !findClash(base, current, changes) : !hasChanged(base, current);
+}
+
+function writeOnce(
+  writer: KeyWriter,
+  { keyspace, model }: Pick<Source, 'keyspace' | 'model'>,
+  edit: RecordEdit,
+) {
+  const { key, base, changes } = edit;
+  if (changes && base?.inConflict)
+    throw new Error('A row in conflict has no single value to edit.');
+  const [stored = '{}'] = base ? versionsOf(base) : [];
+  const write: Write = {
+    keyspace: keyspace.name,
+    key,
+    json: changes && applyChanges(stored, changes),
+    baseState: base,
+    level: writeLevelOf(keyspace),
+  };
+  if (!model) return writer.write({ ...write, expiry: base && changes ? 'keep' : undefined });
+  const isLww = keyspace.conflicts === 'LAST_WRITE_WINS';
+  return writer.writeRecord(write, recordMutation(model, isLww, edit));
+}

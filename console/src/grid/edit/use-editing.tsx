@@ -1,0 +1,91 @@
+import type { ComponentChildren } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { UserText } from '../../ui/user-text.tsx';
+import type { Column } from '../columns.ts';
+import type { RowActions } from '../grid-row.tsx';
+import { withPinned, withSaved, type Row } from '../rows.ts';
+import type { Source } from '../source.ts';
+import { CellEditor } from './cell-editor.tsx';
+import { DeleteDialog } from './delete-dialog.tsx';
+import { RowForm } from './row-form.tsx';
+import type { Saved } from './save-row.ts';
+
+type Edit =
+  | { readonly kind: 'cell'; readonly row: Row; readonly column: Column; readonly position: number }
+  | { readonly kind: 'form'; readonly row: Row | undefined }
+  | { readonly kind: 'delete'; readonly row: Row };
+
+interface EditingOptions {
+  readonly source: Source;
+  readonly columns: readonly Column[];
+  readonly loaded: readonly Row[];
+  readonly onWritten: () => void;
+}
+
+/** Holds the one edit in progress. It outlives changes to the rows, the query and the page. */
+export function useEditing({ source, columns, loaded, onWritten }: EditingOptions) {
+  const [edit, setEdit] = useState<Edit>();
+  const [last, setLast] = useState<{ readonly saved: Saved; readonly edit: Edit }>();
+  const isDirty = useRef(false);
+  const panel = useRef<HTMLDivElement>(null);
+  const { key = '', current } = last?.saved ?? {};
+  const rows = withSaved(loaded, current && { key, current });
+  const onClose = (): void => {
+    isDirty.current = false;
+    setEdit(undefined);
+  };
+  const start = (next: Edit): void => {
+    if (isDirty.current) document.querySelector<HTMLElement>('.cell-editor > *')?.focus();
+    else setEdit(next);
+  };
+  const onSaved = (saved: Saved): void => {
+    if (edit) setLast({ saved, edit });
+    onClose();
+    onWritten();
+  };
+  const live = rows.find((row) => row.key === edit?.row?.key)?.current;
+  const shared = { source, live, onSaved, onClose };
+  const actions: RowActions = {
+    editCell: (row, column) => start({ kind: 'cell', row, column, position: rows.indexOf(row) }),
+    editRow: (row) => start({ kind: 'form', row }),
+    deleteRow: (row) => start({ kind: 'delete', row }),
+  };
+  const editorOf = (row: Row, column: Column): ComponentChildren =>
+    edit?.kind === 'cell' &&
+    edit.row.key === row.key &&
+    edit.column.path === column.path && (
+      <CellEditor
+        {...{ ...shared, column, row: edit.row, panel: panel.current }}
+        onDirty={(value) => (isDirty.current = value)}
+      />
+    );
+  const dialog =
+    edit?.kind === 'delete' ? (
+      <DeleteDialog {...shared} row={edit.row} />
+    ) : (
+      edit?.kind === 'form' && <RowForm {...{ ...shared, columns }} row={edit.row} />
+    );
+  return {
+    rows: edit?.kind === 'cell' ? withPinned(rows, edit.row, edit.position) : rows,
+    // A dropped index or a schema push can remove a column.
+    columns:
+      edit?.kind === 'cell' && !columns.some(({ path }) => path === edit.column.path)
+        ? [...columns, edit.column]
+        : columns,
+    addRow: () => start({ kind: 'form', row: undefined }),
+    status: last && !edit && <Outcome {...last} />,
+    ...{ actions, editorOf, panel, dialog },
+  };
+}
+
+function Outcome({ saved, edit }: { readonly saved: Saved; readonly edit: Edit }) {
+  const verb = edit.kind === 'delete' ? 'Deleted' : edit.row ? 'Saved' : 'Added';
+  return (
+    <>
+      {verb} <UserText>{saved.key}</UserText>.
+      {saved.isRebased && ' Someone else’s changes to the row were kept.'}
+      {edit.kind !== 'delete' && saved.current?.exists === false && ' It is not visible here.'}
+      {saved.current?.inConflict && ' A concurrent write left it with conflicting versions.'}
+    </>
+  );
+}

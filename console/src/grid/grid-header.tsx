@@ -1,0 +1,41 @@
+import { printFieldType } from '../../../src/models/field-types.ts';
+import { UserText } from '../ui/user-text.tsx';
+import type { Column } from './columns.ts';
+import type { GridQuery } from './query/grid-query.ts';
+import { planQuery, type Scan } from './query/plan-query.ts';
+import type { Source } from './source.ts';
+
+interface SortHeaderProps {
+  readonly source: Source;
+  readonly query: GridQuery;
+  readonly scan: Scan | undefined;
+  readonly onQuery: (query: GridQuery) => void;
+  /** Undefined for the key. */
+  readonly column?: Column;
+}
+
+/** A column header that sorts by its column, and says whether an index can do that for the current filters. */
+export function SortHeader({ source, query, scan, onQuery, column }: SortHeaderProps) {
+  const path = column?.indexPath;
+  const label = <UserText>{column?.label ?? (source.model ? 'ID' : 'Key')}</UserText>;
+  const type = column?.field && printFieldType(column.field);
+  if (column && path === undefined)
+    return (
+      <th scope="col" tabIndex={-1}>
+        {label} <small>{type}</small>
+      </th>
+    );
+  const isSorted = scan !== undefined && scan.orderedBy === path;
+  const direction = scan?.isDescending ? 'descending' : 'ascending';
+  const next = { ...query, sort: path, isDescending: isSorted && !scan.isDescending };
+  const { obstacle } = planQuery({ ...next, prefix: '' }, source.indexes);
+  const note =
+    obstacle && { 'no-index': 'no index', building: 'indexing', invalid: '' }[obstacle.kind];
+  return (
+    <th scope="col" class="sortable" aria-sort={isSorted ? direction : undefined}>
+      <button type="button" tabIndex={-1} onClick={() => onQuery(next)}>
+        <span class="label">{label}</span> <small>{[type, note].filter(Boolean).join(' · ')}</small>
+      </button>
+    </th>
+  );
+}

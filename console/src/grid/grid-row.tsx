@@ -1,0 +1,136 @@
+import type { ComponentChildren } from 'preact';
+import { gatewayNowMs } from '../api/client.ts';
+import { linkTo } from '../shell/route.ts';
+import { formatDuration, plural } from '../ui/format.ts';
+import { RelativeTime } from '../ui/relative-time.tsx';
+import { UserText } from '../ui/user-text.tsx';
+import { expiryOfKey } from '../write/expiry.ts';
+import { CellValue } from './cell-value.tsx';
+import { appliesTo, type Column } from './columns.ts';
+import { lostWrites, versionsOf, type Row } from './rows.ts';
+
+export interface RowActions {
+  readonly editCell: (row: Row, column: Column) => void;
+  readonly editRow: (row: Row) => void;
+  readonly deleteRow: (row: Row) => void;
+}
+
+interface GridRowProps {
+  readonly keyspace: string;
+  readonly row: Row;
+  readonly columns: readonly Column[];
+  readonly showsExpiry: boolean;
+  /** Undefined if the caller cannot write. */
+  readonly actions: RowActions | undefined;
+  /** Returns the editor of a cell, if it has one. */
+  readonly editorOf: (row: Row, column: Column) => ComponentChildren;
+}
+
+export function GridRow({ keyspace, row, columns, showsExpiry, actions, editorOf }: GridRowProps) {
+  const { inConflict, siblings, updatedAt } = row.current;
+  const lost = lostWrites(row.current);
+  const link = linkTo(['keys', keyspace, row.key]);
+  return (
+    <tr>
+      <th scope="row">
+        <a class="mono" href={link} tabIndex={-1} title={row.key}>
+          <UserText>{row.key}</UserText>
+        </a>
+        {inConflict && <span class="state warn">{siblings.length} versions</span>}
+        {lost > 0 && <span class="state off">{plural(lost, 'lost write')}</span>}
+      </th>
+      {columns.map((column) => (
+        <FieldCell key={column.path} {...{ row, column, actions }} editor={editorOf(row, column)} />
+      ))}
+      <td class="meta" tabIndex={-1}>
+        {updatedAt !== null && <RelativeTime at={updatedAt} />}
+      </td>
+      {showsExpiry && (
+        <td class="meta" tabIndex={-1}>
+          <Expiry at={expiryOfKey(row.current)} />
+        </td>
+      )}
+      {actions && (
+        <>
+          <td class="row-action">
+            {inConflict ? (
+              <a href={link} tabIndex={-1} aria-label={`Resolve ${row.key}`}>
+                Resolve
+              </a>
+            ) : (
+              <RowButton label="Edit" row={row} onClick={actions.editRow} />
+            )}
+          </td>
+          <td class="row-action">
+            <RowButton label="Delete" row={row} onClick={actions.deleteRow} />
+          </td>
+        </>
+      )}
+    </tr>
+  );
+}
+
+interface RowButtonProps {
+  readonly label: string;
+  readonly row: Row;
+  readonly onClick: (row: Row) => void;
+}
+
+function RowButton({ label, row, onClick }: RowButtonProps) {
+  const name = `${label} ${row.key}`;
+  return (
+    <button
+      type="button"
+      class="quiet"
+      tabIndex={-1}
+      aria-label={name}
+      onClick={() => onClick(row)}
+    >
+      {label}
+    </button>
+  );
+}
+
+interface FieldCellProps extends Pick<GridRowProps, 'row' | 'actions'> {
+  readonly column: Column;
+  readonly editor: ComponentChildren;
+}
+
+function FieldCell({ row, column, actions, editor }: FieldCellProps) {
+  const [json = '{}'] = versionsOf(row.current);
+  const isEditable = !row.current.inConflict && !column.isNested && appliesTo(column, json);
+  const edit = (event: Event): void => {
+    if (editor || !isEditable || !actions) return;
+    event.preventDefault();
+    actions.editCell(row, column);
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    // The Enter that closes an editor must not open it again.
+    const isOwn = event.target === event.currentTarget;
+    if (isOwn && (event.key === 'Enter' || event.key === 'F2')) edit(event);
+  };
+  return (
+    <td
+      class={editor ? 'editing' : undefined}
+      tabIndex={-1}
+      aria-readonly={!isEditable || !actions}
+      onDblClick={edit}
+      onKeyDown={onKeyDown}
+    >
+      <div class="cell" aria-hidden={!!editor}>
+        <CellValue {...{ row, column }} />
+      </div>
+      {editor}
+    </td>
+  );
+}
+
+function Expiry({ at }: { readonly at: string | null }) {
+  if (at === null) return <>never</>;
+  const remainingMs = Date.parse(at) - gatewayNowMs();
+  return (
+    <time dateTime={at} title={new Date(at).toLocaleString()}>
+      {remainingMs > 0 ? `in ${formatDuration(remainingMs)}` : 'expired'}
+    </time>
+  );
+}

@@ -1,0 +1,74 @@
+import type { ComponentChildren, Ref } from 'preact';
+import { useRef } from 'preact/hooks';
+import { expiryOfKey } from '../write/expiry.ts';
+import type { Column } from './columns.ts';
+import { SortHeader } from './grid-header.tsx';
+import { GridRow, type RowActions } from './grid-row.tsx';
+import type { GridQuery } from './query/grid-query.ts';
+import type { Scan } from './query/plan-query.ts';
+import type { Row } from './rows.ts';
+import type { Source } from './source.ts';
+import { useGridFocus } from './use-grid-focus.ts';
+
+interface GridTableProps {
+  readonly source: Source;
+  readonly columns: readonly Column[];
+  readonly rows: readonly Row[];
+  /** Set while the rows are those of an earlier query, or could not be refreshed. */
+  readonly isStale: boolean;
+  readonly query: GridQuery;
+  readonly scan: Scan | undefined;
+  readonly onQuery: (query: GridQuery) => void;
+  readonly actions: RowActions | undefined;
+  readonly editorOf: (row: Row, column: Column) => ComponentChildren;
+  /** Receives the element for the messages of a cell's editor. */
+  readonly panel: Ref<HTMLDivElement>;
+  /** Shown below the header if there are no rows. */
+  readonly empty: ComponentChildren;
+}
+
+export function GridTable(props: GridTableProps) {
+  const { source, columns, rows, isStale, query, scan, onQuery, actions, editorOf } = props;
+  const container = useRef<HTMLDivElement>(null);
+  const handlers = useGridFocus(container);
+  const keyspace = source.keyspace.name;
+  const showsExpiry = rows.some(({ current }) => expiryOfKey(current) !== null);
+  const sorting = { source, query, scan, onQuery };
+  return (
+    <div ref={container} class="grid-frame">
+      <div class="grid-scroll">
+        <table role="grid" aria-label={`Rows of ${keyspace}`} aria-busy={isStale} {...handlers}>
+          <thead>
+            <tr>
+              <SortHeader {...sorting} />
+              {columns.map((column) => (
+                <SortHeader key={column.path} {...sorting} column={column} />
+              ))}
+              {['Updated', ...(showsExpiry ? ['Expires'] : [])].map((title) => (
+                <th key={title} scope="col" class="meta" tabIndex={-1}>
+                  {title}
+                </th>
+              ))}
+              {actions &&
+                ['Edit', 'Delete'].map((title) => (
+                  <th key={title} scope="col" class="row-action" tabIndex={-1}>
+                    <span class="visually-hidden">{title}</span>
+                  </th>
+                ))}
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map((row) => (
+              <GridRow
+                key={row.key}
+                {...{ keyspace, row, columns, showsExpiry, actions, editorOf }}
+              />
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {rows.length === 0 && props.empty}
+      <div ref={props.panel} class="edit-panel" />
+    </div>
+  );
+}

@@ -1,0 +1,45 @@
+import { memberAt, rootSource } from '../../../src/graphql/execution/json-source.ts';
+import type { StateFragment } from '../api/operations.generated.ts';
+import { namesIn } from '../indexes/field-paths.ts';
+import { textOf } from '../keys/merge-json.ts';
+
+export interface Row {
+  readonly key: string;
+  readonly current: StateFragment;
+}
+
+type Versions = Pick<StateFragment, 'siblings' | 'inConflict'>;
+
+/** Returns a row's JSON texts: one, unless it is in conflict. In a MERGE keyspace, later siblings are writes that lost. */
+export function versionsOf({ siblings, inConflict }: Versions): readonly string[] {
+  return siblings.slice(0, inConflict ? undefined : 1).flatMap(({ json }) => json ?? []);
+}
+
+/** Counts the concurrent writes to one field that lost in a MERGE keyspace. The key view shows them. */
+export function lostWrites({ siblings, inConflict }: Versions): number {
+  return inConflict ? 0 : Math.max(0, new Set(siblings.map(({ json }) => json)).size - 1);
+}
+
+export function isObject(json: string): boolean {
+  return json.trimStart().startsWith('{');
+}
+
+/** Returns the exact JSON text at a path, or undefined if it is missing. The empty path selects the whole value. */
+export function valueAt(json: string | undefined, path: string): string | undefined {
+  const found = json === undefined ? undefined : memberAt(rootSource(json), namesIn(path));
+  return found && textOf(found);
+}
+
+/** Shows a saved state until a read returns it, so that the next edit does not start from the old one. */
+export function withSaved(rows: readonly Row[], saved: Row | undefined): readonly Row[] {
+  if (!saved?.current.exists) return rows;
+  return rows.map((row) =>
+    row.key === saved.key && row.current.revision < saved.current.revision ? saved : row,
+  );
+}
+
+/** Keeps the row that is being edited at its position, even if it has moved or left the page. */
+export function withPinned(rows: readonly Row[], pinned: Row, position: number): readonly Row[] {
+  const latest = rows.find(({ key }) => key === pinned.key);
+  return rows.filter((row) => row !== latest).toSpliced(position, 0, latest ?? pinned);
+}

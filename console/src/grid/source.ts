@@ -1,0 +1,26 @@
+import type { Model } from '../../../src/models/model.ts';
+import type { Index, Keyspace } from '../api/models.ts';
+import type { ConsistencyLevel } from '../api/operations.generated.ts';
+import { levelNames } from '../write/levels.ts';
+
+/** The keyspace that a grid shows. */
+export interface Source {
+  readonly keyspace: Keyspace;
+  /** Undefined if the keyspace stores untyped values. */
+  readonly model: Pick<Model, 'name' | 'names' | 'shape'> | undefined;
+  readonly indexes: readonly Index[];
+}
+
+function quorumOrAbove(minimum: ConsistencyLevel): ConsistencyLevel {
+  return levelNames.indexOf(minimum) > levelNames.indexOf('QUORUM') ? minimum : 'QUORUM';
+}
+
+/** Ignores the keyspace's default: a weaker read could miss a saved edit, and a stronger one needs every replica. */
+export function readLevelOf({ minimumReadLevel }: Keyspace): ConsistencyLevel {
+  return quorumOrAbove(minimumReadLevel);
+}
+
+/** Edits use compare-and-set wherever the keyspace has it. */
+export function writeLevelOf({ conflicts, minimumWriteLevel }: Keyspace): ConsistencyLevel {
+  return conflicts === 'LAST_WRITE_WINS' ? quorumOrAbove(minimumWriteLevel) : 'LINEARIZABLE';
+}

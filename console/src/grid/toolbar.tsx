@@ -1,0 +1,95 @@
+import { useRef, useState } from 'preact/hooks';
+import { TextField } from '../ui/text-field.tsx';
+import type { Column } from './columns.ts';
+import { ModalForm } from './modal-form.tsx';
+import { FilterDialog } from './query/filter-dialog.tsx';
+import type { GridQuery } from './query/grid-query.ts';
+import { QueryChips } from './query/query-chips.tsx';
+import type { Source } from './source.ts';
+
+interface ToolbarProps {
+  readonly source: Source;
+  readonly columns: readonly Column[];
+  readonly query: GridQuery;
+  readonly onQuery: (query: GridQuery, options?: { replace: boolean }) => void;
+  /** Both are undefined if the caller cannot write. */
+  readonly onAddRow: (() => void) | undefined;
+  readonly onAddField: ((name: string) => void) | undefined;
+}
+
+export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField }: ToolbarProps) {
+  const [dialog, setDialog] = useState<'filter' | 'field'>();
+  const filterButton = useRef<HTMLButtonElement>(null);
+  const onClose = (): void => setDialog(undefined);
+  const canFilter = columns.some(({ indexPath }) => indexPath !== undefined);
+  const removeChip = (next: GridQuery): void => {
+    filterButton.current?.focus();
+    onQuery(next);
+  };
+  return (
+    <>
+      <div class="grid-toolbar">
+        <label>
+          {source.model ? 'ID prefix' : 'Key prefix'}
+          <input
+            type="search"
+            dir="auto"
+            autocomplete="off"
+            spellcheck={false}
+            value={query.prefix}
+            onInput={({ currentTarget }) =>
+              onQuery({ ...query, prefix: currentTarget.value }, { replace: true })
+            }
+          />
+        </label>
+        <button
+          ref={filterButton}
+          type="button"
+          disabled={!canFilter}
+          onClick={() => setDialog('filter')}
+        >
+          Add filter
+        </button>
+        <span class="actions">
+          {onAddField && !source.model && columns.length > 0 && (
+            <button type="button" onClick={() => setDialog('field')}>
+              Add field
+            </button>
+          )}
+          {onAddRow && (
+            <button type="button" class="primary" onClick={onAddRow}>
+              Add row
+            </button>
+          )}
+        </span>
+      </div>
+      <QueryChips {...{ columns, query }} onQuery={removeChip} />
+      {dialog === 'filter' && <FilterDialog {...{ source, columns, query, onQuery, onClose }} />}
+      {dialog === 'field' && onAddField && <FieldDialog onAdd={onAddField} onClose={onClose} />}
+    </>
+  );
+}
+
+interface FieldDialogProps {
+  readonly onAdd: (name: string) => void;
+  readonly onClose: () => void;
+}
+
+function FieldDialog({ onAdd, onClose }: FieldDialogProps) {
+  const [name, setName] = useState('');
+  const add = (): void => {
+    onAdd(name);
+    onClose();
+  };
+  return (
+    <ModalForm title="Add field" submitLabel="Add column" onSubmit={add} onClose={onClose}>
+      <TextField
+        label="Field name"
+        required
+        hint="This adds a column to the grid. A row gets the field when you enter a value in its cell."
+        value={name}
+        onChange={setName}
+      />
+    </ModalForm>
+  );
+}
