@@ -62,7 +62,7 @@ type Row = readonly [term: string, description: string];
 export function generalHelp(): string {
   const nameWidth = Math.max(...Object.keys(commands).map((name) => name.length));
   return joinSections([
-    'Quorate is a GraphQL key-value service with tunable consistency on top of Postgres.',
+    'Quorate is a GraphQL data service with tunable consistency on top of Postgres.',
     section('Usage', ['quorate COMMAND [options]']),
     ...Object.entries<Record<string, CommandSpec>>(groups).map(([title, group]) =>
       definitions(

@@ -45,7 +45,7 @@ test('every command that a page mentions exists', () => {
 });
 
 test('control: dead links and unknown commands are detected', () => {
-  const text = `[a](docs/README.md) [b](nowhere.md) [c](README.md#limits) [d](README.md#nothing) \`[e](code.md)\``;
+  const text = `[a](docs/README.md) [b](nowhere.md) [c](README.md#features) [d](README.md#nothing) \`[e](code.md)\``;
   expect(deadLinks(root, 'README.md', text)).toEqual(['nowhere.md', 'README.md#nothing']);
   const commands =
     'Run `npm run check`, `npm run fly`, `quorate status`, `quorate fly x`, `node src/fly.ts`.';
