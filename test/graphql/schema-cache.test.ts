@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { getIntrospectionQuery, parse } from 'graphql';
 import { SchemaCache } from '../../src/graphql/tenant-schemas/schema-cache.ts';
-import { collectGarbage } from '../support/garbage.ts';
+import { isCollected } from '../support/garbage.ts';
 import { baseSchema, compile } from './models/support.ts';
 
 const sdl = 'type Task @model { id: ID! title: String }';
@@ -70,7 +70,7 @@ test('an evicted schema is freed while its documents are still in use', async ()
     return new WeakRef(built.schema);
   };
   const [evicted, kept] = [use('a'), use('b')];
-  await collectGarbage();
-  expect([evicted, kept].map((schema) => schema.deref() !== undefined)).toEqual([false, true]);
+  expect(await isCollected(evicted)).toBe(true);
+  expect(kept.deref()).toBeDefined();
   expect(documents.map((document) => get('b').validate(document).length)).toEqual([0, 1]);
 });

@@ -1,8 +1,7 @@
 import { afterAll, expect, test } from '@jest/globals';
 import { SchemaCache } from '../../../src/graphql/tenant-schemas/schema-cache.ts';
 import { defaultLimits } from '../../support/edge.ts';
-import { collectGarbage } from '../../support/garbage.ts';
-import { until } from '../../support/socket.ts';
+import { isCollected } from '../../support/garbage.ts';
 import { startModels } from './support.ts';
 
 const sdl = 'type Task @model { id: ID! title: String }';
@@ -19,11 +18,12 @@ afterAll(() => void (SchemaCache.prototype.get = get));
 
 test('an open subscription lets its evicted schema be freed, and continues with a new one', async () => {
   const limits = { ...defaultLimits, schemaCacheBytes: 1 };
-  const { edge, ask, connect, put } = await startModels({ a: sdl, b: sdl }, { limits });
+  const { ask, connect, put } = await startModels({ a: sdl, b: sdl }, { limits });
   const socket = await connect('a');
   const query = 'subscription { tasksChanged { ... on TaskChanged { task { title } } } }';
   socket.send({ type: 'subscribe', id: 'feed', payload: { query } });
-  await until(() => edge.memory.listeners() === 1);
+  // If this first event came after the eviction, it would bring the schema back into the cache.
+  expect((await socket.next()).payload).toEqual({ data: { tasksChanged: {} } });
   const awaitTitle = async (title) => {
     await put('a', 'Task', '1', { title });
     let message;
@@ -34,10 +34,7 @@ test('an open subscription lets its evicted schema be freed, and continues with 
   await awaitTitle('before');
 
   await ask('b', '{ task(id: "1") { title } }');
-  await collectGarbage();
-  expect(['a', 'b'].map((tenant) => built.get(tenant).deref() !== undefined)).toEqual([
-    false,
-    true,
-  ]);
+  expect(await isCollected(built.get('a'))).toBe(true);
+  expect(built.get('b').deref()).toBeDefined();
   await awaitTitle('after');
 });
