@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { cellOf, columnsOf, maxColumns, observe } from '../../console/src/grid/columns.ts';
+import { cellOf, columnsOf, maxColumns, observe, shortTime } from '../../console/src/grid/columns.ts';
 import { applyChanges, findClash } from '../../console/src/grid/edit/changes.ts';
 import { editorOf, parseDraft, plainText, toDraft } from '../../console/src/grid/edit/drafts.ts';
 import { inputOf, readForm } from '../../console/src/grid/edit/row-draft.ts';
@@ -64,6 +64,17 @@ describe('columns', () => {
     expect(columns.map(({ indexPath }) => indexPath)).toEqual([
       ...['/title', '/status', '/due', '/size', '/tags/*', undefined],
     ]);
+  });
+
+  test.each([
+    ['due', '"2027-03-09T14:30:00.000Z"', '2027-03-09 14:30 UTC'],
+    ['due', '"2027-03-09T00:00:05.000Z"', '2027-03-09 00:00:05 UTC'],
+    ['due', '"2027-03-09T14:30:00.120Z"', '2027-03-09 14:30:00.120 UTC'],
+    ['due', '"2027-03-09T14:30:00+02:00"', undefined],
+    ['title', '"2027-03-09T14:30:00.000Z"', undefined],
+  ])('shorten the %s %s to %s', (name, json, expected) => {
+    const column = columnsOf(typed, new Map()).find(({ label }) => label === name);
+    expect(shortTime(column, json)).toBe(expected);
   });
 
   test('keep their order when rows change, and are limited in number', () => {

@@ -131,6 +131,12 @@ async function addFilter(page, path, condition, value) {
   await page.keyboard.press('Enter');
 }
 
+async function viewAs(page, user) {
+  await click(page, 'View as user');
+  await field(page, 'User ID').fill(user);
+  await click(page, 'Start viewing');
+}
+
 async function expectRefusal(page, name, text) {
   await page
     .locator('.field')
@@ -236,6 +242,10 @@ browserTest('sorts and filters all pages through indexes, and stays live', async
   await expectKeys(page, keys.toReversed().slice(24));
   await sortBy(page, 'total');
   await expectKeys(page, keys.slice(0, 25));
+  await page.goBack();
+  await expectKeys(page, ['unpriced', ...keys.toReversed().slice(0, 24)]);
+  await page.goForward();
+  await expectKeys(page, keys.slice(0, 25));
   await expectAccessible(page, 'sorted');
   await addFilter(page, '/total', 'to', '73');
   await expectKeys(page, ['order-38', 'order-39']);
@@ -280,7 +290,7 @@ browserTest('a typed form applies defaults, and shows refusals at the field', as
   const [, id] = /Added (\S+)\./.exec(await page.getByText(/^Added /).innerText());
   await type(page, id, 5, '7');
   await save(page);
-  await cell(page, id, 1).press('Enter');
+  await cell(page, id, 1).dblclick();
   await editor(page).selectOption('DONE');
   await save(page);
   expect(JSON.parse(await stored('Task', id))).toEqual({
@@ -288,6 +298,9 @@ browserTest('a typed form applies defaults, and shows refusals at the field', as
     ...{ urgent: false, votes: 7, tags: ['api', 'docs'] },
   });
   await expectAccessible(page, 'typed');
+  await click(page, `Delete ${id}`);
+  await click(page, 'Delete row');
+  await expectKeys(page, ['ada']);
 });
 
 browserTest('a user sees and edits only what the rules allow', async () => {
@@ -299,9 +312,7 @@ browserTest('a user sees and edits only what the rules allow', async () => {
   await put('notes', 'theirs', '{"owner":"bob","secret":"b"}');
   const page = await open('data/notes');
   await expectKeys(page, ['mine', 'theirs']);
-  await click(page, 'View as user');
-  await field(page, 'User ID').fill('ada');
-  await click(page, 'Start viewing');
+  await viewAs(page, 'ada');
   await expectKeys(page, ['mine']);
   await expectCells(page, 'mine', ['ada', 'a']);
   await type(page, 'mine', 1, 'edited');
@@ -311,6 +322,29 @@ browserTest('a user sees and edits only what the rules allow', async () => {
   await see(page, 'FORBIDDEN');
   expect(await editor(page).inputValue()).toBe('bob');
   expect(await stored('notes', 'mine')).toBe('{"owner":"ada","text":"edited"}');
+});
+
+browserTest('a user’s edit of a record never replaces a change that they have not seen', async () => {
+  const update = (input) => run(`mutation { updateTask(id: "eve", input: { ${input} }) { id } }`);
+  await run('mutation { createTask(input: { id: "eve", title: "eve", points: 1 }) { id } }');
+  await run('mutation { createTask(input: { id: "hidden", title: "hidden" }) { id } }');
+  const page = await open('data/Task');
+  await viewAs(page, 'eve');
+  await expectKeys(page, ['eve']);
+  await type(page, 'eve', 3, '2');
+  await update('votes: { increment: 5 }');
+  await save(page);
+  await see(page, 'Someone else’s changes to the row were kept');
+  await type(page, 'eve', 3, '3');
+  await update('points: 9');
+  const refusal = page.waitForResponse(async (response) =>
+    (await response.text()).includes('"CONFLICT"'),
+  );
+  await editor(page).press('Enter');
+  await refusal;
+  await see(page, 'Current value of points: 9');
+  await button(page, 'Save').waitFor();
+  expect(JSON.parse(await stored('Task', 'eve'))).toMatchObject({ points: 9, votes: 5 });
 });
 
 browserTest('two users edit one row while a replica is dead', async () => {

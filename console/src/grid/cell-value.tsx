@@ -1,5 +1,5 @@
 import { UserText } from '../ui/user-text.tsx';
-import { appliesTo, cellOf, type Column } from './columns.ts';
+import { appliesTo, cellOf, shortTime, type Column } from './columns.ts';
 import { plainText } from './edit/drafts.ts';
 import { versionsOf, type Row } from './rows.ts';
 
@@ -30,7 +30,7 @@ export function CellValue({ row, column }: { readonly row: Row; readonly column:
       {values.map((json, position) => (
         <span key={position} class={values.length > 1 ? 'version' : undefined}>
           {position > 0 && <span class="json-missing"> or </span>}
-          <JsonValue json={json ?? fallback} />
+          {shortTime(column, json ?? fallback) ?? <JsonValue json={json ?? fallback} />}
           {json === undefined && fallback !== undefined && (
             <span class="json-missing"> (default)</span>
           )}

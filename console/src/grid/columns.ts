@@ -99,6 +99,13 @@ export function appliesTo({ path }: Column, json: string): boolean {
   return isObject(json) === (path !== '');
 }
 
+/** Shortens the stored form of a DateTime, such as `2027-03-09 14:30 UTC`. Returns undefined for any other value. */
+export function shortTime({ field }: Column, json: string | undefined): string | undefined {
+  if (field?.type.kind !== 'scalar' || field.type.name !== 'DateTime') return undefined;
+  const [, date, time] = /^"(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d\.\d{3})Z"$/.exec(json ?? '') ?? [];
+  return time && `${date} ${time.replace(/(?::00)?\.000$/, '')} UTC`;
+}
+
 /** Returns the JSON text of a cell, or undefined if the field is missing. */
 export function cellOf(column: Column, json: string): string | undefined {
   return column.isNested ? fieldValue(json, column.path) : valueAt(json, column.path);

@@ -110,10 +110,9 @@ function Summary({ count, scan, canWrite, isTruncated }: SummaryProps) {
     <p class="muted grid-summary">
       {plural(count, 'row')} on this page.{' '}
       {index !== undefined &&
-        `Read through index ${index}, which leaves out rows whose values it cannot index. `}
+        `Index ${index} omits rows that it cannot index. `}
       {isTruncated && `Only the first ${maxColumns} fields have a column. `}
-      Use the arrow keys to move
-      {canWrite && ', Enter or a double-click to edit, and Escape to cancel'}.
+      {canWrite && 'To edit a cell, double-click it or press Enter.'}
     </p>
   );
 }

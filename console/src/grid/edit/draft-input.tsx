@@ -41,6 +41,7 @@ export function DraftInput(props: DraftInputProps) {
     <textarea
       {...{ ...shared, placeholder, readOnly }}
       rows={Math.min(maxRows, Math.max(props.value.split('\n').length, isList ? 2 : 1))}
+      class={editor.kind === 'json' ? undefined : 'plain'}
       dir="auto"
       autocapitalize="off"
       spellcheck={false}

@@ -19,6 +19,8 @@ export function useRows(keyspace: string, scan: Scan | undefined, consistency: C
   const scanKey = JSON.stringify(scan);
   const [paging, setPaging] = useState({ scanKey, cursors: [] as readonly string[] });
   const cursors = paging.scanKey === scanKey ? paging.cursors : [];
+  // Returning to an earlier query must start at its first page.
+  useEffect(() => setPaging({ scanKey, cursors: [] }), [scanKey]);
   const { selection, isDescending = false } = scan ?? {};
   const shared = { keyspace, consistency, ...pageArguments(isDescending, cursors.at(-1)) };
   const isIndexed = selection?.index !== undefined;
