@@ -447,9 +447,12 @@ browserTest('signing in with a USER credential explains what to use instead', as
   await click(page, 'Sign in');
   await page.getByRole('navigation').waitFor();
   expect(await menu(page)).toEqual([
+    'Data',
     'Keys',
     'Conflicts',
     'Write',
+    'Keyspaces',
+    'Models',
     'Indexes',
     'Levels',
     'Connect',

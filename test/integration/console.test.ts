@@ -284,6 +284,8 @@ browserTest(
       'Data',
       'Keys',
       'Conflicts',
+      'Keyspaces',
+      'Models',
       'Indexes',
       'Levels',
       'Connect',
