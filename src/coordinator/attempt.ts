@@ -63,17 +63,32 @@ export function outcomeOf(
   status: ReplicaStatus = attempt.status,
 ): ReplicaOutcome {
   const { replica, role } = attempt.target;
-  const reason = attempt.error?.message ?? defaultReasons[status];
+  const skipped = status === 'NOT_ASKED' ? skippedOutcome(replica) : undefined;
+  const reason = skipped?.reason ?? attempt.error?.message ?? defaultReasons[status];
   const outcome: { -readonly [Name in keyof ReplicaOutcome]: ReplicaOutcome[Name] } = {
     replica: replica.id,
     role: role === 'primary' ? 'PRIMARY' : 'FALLBACK',
-    status,
+    status: skipped?.status ?? status,
   };
   if (replica.region !== undefined) outcome.region = replica.region;
   if (replica.zone !== undefined) outcome.zone = replica.zone;
   if (attempt.elapsedMs !== undefined) outcome.elapsedMs = roundedMs(attempt.elapsedMs);
   if (reason !== undefined) outcome.reason = reason;
   return outcome;
+}
+
+/**
+ * Explains why an unhealthy replica was not called. Requests try such replicas last, so a plain NOT_ASKED would make a
+ * dead replica look like a spare one. Returns undefined for a healthy replica.
+ */
+export function skippedOutcome(
+  replica: Target['replica'],
+): Required<Pick<ReplicaOutcome, 'status' | 'reason'>> | undefined {
+  const { state, reason } = replica;
+  if (state === 'UP') return undefined;
+  if (state === 'DOWN') return { status: 'DOWN', reason: `replica is down: ${reason}` };
+  const isSuspect = state === 'SUSPECT';
+  return { status: 'NOT_ASKED', reason: isSuspect ? `an earlier call failed: ${reason}` : reason };
 }
 
 /** Rounds to microseconds, the resolution of the clocks. */

@@ -23,6 +23,15 @@ const noResponseStatuses: ReadonlySet<ReplicaStatus> = new Set([
   'PENDING',
 ]);
 
+type Outcome = Pick<ReceiptFragment['replicas'][number], 'status' | 'reason' | 'role'>;
+
+function labelOf({ status, reason, role }: Outcome): readonly [label: string, tone: string] {
+  // The gateway gives a reason only if it passed over an unhealthy replica.
+  if (status === 'NOT_ASKED' && reason !== null) return ['skipped, not healthy', 'warn'];
+  if (status === 'HINTED' && role === 'PRIMARY') return ['missed the write, hint stored', 'warn'];
+  return statusLabels[status];
+}
+
 interface ReceiptProps {
   readonly receipt: ReceiptFragment;
   readonly operation: 'read' | 'write';
@@ -41,7 +50,7 @@ export function Receipt({ receipt, operation }: ReceiptProps) {
         {replicas
           .toSorted(compareByReplica)
           .map(({ replica, region, status, elapsedMs: ms, reason, role }) => {
-            const [label, tone] = statusLabels[status];
+            const [label, tone] = labelOf({ status, reason, role });
             const hasNoResponse = ms === null || noResponseStatuses.has(status);
             const fraction = hasNoResponse ? 1 : Math.max(0.015, ms / maxMs);
             return (
@@ -109,7 +118,9 @@ export function compareByReplica(
 function summarize(receipt: ReceiptFragment, operation: 'read' | 'write'): string {
   const { answered, required, elapsedMs, stale, repaired, hinted } = receipt;
   const verb = operation === 'read' ? 'responded' : 'acknowledged';
+  const down = receipt.replicas.filter(({ status }) => status === 'DOWN').length;
   const notes = [
+    down > 0 && `${plural(down, 'replica')} unreachable`,
     stale > 0 && plural(stale, 'stale replica'),
     repaired > 0 && `${repaired} repaired`,
     hinted > 0 && `${plural(hinted, 'hint')} stored for unavailable replicas`,

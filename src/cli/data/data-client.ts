@@ -37,6 +37,12 @@ export interface ReceiptData {
   /** Absent in responses from older gateways. */
   readonly region?: string | null;
   readonly stalenessMs?: number | null;
+  /** Absent for transactions. */
+  readonly replicas?: readonly {
+    readonly replica: string;
+    readonly role: string;
+    readonly status: string;
+  }[];
 }
 
 export interface KeyResult {

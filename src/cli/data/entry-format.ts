@@ -68,8 +68,23 @@ export function formatReceipt(receipt: ReceiptData): string {
   const source =
     answered === 0 && typeof stalenessMs === 'number'
       ? `from memory, at most ${Math.ceil(stalenessMs)} ms old`
-      : `${answered} of ${plural(replicationFactor, 'replica')}`;
+      : `${answered} of ${plural(replicationFactor, 'replica')}${formatMissing(receipt)}`;
   return `${title && `${title}, `}${source}, ${Math.max(1, Math.round(elapsedMs))} ms`;
+}
+
+const missingLabels: Readonly<Record<string, string>> = {
+  DOWN: 'is down',
+  TIMEOUT: 'timed out',
+  HINTED: 'missed the write',
+};
+
+/** Names the primaries that could not take part, as in ` (replica-2 is down)`. */
+function formatMissing({ replicas = [] }: ReceiptData): string {
+  const notes = replicas.flatMap(({ replica, role, status }) => {
+    const label = role === 'PRIMARY' ? missingLabels[status] : undefined;
+    return label === undefined ? [] : [`${replica} ${label}`];
+  });
+  return notes.length === 0 ? '' : ` (${notes.join(', ')})`;
 }
 
 /** Formats a timestamp as `2026-01-31 12:00:00 UTC`. */

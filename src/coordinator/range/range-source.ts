@@ -13,7 +13,7 @@ import {
 import type { Clock } from '../../runtime/clock.ts';
 import { keyAfter, type KeyBounds } from '../../placement/key-bounds.ts';
 import type { Target } from '../plan.ts';
-import { roundedMs } from '../attempt.ts';
+import { roundedMs, skippedOutcome } from '../attempt.ts';
 import type { ReplicaOutcome, ReplicaStatus } from '../receipt.ts';
 
 /**
@@ -263,6 +263,7 @@ export class RangeSource {
       status: override ?? this.#status(pendingStatus),
       ...(this.#elapsedMs > 0 ? { elapsedMs: roundedMs(this.#elapsedMs) } : {}),
       ...(this.#error ? { reason: this.#error.message } : {}),
+      ...(this.state === 'IDLE' && !override ? skippedOutcome(replica) : {}),
     };
   }
 
