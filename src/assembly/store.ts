@@ -251,13 +251,14 @@ function createCoordinatorDeps(
   const deletions = new DeletionMarker({ clock, metrics });
   const hedging = new Hedging({ clock, metrics });
   const { mintMs } = options.timeouts;
+  const ballots = new Ballots({ clock, random, members, owner: gatewayId });
   const consensus = new ConsensusCoordinator({
     metrics,
     hedging,
     mintMs,
     clock,
     random,
-    ballots: new Ballots({ clock, random, members, owner: gatewayId }),
+    ballots,
     rules: options.rules ?? consensusRules,
     hints,
     deletions,
@@ -274,6 +275,7 @@ function createCoordinatorDeps(
     minter: new Minter({ clock, hybridClock, deletions }),
     deletions,
     consensus: tracedConsensus(consensus, tracing),
+    hasProposerNumber: () => ballots.hasNumber,
     gatewayId,
     region: options.region,
     mintMs,

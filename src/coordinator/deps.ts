@@ -25,6 +25,8 @@ export interface Deps {
   /** Lets range scans skip a tombstone once a majority holds it. */
   readonly deletions: DeletionMarker;
   readonly consensus: Consensus;
+  /** False if the next consensus round must first register a proposer number with a majority of all members. */
+  readonly hasProposerNumber: () => boolean;
   /** Identifies this gateway in LWW stamps. It changes on every start. */
   readonly gatewayId: string;
   /** This gateway's region. */

@@ -185,8 +185,13 @@ function recordMetrics(
   { level, code, startedMs }: { level: string; code: string; startedMs: number },
 ): void {
   metrics.requests.inc({ field, level, code });
-  if (operation.operation !== OperationTypeNode.SUBSCRIPTION)
-    metrics.requestSeconds.observe({ field, level }, (clock.monotonicMs() - startedMs) / 1000);
+  if (operation.operation === OperationTypeNode.SUBSCRIPTION) return;
+  const elapsedMs = clock.monotonicMs() - startedMs;
+  metrics.requestSeconds.observe({ field, level }, elapsedMs / 1000);
+  // Fields without a level read no data. Leaving them out keeps status polling off the charts.
+  if (level === 'none') return;
+  if (code === 'OK') metrics.history.addSuccess(elapsedMs, clock.nowMs());
+  else metrics.history.addError(code, clock.nowMs());
 }
 
 function authorize(

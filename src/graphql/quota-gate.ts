@@ -40,10 +40,10 @@ export interface QuotaGate {
   ): Promise<T | ResultStream>;
 }
 
-type Deps = Pick<Services, 'admission' | 'metrics'>;
+type Deps = Pick<Services, 'admission' | 'metrics' | 'clock'>;
 
 export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
-  const { admission, metrics } = deps;
+  const { admission, metrics, clock } = deps;
   const tenantLabel = (tenant: string): string =>
     metrics.tenantLabels.labelFor(tenantNameOf(tenant));
   const reserveIncoming: QuotaGate['reserveIncoming'] = (principal) => {
@@ -60,6 +60,7 @@ export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
       } catch (error) {
         const code = error instanceof StoreError ? error.code : 'INTERNAL_SERVER_ERROR';
         metrics.tenantRequests.inc({ tenant: tenantLabel(principal.tenant), code });
+        metrics.history.addError(code, clock.nowMs());
         throw error;
       }
     };

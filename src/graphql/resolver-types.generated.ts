@@ -9,7 +9,8 @@ import type { Keyspace as StoreKeyspace } from '../service/keyspaces/keyspace.ts
 import type { IndexFailure as StoreIndexFailure, IndexViolation as StoreIndexViolation } from '../service/indexes/index-api.ts';
 import type { Rule } from '../rules/rule.ts';
 import type { AccessExplanation, RuleExplanation } from '../rules/explain.ts';
-import type { ClusterView, ReplicaView } from '../service/cluster/cluster-status.ts';
+import type { ClusterStatus, ReplicaView } from '../service/cluster/cluster-status.ts';
+import type { ClusterHealth as StoreClusterHealth, HealthAdvice as StoreHealthAdvice } from '../service/health/cluster-health.ts';
 import type { TopologyPlan as PlannedTopology } from '../topology/administration.ts';
 import type { ReplicaEstimate } from '../topology/plan-estimate.ts';
 import type { RangeView } from '../topology/range-view.ts';
@@ -81,6 +82,16 @@ export type AccessRuleResult = {
   readonly rule: AccessRule;
 };
 
+export type ActivitySample = {
+  readonly __typename?: 'ActivitySample';
+  readonly clientErrors: Scalars['Int']['output'];
+  readonly latencyP50Ms?: Maybe<Scalars['Float']['output']>;
+  readonly latencyP99Ms?: Maybe<Scalars['Float']['output']>;
+  readonly requests: Scalars['Int']['output'];
+  readonly serverErrors: Scalars['Int']['output'];
+  readonly startedAt: Scalars['DateTime']['output'];
+};
+
 export type AmountAtPath = {
   readonly by?: Scalars['Float']['input'];
   readonly path: Scalars['String']['input'];
@@ -137,8 +148,10 @@ export type ChangeEvent = EntryChanged | EntryLeft | FeedBookmark | FeedGap;
 
 export type Cluster = {
   readonly __typename?: 'Cluster';
+  readonly activity: GatewayActivity;
   readonly clockSkewMs?: Maybe<Scalars['Float']['output']>;
   readonly epoch: Scalars['Int']['output'];
+  readonly health: ClusterHealth;
   readonly leaders: Leaders;
   readonly partitions: Scalars['Int']['output'];
   readonly ranges: ReadonlyArray<KeyRange>;
@@ -149,6 +162,16 @@ export type Cluster = {
 export type ClusterRangesArgs = {
   keyspace?: InputMaybe<Scalars['String']['input']>;
   tenant?: InputMaybe<Scalars['String']['input']>;
+};
+
+export type ClusterHealth = {
+  readonly __typename?: 'ClusterHealth';
+  readonly advice: ReadonlyArray<HealthAdvice>;
+  readonly headline: Scalars['String']['output'];
+  readonly levels: ReadonlyArray<LevelAvailability>;
+  readonly nextFailures: ReadonlyArray<NextFailure>;
+  readonly status: HealthStatus;
+  readonly summary: Scalars['String']['output'];
 };
 
 export type CompareAndSetPayload = {
@@ -315,6 +338,13 @@ export type FeedGap = {
   readonly reason: Scalars['String']['output'];
 };
 
+export type GatewayActivity = {
+  readonly __typename?: 'GatewayActivity';
+  readonly intervalSeconds: Scalars['Int']['output'];
+  readonly processes: Scalars['Int']['output'];
+  readonly samples: ReadonlyArray<ActivitySample>;
+};
+
 export type GetManyPayload = {
   readonly __typename?: 'GetManyPayload';
   readonly entries: ReadonlyArray<Entry>;
@@ -328,6 +358,17 @@ export type GetPayload = {
   readonly receipt: Receipt;
   readonly session: Scalars['SessionToken']['output'];
 };
+
+export type HealthAdvice = {
+  readonly __typename?: 'HealthAdvice';
+  readonly command?: Maybe<Scalars['String']['output']>;
+  readonly text: Scalars['String']['output'];
+};
+
+export type HealthStatus =
+  | 'DEGRADED'
+  | 'HEALTHY'
+  | 'UNAVAILABLE';
 
 export type IdentityProvider = {
   readonly __typename?: 'IdentityProvider';
@@ -408,6 +449,12 @@ export type ItemError = {
   readonly message: Scalars['String']['output'];
   readonly outcome: Outcome;
 };
+
+export type KeyAvailability =
+  | 'ALL_KEYS'
+  | 'NOT_ALLOWED'
+  | 'NO_KEYS'
+  | 'SOME_KEYS';
 
 export type KeyCopy = {
   readonly __typename?: 'KeyCopy';
@@ -494,6 +541,13 @@ export type Leaders = {
   readonly __typename?: 'Leaders';
   readonly replicas: ReadonlyArray<LeaderInfo>;
   readonly term: Scalars['Int']['output'];
+};
+
+export type LevelAvailability = {
+  readonly __typename?: 'LevelAvailability';
+  readonly level: ConsistencyLevel;
+  readonly reads: KeyAvailability;
+  readonly writes: KeyAvailability;
 };
 
 export type ModelCatalog = {
@@ -832,6 +886,13 @@ export type MutationUpdateKeyspaceArgs = {
 export type MutationUpdateTenantArgs = {
   input: UpdateTenantInput;
   name: Scalars['String']['input'];
+};
+
+export type NextFailure = {
+  readonly __typename?: 'NextFailure';
+  readonly description: Scalars['String']['output'];
+  readonly levels: ReadonlyArray<LevelAvailability>;
+  readonly replicas: ReadonlyArray<Scalars['String']['output']>;
 };
 
 export type Node = {
@@ -1602,6 +1663,7 @@ export type ResolversTypes = {
   AccessRule: ResolverTypeWrapper<Rule>;
   AccessRuleInput: AccessRuleInput;
   AccessRuleResult: ResolverTypeWrapper<RuleExplanation>;
+  ActivitySample: ResolverTypeWrapper<ActivitySample>;
   AmountAtPath: AmountAtPath;
   ApiKey: ResolverTypeWrapper<StoreApiKey>;
   AuditArgument: ResolverTypeWrapper<AuditArgument>;
@@ -1611,7 +1673,8 @@ export type ResolversTypes = {
   Caller: ResolverTypeWrapper<Principal>;
   CausalContext: ResolverTypeWrapper<Scalars['CausalContext']['output']>;
   ChangeEvent: ResolverTypeWrapper<ResolversUnionTypes<ResolversTypes>['ChangeEvent']>;
-  Cluster: ResolverTypeWrapper<ClusterView>;
+  Cluster: ResolverTypeWrapper<ClusterStatus>;
+  ClusterHealth: ResolverTypeWrapper<StoreClusterHealth>;
   CompareAndSetPayload: ResolverTypeWrapper<CompareAndSetResult>;
   ConflictPolicy: ConflictPolicy;
   ConsistencyLevel: ConsistencyLevel;
@@ -1635,8 +1698,11 @@ export type ResolversTypes = {
   FeedBookmark: ResolverTypeWrapper<FeedBookmark>;
   FeedGap: ResolverTypeWrapper<FeedGap>;
   Float: ResolverTypeWrapper<Scalars['Float']['output']>;
+  GatewayActivity: ResolverTypeWrapper<GatewayActivity>;
   GetManyPayload: ResolverTypeWrapper<GetManyResult>;
   GetPayload: ResolverTypeWrapper<EntryResult>;
+  HealthAdvice: ResolverTypeWrapper<StoreHealthAdvice>;
+  HealthStatus: HealthStatus;
   ID: ResolverTypeWrapper<Scalars['ID']['output']>;
   IdentityProvider: ResolverTypeWrapper<TenantProvider>;
   IdentityProviderInput: IdentityProviderInput;
@@ -1651,6 +1717,7 @@ export type ResolversTypes = {
   Int: ResolverTypeWrapper<Scalars['Int']['output']>;
   ItemError: ResolverTypeWrapper<ItemError>;
   JSON: ResolverTypeWrapper<Scalars['JSON']['output']>;
+  KeyAvailability: KeyAvailability;
   KeyCopy: ResolverTypeWrapper<StoreKeyCopy>;
   KeyHistory: ResolverTypeWrapper<FoundHistory>;
   KeyInput: KeyInput;
@@ -1659,8 +1726,10 @@ export type ResolversTypes = {
   Keyspace: ResolverTypeWrapper<StoreKeyspace>;
   LeaderInfo: ResolverTypeWrapper<LeaderView>;
   Leaders: ResolverTypeWrapper<Omit<Leaders, 'replicas'> & { replicas: ReadonlyArray<ResolversTypes['LeaderInfo']> }>;
+  LevelAvailability: ResolverTypeWrapper<LevelAvailability>;
   ModelCatalog: ResolverTypeWrapper<ModelCatalog>;
   Mutation: ResolverTypeWrapper<ConsistencyOptions>;
+  NextFailure: ResolverTypeWrapper<NextFailure>;
   Node: ResolverTypeWrapper<ResolversInterfaceTypes<ResolversTypes>['Node']>;
   Outcome: Outcome;
   PageInfo: ResolverTypeWrapper<PageInfo>;
@@ -1726,6 +1795,7 @@ export type ResolversParentTypes = {
   AccessRule: Rule;
   AccessRuleInput: AccessRuleInput;
   AccessRuleResult: RuleExplanation;
+  ActivitySample: ActivitySample;
   AmountAtPath: AmountAtPath;
   ApiKey: StoreApiKey;
   AuditArgument: AuditArgument;
@@ -1735,7 +1805,8 @@ export type ResolversParentTypes = {
   Caller: Principal;
   CausalContext: Scalars['CausalContext']['output'];
   ChangeEvent: ResolversUnionTypes<ResolversParentTypes>['ChangeEvent'];
-  Cluster: ClusterView;
+  Cluster: ClusterStatus;
+  ClusterHealth: StoreClusterHealth;
   CompareAndSetPayload: CompareAndSetResult;
   ConsistencyLevelStatistics: ConsistencyLevelStatistics;
   CreateKeyspaceInput: CreateKeyspaceInput;
@@ -1756,8 +1827,10 @@ export type ResolversParentTypes = {
   FeedBookmark: FeedBookmark;
   FeedGap: FeedGap;
   Float: Scalars['Float']['output'];
+  GatewayActivity: GatewayActivity;
   GetManyPayload: GetManyResult;
   GetPayload: EntryResult;
+  HealthAdvice: StoreHealthAdvice;
   ID: Scalars['ID']['output'];
   IdentityProvider: TenantProvider;
   IdentityProviderInput: IdentityProviderInput;
@@ -1778,8 +1851,10 @@ export type ResolversParentTypes = {
   Keyspace: StoreKeyspace;
   LeaderInfo: LeaderView;
   Leaders: Omit<Leaders, 'replicas'> & { replicas: ReadonlyArray<ResolversParentTypes['LeaderInfo']> };
+  LevelAvailability: LevelAvailability;
   ModelCatalog: ModelCatalog;
   Mutation: ConsistencyOptions;
+  NextFailure: NextFailure;
   Node: ResolversInterfaceTypes<ResolversParentTypes>['Node'];
   PageInfo: PageInfo;
   PastVersion: FoundVersion;
@@ -1862,6 +1937,15 @@ export type AccessRuleResultResolvers<ContextType = RequestContext, ParentType e
   rule?: Resolver<ResolversTypes['AccessRule'], ParentType, ContextType>;
 };
 
+export type ActivitySampleResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ActivitySample'] = ResolversParentTypes['ActivitySample']> = {
+  clientErrors?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  latencyP50Ms?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  latencyP99Ms?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  requests?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  serverErrors?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  startedAt?: Resolver<ResolversTypes['DateTime'], ParentType, ContextType>;
+};
+
 export type ApiKeyResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ApiKey'] = ResolversParentTypes['ApiKey']> = {
   createdAt?: Resolver<ResolversTypes['DateTime'], ParentType, ContextType>;
   expired?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
@@ -1913,12 +1997,23 @@ export type ChangeEventResolvers<ContextType = RequestContext, ParentType extend
 };
 
 export type ClusterResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Cluster'] = ResolversParentTypes['Cluster']> = {
+  activity?: Resolver<ResolversTypes['GatewayActivity'], ParentType, ContextType>;
   clockSkewMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   epoch?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  health?: Resolver<ResolversTypes['ClusterHealth'], ParentType, ContextType>;
   leaders?: Resolver<ResolversTypes['Leaders'], ParentType, ContextType>;
   partitions?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   ranges?: Resolver<ReadonlyArray<ResolversTypes['KeyRange']>, ParentType, ContextType, Partial<ClusterRangesArgs>>;
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ReplicaInfo']>, ParentType, ContextType>;
+};
+
+export type ClusterHealthResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ClusterHealth'] = ResolversParentTypes['ClusterHealth']> = {
+  advice?: Resolver<ReadonlyArray<ResolversTypes['HealthAdvice']>, ParentType, ContextType>;
+  headline?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  levels?: Resolver<ReadonlyArray<ResolversTypes['LevelAvailability']>, ParentType, ContextType>;
+  nextFailures?: Resolver<ReadonlyArray<ResolversTypes['NextFailure']>, ParentType, ContextType>;
+  status?: Resolver<ResolversTypes['HealthStatus'], ParentType, ContextType>;
+  summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
 export type CompareAndSetPayloadResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['CompareAndSetPayload'] = ResolversParentTypes['CompareAndSetPayload']> = {
@@ -2023,6 +2118,12 @@ export type FeedGapResolvers<ContextType = RequestContext, ParentType extends Re
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
 };
 
+export type GatewayActivityResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['GatewayActivity'] = ResolversParentTypes['GatewayActivity']> = {
+  intervalSeconds?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  processes?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  samples?: Resolver<ReadonlyArray<ResolversTypes['ActivitySample']>, ParentType, ContextType>;
+};
+
 export type GetManyPayloadResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['GetManyPayload'] = ResolversParentTypes['GetManyPayload']> = {
   entries?: Resolver<ReadonlyArray<ResolversTypes['Entry']>, ParentType, ContextType>;
   receipt?: Resolver<ResolversTypes['Receipt'], ParentType, ContextType>;
@@ -2033,6 +2134,11 @@ export type GetPayloadResolvers<ContextType = RequestContext, ParentType extends
   entry?: Resolver<ResolversTypes['Entry'], ParentType, ContextType>;
   receipt?: Resolver<ResolversTypes['Receipt'], ParentType, ContextType>;
   session?: Resolver<ResolversTypes['SessionToken'], ParentType, ContextType>;
+};
+
+export type HealthAdviceResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['HealthAdvice'] = ResolversParentTypes['HealthAdvice']> = {
+  command?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  text?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
 export type IdentityProviderResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['IdentityProvider'] = ResolversParentTypes['IdentityProvider']> = {
@@ -2164,6 +2270,12 @@ export type LeadersResolvers<ContextType = RequestContext, ParentType extends Re
   term?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
 };
 
+export type LevelAvailabilityResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['LevelAvailability'] = ResolversParentTypes['LevelAvailability']> = {
+  level?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
+  reads?: Resolver<ResolversTypes['KeyAvailability'], ParentType, ContextType>;
+  writes?: Resolver<ResolversTypes['KeyAvailability'], ParentType, ContextType>;
+};
+
 export type ModelCatalogResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ModelCatalog'] = ResolversParentTypes['ModelCatalog']> = {
   models?: Resolver<ResolversTypes['JSON'], ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -2205,6 +2317,12 @@ export type MutationResolvers<ContextType = RequestContext, ParentType extends R
   update?: Resolver<ResolversTypes['PutPayload'], ParentType, ContextType, RequireFields<MutationUpdateArgs, 'changes' | 'key' | 'keyspace' | 'sloppy'>>;
   updateKeyspace?: Resolver<ResolversTypes['Keyspace'], ParentType, ContextType, RequireFields<MutationUpdateKeyspaceArgs, 'input' | 'name'>>;
   updateTenant?: Resolver<ResolversTypes['Tenant'], ParentType, ContextType, RequireFields<MutationUpdateTenantArgs, 'input' | 'name'>>;
+};
+
+export type NextFailureResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['NextFailure'] = ResolversParentTypes['NextFailure']> = {
+  description?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  levels?: Resolver<ReadonlyArray<ResolversTypes['LevelAvailability']>, ParentType, ContextType>;
+  replicas?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
 };
 
 export type NodeResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Node'] = ResolversParentTypes['Node']> = {
@@ -2521,6 +2639,7 @@ export type Resolvers<ContextType = RequestContext> = {
   AccessLookup?: AccessLookupResolvers<ContextType>;
   AccessRule?: AccessRuleResolvers<ContextType>;
   AccessRuleResult?: AccessRuleResultResolvers<ContextType>;
+  ActivitySample?: ActivitySampleResolvers<ContextType>;
   ApiKey?: ApiKeyResolvers<ContextType>;
   AuditArgument?: AuditArgumentResolvers<ContextType>;
   AuditConnection?: AuditConnectionResolvers<ContextType>;
@@ -2529,6 +2648,7 @@ export type Resolvers<ContextType = RequestContext> = {
   CausalContext?: GraphQLScalarType;
   ChangeEvent?: ChangeEventResolvers<ContextType>;
   Cluster?: ClusterResolvers<ContextType>;
+  ClusterHealth?: ClusterHealthResolvers<ContextType>;
   CompareAndSetPayload?: CompareAndSetPayloadResolvers<ContextType>;
   ConsistencyLevelStatistics?: ConsistencyLevelStatisticsResolvers<ContextType>;
   CreatedApiKey?: CreatedApiKeyResolvers<ContextType>;
@@ -2544,8 +2664,10 @@ export type Resolvers<ContextType = RequestContext> = {
   EntryLeft?: EntryLeftResolvers<ContextType>;
   FeedBookmark?: FeedBookmarkResolvers<ContextType>;
   FeedGap?: FeedGapResolvers<ContextType>;
+  GatewayActivity?: GatewayActivityResolvers<ContextType>;
   GetManyPayload?: GetManyPayloadResolvers<ContextType>;
   GetPayload?: GetPayloadResolvers<ContextType>;
+  HealthAdvice?: HealthAdviceResolvers<ContextType>;
   IdentityProvider?: IdentityProviderResolvers<ContextType>;
   Index?: IndexResolvers<ContextType>;
   IndexDifference?: IndexDifferenceResolvers<ContextType>;
@@ -2561,8 +2683,10 @@ export type Resolvers<ContextType = RequestContext> = {
   Keyspace?: KeyspaceResolvers<ContextType>;
   LeaderInfo?: LeaderInfoResolvers<ContextType>;
   Leaders?: LeadersResolvers<ContextType>;
+  LevelAvailability?: LevelAvailabilityResolvers<ContextType>;
   ModelCatalog?: ModelCatalogResolvers<ContextType>;
   Mutation?: MutationResolvers<ContextType>;
+  NextFailure?: NextFailureResolvers<ContextType>;
   Node?: NodeResolvers<ContextType>;
   PageInfo?: PageInfoResolvers<ContextType>;
   PastVersion?: PastVersionResolvers<ContextType>;

@@ -1,6 +1,7 @@
 import { BoundedLabels } from './bounded-labels.ts';
 import { Counter, Histogram } from './instruments.ts';
 import { LevelStatistics } from './level-statistics.ts';
+import { RequestHistory } from './request-history.ts';
 import { Counter as PromCounter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 
 const secondsBuckets = [
@@ -27,6 +28,7 @@ export function createMetrics() {
     ...indexMetrics({ counter, gauge }),
     ...clockMetrics(registry),
     levels: levelStatistics({ counter, histogram }),
+    history: new RequestHistory(),
     ...readCacheMetrics(counter, registry),
     requests: counter(
       'quorate_requests_total',

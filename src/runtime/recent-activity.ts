@@ -1,16 +1,15 @@
+import {
+  addLatency,
+  createLatencyBuckets,
+  latencyAtRank,
+  type LatencyBuckets,
+} from './latency-buckets.ts';
+
 const sliceMs = 60_000;
 const sliceCount = 5;
 
-/** Buckets grow by 9%, from 0.01 ms to about 80 s, so a percentile is within 5% of the true value. */
-const minLatencyMs = 0.01;
-const bucketsPerDoubling = 8;
-const bucketCount = 23 * bucketsPerDoubling;
-
-interface Slice {
+interface Slice extends LatencyBuckets {
   readonly minute: number;
-  readonly latencies: Uint32Array;
-  minMs: number;
-  maxMs: number;
   requests: number;
   comparedReads: number;
   staleReads: number;
@@ -30,11 +29,7 @@ export class RecentActivity {
 
   addRequest(latencyMs: number, nowMs: number): void {
     const slice = this.#sliceAt(nowMs);
-    const doublings = Math.log2(Math.max(1, latencyMs / minLatencyMs));
-    const bucket = Math.min(bucketCount - 1, Math.floor(doublings * bucketsPerDoubling));
-    slice.latencies[bucket] = (slice.latencies[bucket] ?? 0) + 1;
-    slice.minMs = Math.min(slice.minMs, latencyMs);
-    slice.maxMs = Math.max(slice.maxMs, latencyMs);
+    addLatency(slice, latencyMs);
     slice.requests += 1;
   }
 
@@ -68,9 +63,7 @@ export class RecentActivity {
     if (newest?.minute === minute) return newest;
     const slice = {
       minute,
-      latencies: new Uint32Array(bucketCount),
-      minMs: Infinity,
-      maxMs: 0,
+      ...createLatencyBuckets(),
       requests: 0,
       comparedReads: 0,
       staleReads: 0,
@@ -82,17 +75,4 @@ export class RecentActivity {
 
 function sum(slices: readonly Slice[], count: (slice: Slice) => number): number {
   return slices.reduce((total, slice) => total + count(slice), 0);
-}
-
-/** Returns the middle of the bucket with the `rank`th fastest request, but never a value outside the measured range. */
-function latencyAtRank(slices: readonly Slice[], rank: number): number {
-  let bucket = 0;
-  for (let seen = 0; bucket < bucketCount; bucket += 1) {
-    for (const { latencies } of slices) seen += latencies[bucket] ?? 0;
-    if (seen >= rank) break;
-  }
-  const middleMs = minLatencyMs * 2 ** ((bucket + 0.5) / bucketsPerDoubling);
-  const minMs = Math.min(...slices.map((slice) => slice.minMs));
-  const maxMs = Math.max(...slices.map((slice) => slice.maxMs));
-  return Number(Math.min(maxMs, Math.max(minMs, middleMs)).toPrecision(3));
 }

@@ -50,7 +50,8 @@ import type {
   StoreWriteResult,
   WriteOptions,
 } from './store.ts';
-import type { ClusterView } from './cluster/cluster-status.ts';
+import type { ClusterStatus } from './cluster/cluster-status.ts';
+import { HealthCheck } from './health/health-check.ts';
 import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
 import { transact } from './transactions/transact.ts';
@@ -91,6 +92,7 @@ export class DataStore implements Store {
   readonly #reader: Reader;
   readonly #requests: RequestLifecycle;
   readonly #writeResolver: WriteResolver;
+  readonly #health: HealthCheck;
 
   constructor(deps: DataStoreDeps) {
     this.#confirmer = new AttemptConfirmer(deps.coordinator);
@@ -107,6 +109,7 @@ export class DataStore implements Store {
     };
     this.#writeDeps = { ...this.#deps, coordinator };
     this.#writeResolver = new WriteResolver(this.#writeDeps);
+    this.#health = new HealthCheck(deps);
   }
 
   async get(
@@ -293,10 +296,11 @@ export class DataStore implements Store {
     return signContext(this.#deps.signer, entry);
   }
 
-  cluster(): ClusterView {
+  cluster(): ClusterStatus {
     const { cluster, coordinator } = this.#deps;
     const factor = Math.min(3, cluster.topology.members.length);
-    return cluster.view(factor, coordinator.clock.monotonicMs());
+    const view = cluster.view(factor, coordinator.clock.monotonicMs());
+    return { ...view, checkHealth: () => this.#health.run() };
   }
 
   /** Performs one write of a started request. `addTo` adds the write to a session. */

@@ -10,7 +10,7 @@ import type {
   DeleteManyArguments,
   DeleteRangeArguments,
 } from './bulk-arguments.ts';
-import type { ClusterView } from './cluster/cluster-status.ts';
+import type { ClusterStatus } from './cluster/cluster-status.ts';
 import type {
   FindArguments,
   Index,
@@ -380,7 +380,7 @@ export interface Store extends IndexAdministration, Transactions {
 
   /** Returns the signed causal context to pass to the next put or delete of the entry's key. */
   contextOf(entry: Entry, caller: Caller): string;
-  cluster(): ClusterView;
+  cluster(): ClusterStatus;
 }
 
 /** The part of `Store` that manages indexes. */

@@ -6,9 +6,9 @@ const replica = (id, state, ownedPartitions) => ({
   ...{ openHints: 0, lagMs: 0, readLatencyP50Ms: 1, readLatencyP99Ms: 2 },
 });
 
-const format = (replicas, change = null) =>
+const format = (replicas, change = null, health = null) =>
   formatStatus(
-    { source: 'gateway', epoch: 1, partitions: 256, replicas, ranges: [], change },
+    { source: 'gateway', epoch: 1, partitions: 256, replicas, ranges: [], change, health },
     false,
   );
 
@@ -26,4 +26,14 @@ test('shows a topology change that is in progress or paused', () => {
   expect(format(replicas)).not.toContain('change');
   expect(format(replicas, { plan: '7c1e', paused: false })).toContain('change 7c1e is in progress');
   expect(format(replicas, { plan: '7c1e', paused: true })).toContain('change 7c1e is PAUSED');
+});
+
+test("shows the gateway's verdict and the next failure", () => {
+  const health = {
+    ...{ status: 'DEGRADED', headline: 'a is paused', summary: 'Writes at ALL fail.' },
+    nextFailures: [{ description: 'If b stopped, writes at QUORUM would fail.' }],
+  };
+  expect(format([replica('a', 'UP', 256)], null, health)).toContain(
+    'a is paused. Writes at ALL fail.\nIf b stopped, writes at QUORUM would fail.\n',
+  );
 });

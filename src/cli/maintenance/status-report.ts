@@ -6,6 +6,7 @@ import { estimateOffset, medianOffset } from '../../runtime/clock-median.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { parseRecord } from '../../topology/record-codec.ts';
 import { topologyOf, type TopologyRecord } from '../../topology/record.ts';
+import type { ClusterHealth } from '../../service/health/cluster-health.ts';
 import type { RangeData } from '../admin/topology-format.ts';
 import { rangeFields } from '../admin/topology-ranges.ts';
 import { queryGateway, type GatewayAddress } from '../client/graphql-client.ts';
@@ -42,6 +43,12 @@ export interface StatusReport {
   readonly ranges: readonly RangeData[];
   /** The topology change in progress. Null if there is none, or if the query failed. */
   readonly change: { readonly plan: string; readonly paused: boolean } | null;
+  /** The gateway's verdict. Null without a gateway, or if the gateway is too old to have one. */
+  readonly health: HealthData | null;
+}
+
+interface HealthData extends Omit<ClusterHealth, 'advice'> {
+  readonly advice: readonly { readonly text: string; readonly command: string | null }[];
 }
 
 export interface StatusTargets {
@@ -55,19 +62,23 @@ export interface StatusTargets {
   readonly replicationFactor: number;
 }
 
+const healthFields = `health { status headline summary levels { level reads writes }
+  nextFailures { replicas description levels { level reads writes } } advice { text command } }`;
+
 const statusQuery = `query status { cluster { epoch partitions replicas {
   id zone state incarnation ownedPartitions openHints lagMs readLatencyP50Ms readLatencyP99Ms reason } } }`;
 
 /** Fetches the cluster status from a gateway. Throws `RejectedError` or `ConnectionError`. */
 export async function fetchGatewayStatus(gateway: GatewayAddress): Promise<StatusReport> {
   type Response = { readonly cluster: Pick<StatusReport, 'epoch' | 'partitions' | 'replicas'> };
-  const [{ cluster }, ranges, change, clocks, misplaced, regions] = await Promise.all([
+  const [{ cluster }, ranges, change, clocks, misplaced, regions, verdict] = await Promise.all([
     queryGateway<Response>(gateway, statusQuery, {}),
     fetchRanges(gateway),
     fetchChange(gateway),
     fetchOptionalFields(gateway, 'clockSkewMs replicas { id clockSkewMs }'),
     fetchOptionalFields(gateway, 'replicas { id strayKeys }'),
     fetchOptionalFields(gateway, 'replicas { id region }'),
+    fetchOptionalFields(gateway, healthFields),
   ]);
   const replicas = cluster.replicas.map((replica) => {
     const isSame = ({ id }: { id: string }): boolean => id === replica.id;
@@ -81,10 +92,12 @@ export async function fetchGatewayStatus(gateway: GatewayAddress): Promise<Statu
     };
   });
   const clockSkewMs = clocks?.clockSkewMs ?? null;
-  return { source: 'gateway', ...cluster, replicas, clockSkewMs, ranges, change };
+  const health = verdict?.health ?? null;
+  return { source: 'gateway', ...cluster, replicas, clockSkewMs, ranges, change, health };
 }
 
 interface OptionalFields {
+  readonly health?: HealthData;
   readonly clockSkewMs?: number | null;
   readonly replicas: readonly {
     readonly id: string;
@@ -167,6 +180,7 @@ export async function inspectReplicas(
     clockSkewMs: null,
     ranges: [],
     change,
+    health: null,
   };
 }
 

@@ -87,7 +87,7 @@ function resolveTargets(flags: Flags, { env }: CliContext): StatusTargets {
 }
 
 export function formatStatus(report: StatusReport, color: boolean): string {
-  const { replicas, partitions, epoch, source, ranges, change } = report;
+  const { replicas, partitions, epoch, source, ranges, change, health } = report;
   const reasons = replicas
     .filter(({ reason }) => reason)
     .map(({ id, reason }) => `${id}: ${reason}`);
@@ -100,7 +100,14 @@ export function formatStatus(report: StatusReport, color: boolean): string {
   const replicaTable = formatReplicas(replicas, color);
   const changeLines = change ? [formatChange(change)] : [];
   const rangeSection = ranges.length === 0 ? '' : `\n${formatRanges(ranges, maxRangesShown)}`;
-  return `${replicaTable}\n${[summary, ...reasons, ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
+  return `${replicaTable}\n${[summary, ...reasons, ...formatVerdict(health), ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
+}
+
+function formatVerdict(health: StatusReport['health']): readonly string[] {
+  if (!health) return [];
+  const { status, headline, summary, nextFailures } = health;
+  const verdict = status === 'HEALTHY' ? summary : `${headline}. ${summary}`;
+  return [verdict, ...nextFailures.map(({ description }) => description)];
 }
 
 /** The REGION column appears only in a cluster with regions. */

@@ -1,4 +1,5 @@
 import type { Config } from '../../config/config.ts';
+import type { HistorySlice } from '../../runtime/request-history.ts';
 import type { RunningGateway } from './gateway.ts';
 import type { ReplicaSource } from './replica-source.ts';
 
@@ -34,12 +35,22 @@ export type PrimaryMessage =
   /** No other worker serves the port any longer. */
   | { readonly kind: 'alone' }
   | { readonly kind: 'getSnapshot'; readonly requestId: number }
-  | { readonly kind: 'metrics'; readonly requestId: number; readonly text: string };
+  | { readonly kind: 'metrics'; readonly requestId: number; readonly text: string }
+  | {
+      readonly kind: 'history';
+      readonly requestId: number;
+      readonly workers: readonly (readonly HistorySlice[])[];
+    };
 
 /** A message from a worker to the primary process. */
 export type WorkerMessage =
   | { readonly kind: 'online' }
   | ({ readonly kind: 'ready' } & GatewayInfo)
   | { readonly kind: 'failed'; readonly message: string }
-  | { readonly kind: 'snapshot'; readonly requestId: number; readonly snapshot: readonly object[] }
-  | { readonly kind: 'getMetrics'; readonly requestId: number };
+  | {
+      readonly kind: 'snapshot';
+      readonly requestId: number;
+      readonly snapshot: readonly object[];
+      readonly history: readonly HistorySlice[];
+    }
+  | { readonly kind: 'getMetrics' | 'getHistory'; readonly requestId: number };

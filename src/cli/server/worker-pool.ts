@@ -4,6 +4,7 @@ import { backoffMs } from '../../runtime/backoff.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
 import type { Log } from '../../runtime/log.ts';
+import type { HistorySlice } from '../../runtime/request-history.ts';
 import { integerFlag, type Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';
 import { startGateway, type RunningGateway } from './gateway.ts';
@@ -77,6 +78,8 @@ class WorkerPool {
   readonly #serving = new Set<Worker>();
   readonly #pendingSnapshots = new Map<number, () => void>();
   readonly #metrics = new WorkerMetrics();
+  /** The last request history of each running worker. */
+  readonly #histories = new Map<Worker, readonly HistorySlice[]>();
   readonly #spec: WorkerSpec;
   #isStopping = false;
   #earlyExits = 0;
@@ -108,10 +111,11 @@ class WorkerPool {
         // A message can arrive after the exit event, when the worker's counters are already retired.
         if (message.kind === 'snapshot' && this.#workers.has(worker)) {
           this.#metrics.record(worker.id, message.snapshot);
+          this.#histories.set(worker, message.history);
           this.#pendingSnapshots.get(message.requestId)?.();
         }
-        if (message.kind === 'getMetrics')
-          this.#sendMetrics(worker, message.requestId).catch((error: unknown) =>
+        if (message.kind === 'getMetrics' || message.kind === 'getHistory')
+          this.#sendMetrics(worker, message).catch((error: unknown) =>
             // The requesting worker responds with 503 after its timeout.
             log.warn({ err: error }, 'failed to aggregate worker metrics'),
           );
@@ -147,6 +151,7 @@ class WorkerPool {
   #remove(worker: Worker): void {
     this.#workers.delete(worker);
     this.#metrics.retire(worker.id);
+    this.#histories.delete(worker);
     if (this.#serving.delete(worker) && this.#serving.size === 0)
       for (const starting of this.#workers) sendToWorker(starting, { kind: 'alone' });
   }
@@ -169,9 +174,14 @@ class WorkerPool {
     });
   }
 
-  async #sendMetrics(worker: Worker, requestId: number): Promise<void> {
+  async #sendMetrics(
+    worker: Worker,
+    { kind, requestId }: { kind: 'getMetrics' | 'getHistory'; requestId: number },
+  ): Promise<void> {
     await Promise.all([...this.#workers].map((member) => this.#refreshMetrics(member)));
-    sendToWorker(worker, { kind: 'metrics', requestId, text: await this.#metrics.text() });
+    if (kind === 'getHistory')
+      sendToWorker(worker, { kind: 'history', requestId, workers: [...this.#histories.values()] });
+    else sendToWorker(worker, { kind: 'metrics', requestId, text: await this.#metrics.text() });
   }
 
   /** Resolves when the worker has sent a new snapshot, or after a timeout. */

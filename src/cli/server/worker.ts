@@ -64,31 +64,44 @@ const metricsTimeoutMs = 5_000;
 
 /** Serves this worker's metrics to the primary, and fetches the sum for all workers from it. */
 function createSharedMetrics({ clock }: CliContext, log: Log) {
-  const pending = new Map<number, (text: string) => void>();
+  const pending = new Map<number, (response: PrimaryMessage) => void>();
   let metrics: Metrics | undefined;
   let lastRequestId = 0;
   listen((message) => {
-    if (message.kind === 'metrics') pending.get(message.requestId)?.(message.text);
+    if (message.kind === 'metrics' || message.kind === 'history')
+      pending.get(message.requestId)?.(message);
     if (message.kind !== 'getSnapshot') return;
     // A worker that is still starting responds too, or every scrape would wait for the primary's timeout.
     (metrics?.registry.getMetricsAsJSON() ?? Promise.resolve([])).then(
-      (snapshot) => send({ kind: 'snapshot', requestId: message.requestId, snapshot }),
+      (snapshot) =>
+        send({
+          kind: 'snapshot',
+          requestId: message.requestId,
+          snapshot,
+          history: metrics?.history.slices ?? [],
+        }),
       // The primary process falls back to this worker's previous snapshot.
       (error: unknown) => log.warn({ err: error }, 'failed to read metrics'),
     );
   });
+  const request = (kind: 'getMetrics' | 'getHistory'): Promise<PrimaryMessage | undefined> => {
+    const requestId = (lastRequestId += 1);
+    const response = new Promise<PrimaryMessage>((resolve) => pending.set(requestId, resolve));
+    send({ kind, requestId });
+    return withTimeout(clock, response, metricsTimeoutMs).finally(() => pending.delete(requestId));
+  };
   return {
     attach(workerMetrics: Metrics): void {
       metrics = workerMetrics;
+      metrics.history.shareWith(async () => {
+        const response = await request('getHistory');
+        return response?.kind === 'history' ? response.workers : undefined;
+      });
     },
     /** Returns the metrics of all workers, or undefined on timeout. */
-    text: (): Promise<string | undefined> => {
-      const requestId = (lastRequestId += 1);
-      const response = new Promise<string>((resolve) => pending.set(requestId, resolve));
-      send({ kind: 'getMetrics', requestId });
-      return withTimeout(clock, response, metricsTimeoutMs).finally(() =>
-        pending.delete(requestId),
-      );
+    text: async (): Promise<string | undefined> => {
+      const response = await request('getMetrics');
+      return response?.kind === 'metrics' ? response.text : undefined;
     },
   };
 }

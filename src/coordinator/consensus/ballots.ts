@@ -94,14 +94,23 @@ export class Ballots {
 
   /** Returns this gateway's proposer number, claiming it if necessary. Rejects like `next`. */
   number(): Promise<number> {
-    const { clock, members } = this.#options;
-    const isOld = clock.monotonicMs() - this.#claimedMs > renewAfterMs;
-    if (isOld || this.#claimed.epoch !== members().epoch) this.#claim = undefined;
+    if (this.#isClaimOutdated()) this.#claim = undefined;
     this.#claim ??= this.#claimNumber().catch((error: unknown) => {
       this.#claim = undefined;
       throw error;
     });
     return this.#claim;
+  }
+
+  /** True if `number` needs no new claim. */
+  get hasNumber(): boolean {
+    return this.#claim !== undefined && this.#claimed.number !== 0 && !this.#isClaimOutdated();
+  }
+
+  #isClaimOutdated(): boolean {
+    const { clock, members } = this.#options;
+    const isOld = clock.monotonicMs() - this.#claimedMs > renewAfterMs;
+    return isOld || this.#claimed.epoch !== members().epoch;
   }
 
   async #claimNumber(): Promise<number> {

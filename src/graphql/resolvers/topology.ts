@@ -3,6 +3,7 @@ import { withRecoveryAdvice } from '../../topology/no-majority.ts';
 import type { TopologyRequest } from '../../topology/plan-request.ts';
 import type { KeyspaceName } from '../../topology/range-administration.ts';
 import type { RequestContext } from '../request-context.ts';
+import { activityOf } from './activity.ts';
 import { orUndefined } from './arguments.ts';
 import type {
   MutationResolvers,
@@ -14,7 +15,13 @@ import { formatOptionalTime, formatTime } from './timestamps.ts';
 
 export const topologyResolvers: Pick<
   Resolvers,
-  'TopologyPlan' | 'ReplicaPlan' | 'TopologyChange' | 'Cluster' | 'KeyRange' | 'LeaderInfo'
+  | 'TopologyPlan'
+  | 'ReplicaPlan'
+  | 'TopologyChange'
+  | 'Cluster'
+  | 'HealthAdvice'
+  | 'KeyRange'
+  | 'LeaderInfo'
 > = {
   TopologyPlan: {
     expiresAt: ({ expiresAtMs }) => formatTime(expiresAtMs),
@@ -26,6 +33,8 @@ export const topologyResolvers: Pick<
   },
   Cluster: {
     clockSkewMs: ({ clockSkewMs }) => clockSkewMs ?? null,
+    health: ({ checkHealth }) => checkHealth(),
+    activity: (_cluster, _args, context) => activityOf(context),
     leaders: (_cluster, _args, context) => runWithAdvice(context, ({ leaders }) => leaders.view()),
     ranges: (_cluster, { keyspace, tenant }, context) =>
       runWithAdvice(context, async ({ ranges }) =>
@@ -35,6 +44,9 @@ export const topologyResolvers: Pick<
             : await resolveKeyspaceName(context, { keyspace: keyspace ?? '', tenant }),
         ),
       ),
+  },
+  HealthAdvice: {
+    command: ({ command }) => command ?? null,
   },
   LeaderInfo: {
     unavailable: ({ away }) => away,

@@ -109,6 +109,10 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   get acceptsWrites(): boolean {
     return this.#acceptsWrites;
   }
+  /** False for a restored copy that is under repair. */
+  get mayMint(): boolean {
+    return this.#mayMint;
+  }
   /** Checks whether a read-only replica accepts writes again. */
   async probeWrites(options: CallOptions): Promise<void> {
     const { latest } = this.identityStore;

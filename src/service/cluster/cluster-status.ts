@@ -1,3 +1,10 @@
+import type { ClusterHealth } from '../health/cluster-health.ts';
+
+export interface ClusterStatus extends ClusterView {
+  /** Pings the members, and evaluates which levels they can serve. Waits for at most a second. */
+  readonly checkHealth: () => Promise<ClusterHealth>;
+}
+
 export interface ClusterView {
   readonly epoch: number;
   readonly partitions: number;

@@ -6,6 +6,7 @@ import { planForKey, type PlacedKey, type Plan } from '../../coordinator/plan.ts
 import { read } from '../../coordinator/read/read.ts';
 import { satisfiesGroups } from '../../coordinator/region-quorum.ts';
 import { StoreError } from '../../errors.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { localMajority } from './write-quorums.ts';
 
@@ -24,6 +25,11 @@ export async function gatherRegionalWrites(deps: Deps, key: PlacedKey, plan: Pla
   await read(deps, key, plan);
 }
 
+/** Reports whether every write that the keyspace accepts reaches a majority in each region. */
+export function hasRegionalMinimum({ minimumWriteLevel }: Keyspace): boolean {
+  return minimumWriteLevel === 'EACH_QUORUM' || minimumWriteLevel === 'ALL';
+}
+
 /**
  * Runs a LINEARIZABLE write. If the keyspace's minimum level reaches a majority in each region, so must the write:
  * LOCAL_QUORUM readers rely on it. Throws QUORUM_UNAVAILABLE before writing if a region is known to lack its majority.
@@ -34,7 +40,7 @@ export function withRegionalMinimum<Written extends AppliedWrite & { applied: bo
   write: () => Promise<Written>,
 ): Promise<Written> {
   const { key, keyspace } = prepared;
-  if (!key.regions || !['EACH_QUORUM', 'ALL'].includes(keyspace.minimumWriteLevel)) return write();
+  if (!key.regions || !hasRegionalMinimum(keyspace)) return write();
   const plan: Plan = { ...prepared.plan, scope: 'each' };
   const writeEverywhere = async (): Promise<Written> => {
     checkEnoughReplicas(key, planForKey(key, plan), { verb: 'write', keyspace: key.keyspace });

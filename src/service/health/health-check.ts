@@ -1,0 +1,105 @@
+import type { Deps } from '../../coordinator/deps.ts';
+import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
+import { isUnavailable } from '../../replica/guard/outages.ts';
+import { deadlineIn, withTimeout } from '../../runtime/deadline.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Directory } from '../keyspaces/directory.ts';
+import { keyspaceDefaults, type Keyspace } from '../keyspaces/keyspace.ts';
+import type { ClusterHealth, ReplicaCondition } from './cluster-health.ts';
+import { evaluateHealth } from './evaluate-health.ts';
+
+interface HealthDeps {
+  readonly coordinator: Deps;
+  readonly cluster: Cluster;
+  readonly directory: Directory;
+}
+
+/** How long a check waits for fresh observations before it uses the previous ones. */
+const refreshWaitMs = 1_000;
+/** Generous, because a ping that times out counts against the replica. */
+const pingTimeoutMs = 3_000;
+/** A listing is reused for this long per keyspace, so that polling does not keep scanning a large directory. */
+const listingMsPerKeyspace = 10;
+
+/** Gathers the input of `evaluateHealth` on demand. It works without a quorum, and has no background work. */
+export class HealthCheck {
+  readonly #deps: HealthDeps;
+  readonly #pings = new Map<GuardedReplica, Promise<unknown>>();
+  #keyspaces: readonly Keyspace[] = [];
+  #listedMs = -Infinity;
+  #listing: Promise<void> | undefined;
+
+  constructor(deps: HealthDeps) {
+    this.#deps = deps;
+  }
+
+  async run(): Promise<ClusterHealth> {
+    const { cluster, coordinator } = this.#deps;
+    const pings = cluster.members.map((replica) => this.#ping(replica));
+    await withTimeout(coordinator.clock, Promise.all([...pings, this.#list()]), refreshWaitMs);
+    const { topology, region, replicas, systemKeyspaces, claimQuorum } = cluster;
+    return evaluateHealth({
+      topology,
+      region,
+      replicas: replicas.map(conditionOf),
+      keyspaces: this.#keyspaces.length > 0 ? this.#keyspaces : [this.#defaultKeyspace()],
+      systemKeyspaces: systemKeyspaces.filter(
+        ({ replicationFactor }) => replicationFactor !== Infinity,
+      ),
+      claim: coordinator.hasProposerNumber()
+        ? undefined
+        : { replicas: claimQuorum.replicas.map(({ id }) => id), needed: claimQuorum.needed },
+    });
+  }
+
+  /** An idle gateway would not notice that a replica has stopped or was paused. The replica records the outcome. */
+  #ping(replica: GuardedReplica): Promise<unknown> {
+    // Do not make every check wait for a replica that is already known to be slow.
+    if (this.#pings.has(replica)) return Promise.resolve();
+    // A successful ping would clear the suspicion against a replica that responds but fails real calls.
+    if (replica.state === 'SUSPECT' && !isUnavailable(replica)) return Promise.resolve();
+    const ping = replica
+      .ping(deadlineIn(this.#deps.coordinator.clock, pingTimeoutMs))
+      .catch(() => undefined)
+      .finally(() => this.#pings.delete(replica));
+    this.#pings.set(replica, ping);
+    return ping;
+  }
+
+  /** Reads the keyspaces from single replicas, which needs no quorum. If that fails too, the last listing stays. */
+  #list(): Promise<void> | undefined {
+    const { directory, cluster, coordinator } = this.#deps;
+    const nowMs = coordinator.clock.monotonicMs();
+    if (nowMs - this.#listedMs < this.#keyspaces.length * listingMsPerKeyspace) return undefined;
+    this.#listing ??= directory
+      .all({ need: 1, writeBack: false })
+      .then((all) => {
+        this.#keyspaces = all.filter((keyspace) => !cluster.systemKeyspaces.includes(keyspace));
+        this.#listedMs = nowMs;
+      })
+      .catch((error: unknown) =>
+        coordinator.log.debug({ error }, 'failed to list keyspaces for the health check'),
+      )
+      .finally(() => (this.#listing = undefined));
+    return this.#listing;
+  }
+
+  /** Stands in for the keyspaces while none is known. */
+  #defaultKeyspace(): Keyspace {
+    const { cluster, directory } = this.#deps;
+    const regions = directory.defaultRegions;
+    const layout =
+      regions.length > 0
+        ? { regions, replicationFactor: regions.reduce((sum, { copies }) => sum + copies, 0) }
+        : { replicationFactor: Math.min(directory.defaultFactor, cluster.topology.members.length) };
+    return { ...keyspaceDefaults, ...layout, tenant: '', name: '', storageName: '' };
+  }
+}
+
+function conditionOf(replica: GuardedReplica): ReplicaCondition {
+  const { id, region, mayMint } = replica;
+  if (isUnavailable(replica)) return { id, region, state: 'DOWN' };
+  const isPaused = replica.identityStore.latest?.paused !== undefined;
+  const writeBlock = isPaused ? 'paused' : replica.acceptsWrites ? undefined : 'readOnly';
+  return { id, region, state: replica.state, writeBlock, cannotMint: !mayMint };
+}
