@@ -190,6 +190,15 @@ export type Expectation =
    */
   readonly value: string; };
 
+/** The overall state of a cluster. */
+export type HealthStatus =
+  /** A member has a problem, but every keyspace serves its default levels. */
+  | 'DEGRADED'
+  /** Every member is working, and every level is available. */
+  | 'HEALTHY'
+  /** Requests at a keyspace's default level fail for at least some keys. */
+  | 'UNAVAILABLE';
+
 /** The definition of an index. */
 export type IndexInput = {
   /**
@@ -224,6 +233,17 @@ export type IndexState =
   | 'FAILED'
   /** The index can be queried. */
   | 'READY';
+
+/** The keys that have enough replicas for a request, among the keyspaces that accept its level. */
+export type KeyAvailability =
+  /** Every key. */
+  | 'ALL_KEYS'
+  /** No keyspace accepts the level at this gateway. */
+  | 'NOT_ALLOWED'
+  /** No key. */
+  | 'NO_KEYS'
+  /** Some keys, depending on their keyspace and partition. */
+  | 'SOME_KEYS';
 
 /** How keys are assigned to replicas. */
 export type Partitioner =
@@ -318,14 +338,17 @@ export type ReplicaState =
 
 /** How a replica responded to a request. */
 export type ReplicaStatus =
-  /** The replica is unreachable. */
+  /** The replica is unreachable: this call failed, or the gateway already knew and made none. */
   | 'DOWN'
   /**
    * For a primary: it missed the write, and another replica stores a hint for it. For a fallback: it
    * stores such a hint.
    */
   | 'HINTED'
-  /** The replica was not needed and was not called. */
+  /**
+   * The replica was not called, and is not known to be down. If it was passed over because it is
+   * under repair or has just failed a call, `reason` says so.
+   */
   | 'NOT_ASKED'
   /** The replica returned up-to-date data, or acknowledged the write. */
   | 'OK'
@@ -507,7 +530,12 @@ export type AuditQuery = { readonly auditLog: { readonly nodes: ReadonlyArray<{ 
 export type ClusterQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> } };
+
+export type ClusterMoveQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type ClusterMoveQuery = { readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type RangesQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -537,6 +565,16 @@ export type LeadersQueryVariables = Exact<{ [key: string]: never; }>;
 
 
 export type LeadersQuery = { readonly cluster: { readonly leaders: { readonly replicas: ReadonlyArray<{ readonly id: string, readonly partitions: number, readonly moved: boolean }> } } };
+
+export type HealthQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type HealthQuery = { readonly cluster: { readonly health: { readonly status: HealthStatus, readonly headline: string, readonly summary: string, readonly levels: ReadonlyArray<{ readonly level: ConsistencyLevel, readonly reads: KeyAvailability, readonly writes: KeyAvailability }>, readonly nextFailures: ReadonlyArray<{ readonly description: string }>, readonly advice: ReadonlyArray<{ readonly text: string, readonly command: string | null }> } } };
+
+export type ActivityQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type ActivityQuery = { readonly cluster: { readonly activity: { readonly processes: number, readonly intervalSeconds: number, readonly samples: ReadonlyArray<{ readonly startedAt: string, readonly requests: number, readonly serverErrors: number, readonly clientErrors: number, readonly latencyP50Ms: number | null, readonly latencyP99Ms: number | null }> } } };
 
 export type LiveConflictsSubscriptionVariables = Exact<{
   keyspace: string;
@@ -1423,6 +1461,10 @@ export const ClusterDocument = new TypedDocumentString(`
       clockSkewMs
     }
   }
+}
+    `) as unknown as TypedDocumentString<ClusterQuery, ClusterQueryVariables>;
+export const ClusterMoveDocument = new TypedDocumentString(`
+    query ClusterMove {
   topologyChange {
     ...Move
   }
@@ -1442,7 +1484,7 @@ export const ClusterDocument = new TypedDocumentString(`
   minutesLeft
   waitsFor
   notes
-}`) as unknown as TypedDocumentString<ClusterQuery, ClusterQueryVariables>;
+}`) as unknown as TypedDocumentString<ClusterMoveQuery, ClusterMoveQueryVariables>;
 export const RangesDocument = new TypedDocumentString(`
     query Ranges {
   cluster {
@@ -1539,6 +1581,47 @@ export const LeadersDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<LeadersQuery, LeadersQueryVariables>;
+export const HealthDocument = new TypedDocumentString(`
+    query Health {
+  cluster {
+    health {
+      status
+      headline
+      summary
+      levels {
+        level
+        reads
+        writes
+      }
+      nextFailures {
+        description
+      }
+      advice {
+        text
+        command
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<HealthQuery, HealthQueryVariables>;
+export const ActivityDocument = new TypedDocumentString(`
+    query Activity {
+  cluster {
+    activity {
+      processes
+      intervalSeconds
+      samples {
+        startedAt
+        requests
+        serverErrors
+        clientErrors
+        latencyP50Ms
+        latencyP99Ms
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<ActivityQuery, ActivityQueryVariables>;
 export const LiveConflictsDocument = new TypedDocumentString(`
     subscription LiveConflicts($keyspace: String!) {
   conflicts(keyspace: $keyspace) {

@@ -1,6 +1,7 @@
 import { useRef, useState } from 'preact/hooks';
 import {
   ClusterDocument,
+  ClusterMoveDocument,
   RangesDocument,
   type ClusterQuery,
   type RangeFragment,
@@ -8,39 +9,72 @@ import {
 import { useQuery } from '../api/use-query.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { listFormat } from '../ui/format.ts';
+import { Activity } from './activity.tsx';
 import { ClockWarning, Skew } from './clocks.tsx';
 import { Ranges } from './ranges.tsx';
-import { maxLatencySamples, ReplicaTable } from './replica-table.tsx';
+import { ReplicaTable } from './replica-table.tsx';
 import { Ring } from './ring.tsx';
 import { TopologyChange } from './topology-change.tsx';
 import { partitionRing, rangeRing } from './tracks.ts';
+import { Verdict } from './verdict.tsx';
 
 const pollIntervalMs = 2_000;
 const rangesPollIntervalMs = 10_000;
+const maxLatencySamples = 60;
 const noVariables = {};
 
 export function ClusterPage() {
   const { data, error, refetch } = useQuery(ClusterDocument, noVariables, pollIntervalMs);
+  const cluster = data?.cluster;
+  return (
+    <div class="cluster" aria-busy={!data && !error}>
+      <div class="headline">
+        <h1>Cluster</h1>
+        {cluster && (
+          <p class="muted">
+            Topology epoch {cluster.epoch}, as seen by this gateway. Gateway clock skew:{' '}
+            <Skew ms={cluster.clockSkewMs} />
+          </p>
+        )}
+        {cluster && <Regions {...cluster} />}
+      </div>
+      {error && <ErrorMessage error={error} onRetry={refetch} />}
+      {!data && !error && <p class="muted">Loading…</p>}
+      {data && (
+        <>
+          <Verdict replicas={data.cluster.replicas} />
+          <ClockWarning {...data.cluster} />
+          <Move />
+          <Activity />
+          <Replicas data={data} />
+        </>
+      )}
+    </div>
+  );
+}
+
+/** Shows the topology change in progress. Without a majority it cannot be read, which the verdict explains. */
+function Move() {
+  const { data, refetch } = useQuery(ClusterMoveDocument, noVariables, pollIntervalMs);
+  const move = data?.topologyChange;
+  return move ? <TopologyChange move={move} onChanged={refetch} /> : null;
+}
+
+function Replicas({ data }: { readonly data: ClusterQuery }) {
+  const { cluster } = data;
   const latencies = useLatencies(data);
   const [highlighted, setHighlighted] = useState<string>();
   const rangeKeyspaces = useRangeKeyspaces();
   const [selected, setSelected] = useState('');
   const ranges = rangeKeyspaces.get(selected);
-  if (!data) return error ? <ErrorMessage error={error} onRetry={refetch} /> : <ClusterSkeleton />;
-  const { cluster, topologyChange } = data;
   return (
-    <div class="cluster">
-      <div class="headline">
-        <h1>{summarizeHealth(cluster)}</h1>
-        <p class="muted">
-          Topology epoch {cluster.epoch}, as seen by this gateway. Gateway clock skew:{' '}
-          <Skew ms={cluster.clockSkewMs} />
-        </p>
-        <Regions {...cluster} />
-        <ClockWarning {...cluster} />
-      </div>
-      {error && <ErrorMessage error={error} />}
-      {topologyChange && <TopologyChange move={topologyChange} onChanged={refetch} />}
+    <div class="cluster-replicas">
+      <h2>Replicas</h2>
+      <ReplicaTable
+        replicas={cluster.replicas}
+        latencies={latencies}
+        onHover={(replica) => setHighlighted(replica?.id)}
+      />
       <div class="placement">
         {rangeKeyspaces.size > 0 && (
           <PlacementSelect
@@ -54,11 +88,6 @@ export function ClusterPage() {
           highlighted={highlighted}
         />
       </div>
-      <ReplicaTable
-        replicas={cluster.replicas}
-        latencies={latencies}
-        onHover={(replica) => setHighlighted(replica?.id)}
-      />
       {ranges && <Ranges ranges={ranges} />}
     </div>
   );
@@ -99,32 +128,6 @@ function PlacementSelect({ names, name, onChange }: PlacementSelectProps) {
       </select>
     </label>
   );
-}
-
-/** Reserves space so that the layout does not shift when the data arrives. */
-function ClusterSkeleton() {
-  return (
-    <div class="cluster" aria-busy="true">
-      <div class="headline">
-        <h1>Cluster</h1>
-      </div>
-      <div class="placement">
-        <svg class="ring" viewBox="-200 -200 400 400" aria-hidden="true" />
-      </div>
-    </div>
-  );
-}
-
-export function summarizeHealth({ replicas }: ClusterQuery['cluster']): string {
-  const members = replicas.filter(({ isMember }) => isMember);
-  const unreachable = members.filter(({ state }) => state === 'DOWN' || state === 'SUSPECT');
-  if (unreachable.length === 0)
-    return members.length === 1
-      ? 'The replica is responding'
-      : `All ${members.length} replicas are responding`;
-  const names = listFormat.format(unreachable.map(({ id }) => id));
-  const available = `${members.length - unreachable.length} of ${members.length} available`;
-  return `${names} ${unreachable.length === 1 ? 'is' : 'are'} not responding (${available})`;
 }
 
 /** Collects each replica's median read latency from successive polls, for the sparklines. */

@@ -21,8 +21,6 @@ const stateLabels: Readonly<Record<ReplicaState, readonly [label: string, tone: 
   LEAVING: ['Leaving', 'busy'],
 };
 
-export const maxLatencySamples = 60;
-
 interface ReplicaTableProps {
   readonly replicas: readonly Replica[];
   /** Recent median read latencies in milliseconds, by replica ID. */
@@ -39,7 +37,7 @@ export function ReplicaTable({ replicas, latencies, onHover }: ReplicaTableProps
       isNumber: true,
       cell: ({ id, readLatencyP50Ms }) => (
         <span class="with-sparkline">
-          <Sparkline values={latencies.get(id) ?? []} capacity={maxLatencySamples} />
+          <Sparkline values={latencies.get(id) ?? []} />
           {readLatencyP50Ms === null ? '–' : formatDuration(readLatencyP50Ms)}
         </span>
       ),
@@ -65,13 +63,15 @@ export function ReplicaTable({ replicas, latencies, onHover }: ReplicaTableProps
     ...useLeaderColumn(),
   ];
   return (
-    <Table
-      label="Replicas"
-      columns={columns}
-      rows={replicas}
-      keyOf={({ id }) => id}
-      onHover={onHover}
-    />
+    <div class="figures">
+      <Table
+        label="Replicas"
+        columns={columns}
+        rows={replicas}
+        keyOf={({ id }) => id}
+        onHover={onHover}
+      />
+    </div>
   );
 }
 

@@ -47,10 +47,10 @@ export function Ring({ tracks, segments, unit, description, highlighted }: RingP
           </g>
         );
       })}
-      <text y="-2" class="stat">
+      <text y="6" class="stat">
         {segments}
       </text>
-      <text y="20" class="unit">
+      <text y="36" class="unit">
         {unit}
       </text>
     </svg>

@@ -1,22 +1,19 @@
-interface SparklineProps {
-  /** Samples, oldest first. Undefined marks a missing sample. */
-  readonly values: readonly (number | undefined)[];
-  /** The number of samples that fill the width. Shorter histories are right-aligned. */
-  readonly capacity: number;
-}
+import { linePath, peakOf } from './plot.ts';
 
-/** Draws a small trend line. It is hidden from screen readers because the current value appears next to it. */
-export function Sparkline({ values, capacity }: SparklineProps) {
-  const max = Math.max(1, ...values.map((value) => value ?? 0));
-  const offset = capacity - values.length;
-  const points = values.flatMap((value, index) =>
-    value === undefined
-      ? []
-      : [`${((offset + index) / (capacity - 1)) * 80},${(19 - (value / max) * 17).toFixed(1)}`],
-  );
+/** Fewer samples than this show no trend. */
+const minSamples = 5;
+
+/**
+ * Draws a small trend line of the samples since the last gap, or nothing if there are too few. It is hidden from screen
+ * readers because the current value appears next to it.
+ */
+export function Sparkline({ values }: { readonly values: readonly (number | undefined)[] }) {
+  const recent = values.slice(values.lastIndexOf(undefined) + 1).map((value) => value ?? null);
+  // A constant median means that the replica has served no new reads.
+  if (recent.length < minSamples || new Set(recent).size === 1) return null;
   return (
-    <svg class="sparkline" viewBox="0 0 80 20" preserveAspectRatio="none" aria-hidden="true">
-      <polyline points={points.join(' ')} />
+    <svg class="sparkline" viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
+      <path d={linePath(recent, Math.max(1, peakOf(recent)))} />
     </svg>
   );
 }

@@ -17,7 +17,7 @@ export function LevelsPage({ route }: PageProps) {
       page="levels"
       class="levels"
       title="Levels"
-      description="What each consistency level cost in the last five minutes, as measured by this gateway."
+      description="Latency and stale reads by consistency level, at this gateway in the last five minutes."
       selected={route.path[0]}
     >
       {(name) => <KeyspaceLevels key={name} name={name} />}
@@ -32,17 +32,25 @@ function KeyspaceLevels({ name }: { readonly name: string }) {
   return (
     <>
       {query.error && <ErrorMessage error={query.error} onRetry={query.refetch} />}
-      {keyspace && <p>{describeKeyspace(keyspace)}</p>}
-      {keyspace?.levelStatistics.length === 0 && (
-        <p>
-          This gateway has served no request to this keyspace in the last five minutes.{' '}
-          <a href={linkTo(['keys', name])}>Read a key</a> at several levels to compare them here.
+      {!keyspace && !query.error && (
+        <p class="muted" aria-busy="true">
+          Loading…
         </p>
+      )}
+      {keyspace && <Facts keyspace={keyspace} />}
+      {keyspace?.levelStatistics.length === 0 && (
+        <div class="empty">
+          <h2>No recent requests</h2>
+          <p>
+            This gateway has served no request to this keyspace in the last five minutes.{' '}
+            <a href={linkTo(['keys', name])}>Read a key</a> at several levels to compare them here.
+          </p>
+        </div>
       )}
       {keyspace?.levelStatistics[0] && (
         <>
           <LevelTable rows={keyspace.levelStatistics} />
-          <p class="muted">
+          <p class="muted footnote">
             A read is stale if another replica held a version that its result lacked. The sample is
             the keys that read repair compared, which excludes ranges, index queries and bounded
             reads.
@@ -54,20 +62,29 @@ function KeyspaceLevels({ name }: { readonly name: string }) {
   );
 }
 
-function describeKeyspace(keyspace: Keyspace): string {
+function Facts({ keyspace }: { readonly keyspace: Keyspace }) {
   const { regions, targetRegions, leaderRegion, defaultReadLevel, defaultWriteLevel } = keyspace;
   const copies =
     regions.length === 0
       ? plural(keyspace.replicationFactor, 'copy', 'copies')
       : describeRegions(regions);
-  return [
-    `Each key has ${copies}.`,
-    targetRegions?.[0] && `The data is moving to ${describeRegions(targetRegions)}.`,
-    leaderRegion && `Leaders prefer ${leaderRegion}.`,
-    `Reads default to ${defaultReadLevel}, and writes to ${defaultWriteLevel}.`,
-  ]
-    .filter(Boolean)
-    .join(' ');
+  const facts = [
+    ['Each key has', copies],
+    ['Moving to', targetRegions?.[0] && describeRegions(targetRegions)],
+    ['Leaders prefer', leaderRegion],
+    ['Default reads', defaultReadLevel],
+    ['Default writes', defaultWriteLevel],
+  ].filter(([, value]) => value);
+  return (
+    <dl class="level-facts">
+      {facts.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
 }
 
 function describeRegions(regions: Keyspace['regions']): string {
