@@ -87,8 +87,8 @@ export function skippedOutcome(
   const { state, reason } = replica;
   if (state === 'UP') return undefined;
   if (state === 'DOWN') return { status: 'DOWN', reason: `replica is down: ${reason}` };
-  const isSuspect = state === 'SUSPECT';
-  return { status: 'NOT_ASKED', reason: isSuspect ? `an earlier call failed: ${reason}` : reason };
+  // The failed call may have been another tenant's, so its error is left out.
+  return { status: 'NOT_ASKED', reason: state === 'SUSPECT' ? 'an earlier call failed' : reason };
 }
 
 /** Rounds to microseconds, the resolution of the clocks. */

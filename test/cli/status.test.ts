@@ -1,5 +1,10 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { formatStatus } from '../../src/cli/maintenance/status.ts';
+import { fetchGatewayStatus } from '../../src/cli/maintenance/status-report.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 
 const replica = (id, state, ownedPartitions) => ({
   ...{ id, state, ownedPartitions, zone: null, incarnation: '', reason: null },
@@ -36,4 +41,23 @@ test("shows the gateway's verdict and the next failure", () => {
   expect(format([replica('a', 'UP', 256)], null, health)).toContain(
     'a is paused. Writes at ALL fail.\nIf b stopped, writes at QUORUM would fail.\n',
   );
+});
+
+test('a gateway without a verdict still reports its replicas', async () => {
+  const cluster = { epoch: 1, partitions: 256, replicas: [replica('a', 'UP', 256)] };
+  const rejection = {
+    message: 'Cannot query field "health" on type "Cluster".',
+    extensions: { code: 'GRAPHQL_VALIDATION_FAILED' },
+  };
+  const server = createServer(async (request, response) => {
+    const { query } = await json(request);
+    const body = query.includes('health') ? { errors: [rejection] } : { data: { cluster } };
+    response.setHeader('content-type', 'application/json').end(JSON.stringify(body));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${server.address().port}/graphql`;
+  const report = await fetchGatewayStatus({ url, timeoutMs: 30_000, clock: systemClock }).finally(
+    () => server.close(),
+  );
+  expect(report).toMatchObject({ health: null, replicas: [{ id: 'a', state: 'UP' }] });
 });

@@ -86,6 +86,7 @@ describe('authorization', () => {
     [put, 'WRITER'],
     [create, 'ADMIN'],
     [cluster, 'OPERATOR'],
+    ['{ cluster { activity { samples { requests } } } }', 'OPERATOR'],
   ];
   test.each(matrix)('%s requires %s on both transports', async (query, needed) => {
     for (const role of roles) {

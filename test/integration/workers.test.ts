@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { findFreePorts } from '../../src/local-cluster/free-port.ts';
@@ -5,6 +6,9 @@ import { childrenOf } from '../../src/local-cluster/process-table.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { Quorate, type ServedGateway } from '../support/quorate.ts';
 import { eventually } from '../support/store.ts';
+
+const operatorKey = 'the key of the operator in this test';
+const secretHash = createHash('sha256').update(operatorKey).digest('hex');
 
 /** Control: the killed-worker test fails without `#replace` in cli/server/worker-pool.ts, or without `joining`. */
 let cluster: TestCluster;
@@ -20,7 +24,7 @@ beforeAll(async () => {
     signingKeys: ['the key that all workers of this test share'],
     listen: { port: 0, host: '127.0.0.1' },
     metrics: { port: metricsPort },
-    auth: { anonymousTenant: 't' },
+    auth: { anonymousTenant: 't', apiKeys: [{ tenant: 't', role: 'OPERATOR', secretHash }] },
     keyspaces: [{ tenant: 't', name: 'demo' }],
     logLevel: 'debug',
   });
@@ -64,6 +68,20 @@ describe('quorate serve --workers 2', () => {
     for (let index = 0; index < 8; index += 1) await queryOnNewConnection(get('m'));
     await eventually(async () => expect(await gets()).toBe(before + 8));
     expect(await gets()).toBe(before + 8);
+  });
+
+  test('cluster.activity sums all workers, whichever one responds', async () => {
+    const query = '{ cluster { activity { processes samples { clientErrors } } } }';
+    const errors = async (): Promise<number[]> => {
+      const headers = { authorization: `Bearer ${operatorKey}` };
+      const { text } = await send('/graphql', 'POST', { body: JSON.stringify({ query }), headers });
+      const { processes, samples } = JSON.parse(text).data.cluster.activity;
+      return [processes, samples.reduce((sum, { clientErrors }) => sum + clientErrors, 0)];
+    };
+    for (let index = 0; index < 6; index += 1)
+      await queryOnNewConnection('{ get(keyspace: "missing", key: "k") { session } }');
+    await eventually(async () => expect(await errors()).toEqual([2, 6]));
+    expect(await errors()).toEqual([2, 6]);
   });
 
   test('with metrics.port, each port serves only its own paths', async () => {
@@ -137,11 +155,12 @@ function queryOnNewConnection(query: string, session = ''): Promise<HttpResult> 
 function send(
   path: string,
   method: string,
-  { body = '', session = '' }: { body?: string; session?: string } = {},
+  { body = '', session = '', headers: extra = {} } = {},
 ): Promise<HttpResult> {
   const headers = {
     'content-type': 'application/json',
     connection: 'close',
+    ...extra,
     ...(session && { 'quorate-session': session }),
   };
   return new Promise((resolve, reject) => {

@@ -108,7 +108,7 @@ function nextFailuresOf(
     .map((group) => {
       const replicas = group.map(({ replica }) => replica);
       const { levels = [], text = '' } = group[0] ?? {};
-      const description = `If ${anyOf(replicas, running)} stopped, ${text}.`;
+      const description = `If ${anyOf(replicas, running, members.length)} stopped, ${text}.`;
       return { replicas: replicas.map(({ id }) => id), levels, description };
     })
     .sort((a, b) => b.levels.length - a.levels.length);

@@ -61,13 +61,15 @@ function subjectOf(
   return `${affected.length} of ${members.length} replicas are`;
 }
 
-/** Returns the subject of "... fails", such as "any replica in eu". `running` are the members that could still fail. */
+/** Returns the subject of "... stopped", such as "any replica in eu". `running` are the members that could still stop. */
 export function anyOf(
   replicas: readonly ReplicaCondition[],
   running: readonly ReplicaCondition[],
+  memberCount: number,
 ): string {
   if (replicas.length === 1) return namesOf(replicas);
-  if (replicas.length === running.length) return 'any replica';
+  if (replicas.length === running.length)
+    return running.length === memberCount ? 'any replica' : 'another replica';
   const regions = wholeRegions(replicas, running);
   const others = replicas.filter(({ region }) => region === undefined || !regions.includes(region));
   const inRegions = regions.length === 0 ? [] : [`any replica in ${listOf(regions, 'or')}`];

@@ -48,7 +48,7 @@ test('one dead replica breaks ALL, and a spare is offered as its replacement', (
     summary: 'Reads and writes at ALL fail. All other requests are served.',
   });
   expect(descriptions(health)).toEqual([
-    'If any replica stopped, reads and writes at QUORUM and LINEARIZABLE, and reads at CAUSAL, would fail.',
+    'If another replica stopped, reads and writes at QUORUM and LINEARIZABLE, and reads at CAUSAL, would fail.',
   ]);
   expect(commands(health)).toEqual(['quorate topology plan --replace b=d --accept-loss']);
 });
@@ -66,6 +66,14 @@ test('one keyspace with a single copy makes the loss of a replica an outage', ()
     status: 'UNAVAILABLE',
     summary: 'All reads and writes fail for some keys.',
   });
+});
+
+test('the verdict names no tenant and no keyspace', () => {
+  const names = { tenant: 'secret', name: 'secret', storageName: 'secret' };
+  const keyspaces = [1, 3, 7].map((replicationFactor) => keyspace({ ...names, replicationFactor }));
+  const health = evaluate(abc, { a: down }, { keyspaces });
+  expect(health.status).toBe('UNAVAILABLE');
+  expect(JSON.stringify(health)).not.toContain('secret');
 });
 
 test('a paused cluster serves reads only', () => {
