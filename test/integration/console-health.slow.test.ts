@@ -44,19 +44,16 @@ async function open(path: string) {
   return { page, close };
 }
 
-/** Checks accessibility and overflow on a wide light screen and a narrow dark one. */
+/** Checks accessibility and overflow on a wide light screen and a narrow dark one. Set SCREENSHOTS to a folder to save both. */
 async function checkLayout(page: Page, name: string): Promise<void> {
+  const folder = process.env['SCREENSHOTS'];
   for (const [width, colorScheme] of [
     [390, 'dark'],
     [1400, 'light'],
   ] as const) {
     await page.setViewportSize({ width, height: 900 });
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
-    if (process.env['SHOTS'])
-      await page.screenshot({
-        path: `${process.env['SHOTS']}/${name}-${width}.png`,
-        fullPage: true,
-      }); // SHOT
+    if (folder) await page.screenshot({ path: `${folder}/${name}-${width}.png`, fullPage: true });
     expect([name, width, await axeViolations(page), await overflowPixels(page)]).toEqual([
       name,
       width,
@@ -82,7 +79,7 @@ browserTest(
     for (const level of ['ONE', 'QUORUM', 'ALL', 'LINEARIZABLE'])
       await put(level).then(() => get(level));
     await page.getByText(/received 8 data requests/).waitFor();
-    await page.getByRole('img', { name: /^Latency in the last 10 minutes/ }).waitFor();
+    await page.getByRole('img', { name: /^Latency in the last \d+ minutes/ }).waitFor();
     await page.getByText('No errors').waitFor();
     await close();
   },

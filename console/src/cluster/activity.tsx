@@ -4,10 +4,13 @@ import { useQuery } from '../api/use-query.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { plural } from '../ui/format.ts';
 import { Chart } from './chart.tsx';
+import { trimIdleStart } from './plot.ts';
 
 type History = ActivityQuery['cluster']['activity'];
 
 const pollIntervalMs = 5_000;
+/** The time axis grows in steps of two minutes, so that its middle is a whole minute. */
+const axisStepSeconds = 120;
 const noVariables = {};
 const timeFormat = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' });
 
@@ -27,8 +30,9 @@ export function Activity() {
   );
 }
 
-function Charts({ processes, intervalSeconds, samples }: History) {
+function Charts({ processes, intervalSeconds, samples: history }: History) {
   const [pointed, setPointed] = useState<number>();
+  const samples = trimIdleStart(history, Math.ceil(axisStepSeconds / intervalSeconds));
   const minutes = Math.round((samples.length * intervalSeconds) / 60);
   const total = samples.reduce((sum, { requests }) => sum + requests, 0);
   const gateway = `This gateway${processes > 1 ? ` (${processes} workers)` : ''}`;
@@ -38,7 +42,8 @@ function Charts({ processes, intervalSeconds, samples }: History) {
         {gateway} has received no reads or writes in the last {minutes} minutes.
       </p>
     );
-  const selected = pointed ?? samples.findLastIndex(({ requests }) => requests > 0);
+  const latest = samples.findLastIndex(({ requests }) => requests > 0);
+  const selected = Math.min(pointed ?? latest, samples.length - 1);
   const shared = { minutes, selected, isPointedAt: pointed !== undefined, onPoint: setPointed };
   const rates = (name: 'requests' | 'serverErrors' | 'clientErrors') =>
     samples.map((sample) => sample[name] / intervalSeconds);
@@ -48,7 +53,7 @@ function Charts({ processes, intervalSeconds, samples }: History) {
     <>
       <p class="muted">
         {gateway} received {plural(total, 'data request')} in the last {minutes} minutes. The
-        legends show {timeFormat.format(new Date(samples[selected]?.startedAt ?? 0))}.
+        legends show the values at {timeFormat.format(new Date(samples[selected]?.startedAt ?? 0))}.
       </p>
       <div class="charts">
         <Chart

@@ -1,4 +1,4 @@
-import { axisMax, linePath, peakOf, type Values } from './plot.ts';
+import { axisMax, dotPath, linePath, peakOf, type Values } from './plot.ts';
 
 export interface Series {
   readonly name: string;
@@ -85,13 +85,14 @@ function Plot({ title, unit, series, minutes, selected, isPointedAt, onPoint }: 
       >
         <path class="gridline" d="M0 0H100M0 50H100M0 100H100" />
         {isPointedAt && <path class="pointer" d={`M${(100 * selected) / lastIndex} 0V100`} />}
-        {series
-          .toReversed()
-          .map(({ name, tone, values }) =>
-            peakOf(values) === 0 ? null : (
-              <path key={name} class={`series ${tone}`} d={linePath(values, max)} />
-            ),
-          )}
+        {series.toReversed().map(({ name, tone, values }) =>
+          peakOf(values) === 0 ? null : (
+            <g key={name} class={`series ${tone}`}>
+              <path d={linePath(values, max)} />
+              <path class="dots" d={dotPath(values, max)} />
+            </g>
+          ),
+        )}
       </svg>
       <div class="x-axis">
         <span>{minutes} min ago</span>

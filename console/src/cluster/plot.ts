@@ -23,6 +23,22 @@ export function linePath(values: Values, max: number): string {
   return commands.join('');
 }
 
+/** Returns the path data of only the samples that have no neighbor to form a line with. */
+export function dotPath(values: Values, max: number): string {
+  const isGap = (index: number): boolean => (values[index] ?? null) === null;
+  const lone = values.map((value, index) => (isGap(index - 1) && isGap(index + 1) ? value : null));
+  return linePath(lone, max);
+}
+
+/** Drops the samples before the first request, but keeps a multiple of `step`. Keeps all if there is no request. */
+export function trimIdleStart<Sample extends { readonly requests: number }>(
+  samples: readonly Sample[],
+  step: number,
+): readonly Sample[] {
+  const first = samples.findIndex(({ requests }) => requests > 0);
+  return first < 0 ? samples : samples.slice(-Math.ceil((samples.length - first) / step) * step);
+}
+
 export function peakOf(values: Values): number {
   return Math.max(0, ...values.map((value) => value ?? 0));
 }
