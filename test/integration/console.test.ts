@@ -318,7 +318,7 @@ browserTest(
         'audit',
       ]) {
         await page.goto(`${edge.origin}/console#/${path}`);
-        await page.locator('main [aria-busy=true]').waitFor({ state: 'detached' });
+        await page.locator('main [aria-busy=true]').first().waitFor({ state: 'detached' });
         found.push(
           ...(await axeViolations(page, rules)).map((line) => `${path}, ${width}: ${line}`),
         );

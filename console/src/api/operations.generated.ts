@@ -532,10 +532,10 @@ export type ClusterQueryVariables = Exact<{ [key: string]: never; }>;
 
 export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonly partitions: number, readonly clockSkewMs: number | null, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly isMember: boolean, readonly ownedPartitions: number, readonly heldPartitions: ReadonlyArray<number>, readonly arrivingPartitions: ReadonlyArray<number>, readonly openHints: number, readonly lagMs: number, readonly reason: string | null, readonly slow: boolean, readonly readLatencyP50Ms: number | null, readonly readLatencyP99Ms: number | null, readonly clockSkewMs: number | null }> } };
 
-export type ClusterMoveQueryVariables = Exact<{ [key: string]: never; }>;
+export type MoveInProgressQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ClusterMoveQuery = { readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type MoveInProgressQuery = { readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type RangesQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -1463,8 +1463,8 @@ export const ClusterDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<ClusterQuery, ClusterQueryVariables>;
-export const ClusterMoveDocument = new TypedDocumentString(`
-    query ClusterMove {
+export const MoveInProgressDocument = new TypedDocumentString(`
+    query MoveInProgress {
   topologyChange {
     ...Move
   }
@@ -1484,7 +1484,7 @@ export const ClusterMoveDocument = new TypedDocumentString(`
   minutesLeft
   waitsFor
   notes
-}`) as unknown as TypedDocumentString<ClusterMoveQuery, ClusterMoveQueryVariables>;
+}`) as unknown as TypedDocumentString<MoveInProgressQuery, MoveInProgressQueryVariables>;
 export const RangesDocument = new TypedDocumentString(`
     query Ranges {
   cluster {

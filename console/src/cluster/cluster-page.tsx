@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/hooks';
 import {
   ClusterDocument,
-  ClusterMoveDocument,
+  MoveInProgressDocument,
   RangesDocument,
   type ClusterQuery,
   type RangeFragment,
@@ -55,7 +55,7 @@ export function ClusterPage() {
 
 /** Shows the topology change in progress. Without a majority it cannot be read, which the verdict explains. */
 function Move() {
-  const { data, refetch } = useQuery(ClusterMoveDocument, noVariables, pollIntervalMs);
+  const { data, refetch } = useQuery(MoveInProgressDocument, noVariables, pollIntervalMs);
   const move = data?.topologyChange;
   return move ? <TopologyChange move={move} onChanged={refetch} /> : null;
 }
