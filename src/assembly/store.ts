@@ -245,7 +245,6 @@ function createCoordinatorDeps(
   gateway: Pick<Deps, 'gatewayId' | 'hints'> & Pick<BallotsOptions, 'members'>,
 ): Deps {
   const { clock, random, log, metrics, tracing = noTracing, repair } = options;
-  const { pageBytes = defaultPageBytes } = options;
   const { members, gatewayId, hints } = gateway;
   const hybridClock = new HybridClock(clock);
   const deletions = new DeletionMarker({ clock, metrics });
@@ -280,7 +279,7 @@ function createCoordinatorDeps(
     region: options.region,
     mintMs,
     hedging,
-    pageBytes,
+    pageBytes: options.pageBytes ?? defaultPageBytes,
   };
 }
 

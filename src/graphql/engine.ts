@@ -7,6 +7,7 @@ import {
   type ValidationRule,
 } from 'graphql';
 import { auditedAdmission, recordRejections } from './audit.ts';
+import { errorSourceOf } from './error-source.ts';
 import { codeOf } from './extensions/resolver-errors.ts';
 import { createQuotaGate, type QuotaGate } from './quota-gate.ts';
 import { createDispatch, type Operation } from './dispatch.ts';
@@ -223,7 +224,8 @@ function createExecution(
       return result;
     } catch (error) {
       // An operation that was not admitted has no fields to count it.
-      if (!release) original.metrics.history.addError(codeOf(error), original.clock.nowMs());
+      if (!release)
+        original.metrics.history.addError(errorSourceOf(codeOf(error)), original.clock.nowMs());
       return toErrorResult(error);
     } finally {
       release?.();

@@ -11,6 +11,7 @@ import { StoreError } from '../errors.ts';
 import { canAccessKeyspace } from '../tenancy/keyspace-patterns.ts';
 import { userIdOf, type Principal } from '../tenancy/principal.ts';
 import { resolveConsistency, type FieldArguments } from './consistency-options.ts';
+import { errorSourceOf } from './error-source.ts';
 import {
   isAuditedMutation,
   recordCustomMutation,
@@ -191,7 +192,7 @@ function recordMetrics(
   // Fields without a level read no data. Leaving them out keeps status polling off the charts.
   if (level === 'none') return;
   if (code === 'OK') metrics.history.addSuccess(elapsedMs, clock.nowMs());
-  else metrics.history.addError(code, clock.nowMs());
+  else metrics.history.addError(errorSourceOf(code), clock.nowMs());
 }
 
 function authorize(

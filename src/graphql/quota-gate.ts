@@ -3,6 +3,7 @@ import { StoreError } from '../errors.ts';
 import { checkDocumentQuota, limitExceeded } from '../quotas/rejection.ts';
 import type { Reservation } from '../quotas/gateway-budget.ts';
 import type { Documents, Measurer } from './documents/documents.ts';
+import { errorSourceOf } from './error-source.ts';
 import { hasRole, tenantNameOf, type Principal } from '../tenancy/principal.ts';
 import { ruleOf } from './field-rules.ts';
 import type { RequestContext, Services } from './request-context.ts';
@@ -60,7 +61,7 @@ export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
       } catch (error) {
         const code = error instanceof StoreError ? error.code : 'INTERNAL_SERVER_ERROR';
         metrics.tenantRequests.inc({ tenant: tenantLabel(principal.tenant), code });
-        metrics.history.addError(code, clock.nowMs());
+        metrics.history.addError(errorSourceOf(code), clock.nowMs());
         throw error;
       }
     };

@@ -1,4 +1,3 @@
-import type { ErrorCode } from '../errors.ts';
 import {
   addLatency,
   createLatencyBuckets,
@@ -10,16 +9,7 @@ export const historyIntervalMs = 5_000;
 /** Ten minutes, in about 100 KB. */
 export const historyLength = 120;
 
-/** The errors that the cluster causes. All others are caused by the request, its credential or its quota. */
-const serverErrorCodes: ReadonlySet<string> = new Set<ErrorCode>([
-  'QUORUM_UNAVAILABLE',
-  'READ_TIMEOUT',
-  'WRITE_UNCERTAIN',
-  'SESSION_UNSATISFIED',
-  'CONTENDED',
-  'OVERLOADED',
-  'INTERNAL_SERVER_ERROR',
-]);
+export type ErrorSource = 'server' | 'client';
 
 /** The requests that one process finished in one interval. It is plain data, so workers can exchange it. */
 export interface HistorySlice extends LatencyBuckets {
@@ -68,10 +58,10 @@ export class RequestHistory {
     addLatency(slice, latencyMs);
   }
 
-  addError(code: string, nowMs: number): void {
+  addError(source: ErrorSource, nowMs: number): void {
     const slice = this.#sliceAt(nowMs);
     slice.requests += 1;
-    if (serverErrorCodes.has(code)) slice.serverErrors += 1;
+    if (source === 'server') slice.serverErrors += 1;
     else slice.clientErrors += 1;
   }
 

@@ -50,7 +50,6 @@ import type {
   StoreWriteResult,
   WriteOptions,
 } from './store.ts';
-import type { ClusterStatus } from './cluster/cluster-status.ts';
 import { HealthCheck } from './health/health-check.ts';
 import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
@@ -296,11 +295,8 @@ export class DataStore implements Store {
     return signContext(this.#deps.signer, entry);
   }
 
-  cluster(): ClusterStatus {
-    const { cluster, coordinator } = this.#deps;
-    const factor = Math.min(3, cluster.topology.members.length);
-    const view = cluster.view(factor, coordinator.clock.monotonicMs());
-    return { ...view, checkHealth: () => this.#health.run() };
+  cluster(): ReturnType<Store['cluster']> {
+    return this.#health.status();
   }
 
   /** Performs one write of a started request. `addTo` adds the write to a session. */

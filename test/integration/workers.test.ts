@@ -7,7 +7,7 @@ import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { Quorate, type ServedGateway } from '../support/quorate.ts';
 import { eventually } from '../support/store.ts';
 
-const operatorKey = 'the key of the operator in this test';
+const operatorKey = 'key-of-the-operator';
 const secretHash = createHash('sha256').update(operatorKey).digest('hex');
 
 /** Control: the killed-worker test fails without `#replace` in cli/server/worker-pool.ts, or without `joining`. */

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { errorSourceOf } from '../../src/graphql/error-source.ts';
 import {
   historyIntervalMs as intervalMs,
   historyLength,
@@ -11,7 +12,7 @@ test('a completed interval has its counts and the percentiles of its successes',
   const history = new RequestHistory();
   for (let ms = 1; ms <= 100; ms += 1) history.addSuccess(ms, startMs + ms);
   for (const code of ['QUORUM_UNAVAILABLE', 'FORBIDDEN', 'LIMIT_EXCEEDED'])
-    history.addError(code, startMs);
+    history.addError(errorSourceOf(code), startMs);
   const open = await history.read(startMs + intervalMs - 1);
   expect(open.samples.filter(({ requests }) => requests > 0)).toEqual([]);
   const { samples } = await history.read(startMs + 2 * intervalMs);

@@ -2,6 +2,7 @@ import type { Deps } from '../../coordinator/deps.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import { isUnavailable } from '../../replica/guard/outages.ts';
 import { deadlineIn, withTimeout } from '../../runtime/deadline.ts';
+import type { ClusterStatus } from '../cluster/cluster-status.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { keyspaceDefaults, type Keyspace } from '../keyspaces/keyspace.ts';
@@ -33,7 +34,15 @@ export class HealthCheck {
     this.#deps = deps;
   }
 
-  async run(): Promise<ClusterHealth> {
+  /** Returns the gateway's view of the cluster. It calls no replica until `checkHealth` is called. */
+  status(): ClusterStatus {
+    const { cluster, coordinator } = this.#deps;
+    const factor = Math.min(3, cluster.topology.members.length);
+    const view = cluster.view(factor, coordinator.clock.monotonicMs());
+    return { ...view, checkHealth: () => this.#run() };
+  }
+
+  async #run(): Promise<ClusterHealth> {
     const { cluster, coordinator } = this.#deps;
     const pings = cluster.members.map((replica) => this.#ping(replica));
     await withTimeout(coordinator.clock, Promise.all([...pings, this.#list()]), refreshWaitMs);

@@ -114,11 +114,12 @@ function replicaSetsOf(placement: Placement, home: string | undefined): readonly
   return [...sets.values()];
 }
 
+/** Placement throws RangeError for a keyspace with more copies than this gateway's topology has members. */
 function unlessRejected<T>(compute: () => T): T | undefined {
   try {
     return compute();
   } catch (error) {
-    if (error instanceof StoreError) return undefined;
+    if (error instanceof StoreError || error instanceof RangeError) return undefined;
     throw error;
   }
 }
