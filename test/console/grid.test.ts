@@ -1,6 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { cellOf, columnsOf, maxColumns, observe, shortTime } from '../../console/src/grid/columns.ts';
+import {
+  cellOf,
+  columnsOf,
+  maxColumns,
+  observe,
+  shortTime,
+} from '../../console/src/grid/columns.ts';
 import { applyChanges, findClash } from '../../console/src/grid/edit/changes.ts';
 import { editorOf, parseDraft, plainText, toDraft } from '../../console/src/grid/edit/drafts.ts';
 import { inputOf, readForm } from '../../console/src/grid/edit/row-draft.ts';

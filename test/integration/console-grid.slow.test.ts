@@ -324,28 +324,31 @@ browserTest('a user sees and edits only what the rules allow', async () => {
   expect(await stored('notes', 'mine')).toBe('{"owner":"ada","text":"edited"}');
 });
 
-browserTest('a user’s edit of a record never replaces a change that they have not seen', async () => {
-  const update = (input) => run(`mutation { updateTask(id: "eve", input: { ${input} }) { id } }`);
-  await run('mutation { createTask(input: { id: "eve", title: "eve", points: 1 }) { id } }');
-  await run('mutation { createTask(input: { id: "hidden", title: "hidden" }) { id } }');
-  const page = await open('data/Task');
-  await viewAs(page, 'eve');
-  await expectKeys(page, ['eve']);
-  await type(page, 'eve', 3, '2');
-  await update('votes: { increment: 5 }');
-  await save(page);
-  await see(page, 'Someone else’s changes to the row were kept');
-  await type(page, 'eve', 3, '3');
-  await update('points: 9');
-  const refusal = page.waitForResponse(async (response) =>
-    (await response.text()).includes('"CONFLICT"'),
-  );
-  await editor(page).press('Enter');
-  await refusal;
-  await see(page, 'Current value of points: 9');
-  await button(page, 'Save').waitFor();
-  expect(JSON.parse(await stored('Task', 'eve'))).toMatchObject({ points: 9, votes: 5 });
-});
+browserTest(
+  'a user’s edit of a record never replaces a change that they have not seen',
+  async () => {
+    const update = (input) => run(`mutation { updateTask(id: "eve", input: { ${input} }) { id } }`);
+    await run('mutation { createTask(input: { id: "eve", title: "eve", points: 1 }) { id } }');
+    await run('mutation { createTask(input: { id: "hidden", title: "hidden" }) { id } }');
+    const page = await open('data/Task');
+    await viewAs(page, 'eve');
+    await expectKeys(page, ['eve']);
+    await type(page, 'eve', 3, '2');
+    await update('votes: { increment: 5 }');
+    await save(page);
+    await see(page, 'Someone else’s changes to the row were kept');
+    await type(page, 'eve', 3, '3');
+    await update('points: 9');
+    const refusal = page.waitForResponse(async (response) =>
+      (await response.text()).includes('"CONFLICT"'),
+    );
+    await editor(page).press('Enter');
+    await refusal;
+    await see(page, 'Current value of points: 9');
+    await button(page, 'Save').waitFor();
+    expect(JSON.parse(await stored('Task', 'eve'))).toMatchObject({ points: 9, votes: 5 });
+  },
+);
 
 browserTest('two users edit one row while a replica is dead', async () => {
   await create('shared');

@@ -109,8 +109,7 @@ function Summary({ count, scan, canWrite, isTruncated }: SummaryProps) {
   return (
     <p class="muted grid-summary">
       {plural(count, 'row')} on this page.{' '}
-      {index !== undefined &&
-        `Index ${index} omits rows that it cannot index. `}
+      {index !== undefined && `Index ${index} omits rows that it cannot index. `}
       {isTruncated && `Only the first ${maxColumns} fields have a column. `}
       {canWrite && 'To edit a cell, double-click it or press Enter.'}
     </p>

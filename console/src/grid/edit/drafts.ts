@@ -47,7 +47,7 @@ export function editorOf(
   return isKept && !draft.includes('\r') ? editor : { kind: 'json' };
 }
 
-/** Spells the strings in JSON text as `JSON.stringify` does, and leaves its numbers alone. */
+/** Escapes the strings in JSON text as `JSON.stringify` does, and leaves its numbers alone. */
 function normalized(json: string): string {
   return formatJson(json).replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
 }

@@ -66,15 +66,20 @@ export function useEditing({ source, columns, loaded, onWritten }: EditingOption
       edit?.kind === 'form' && <RowForm {...{ ...shared, columns }} row={edit.row} />
     );
   return {
-    rows: edit?.kind === 'cell' ? withPinned(rows, edit.row, edit.position) : rows,
-    // A dropped index or a schema push can remove a column.
-    columns:
-      edit?.kind === 'cell' && !columns.some(({ path }) => path === edit.column.path)
-        ? [...columns, edit.column]
-        : columns,
+    ...withEditedCell(edit, rows, columns),
     addRow: () => start({ kind: 'form', row: undefined }),
     status: last && !edit && <Outcome {...last} />,
     ...{ actions, editorOf, panel, dialog },
+  };
+}
+
+/** Keeps the edited cell in the grid. A write can remove its row, and a dropped index or a schema push its column. */
+function withEditedCell(edit: Edit | undefined, rows: readonly Row[], columns: readonly Column[]) {
+  if (edit?.kind !== 'cell') return { rows, columns };
+  const hasColumn = columns.some(({ path }) => path === edit.column.path);
+  return {
+    rows: withPinned(rows, edit.row, edit.position),
+    columns: hasColumn ? columns : [...columns, edit.column],
   };
 }
 

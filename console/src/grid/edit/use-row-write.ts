@@ -27,7 +27,10 @@ export function useRowWrite(source: Source, onSaved: (saved: Saved) => void): Ro
     setLastEdit(edit);
     setRejection(undefined);
     const result = await saveRow(writer, source, edit);
-    if (result.kind === 'rejected') return setRejection(result);
+    if (result.kind === 'rejected') {
+      setRejection(result);
+      return;
+    }
     const current = result.current ?? (await readBack(source, result.key));
     onSaved({ ...result, ...(current && { current }) });
   });

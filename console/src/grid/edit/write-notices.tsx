@@ -27,7 +27,7 @@ const clashMessages = {
   replaced: 'This row was replaced with another kind of value, so your edit cannot be saved.',
 };
 
-/** Tells the user what someone else did to the row during an edit. */
+/** Reports changes that someone else made to the row during an edit. */
 export function RowChange(props: RowChangeProps) {
   const { source, name, columns, base, newest, changes, onReplace } = props;
   if (!hasChanged(base, newest)) return null;

@@ -123,6 +123,7 @@ export function suggestName(fields: readonly string[], indexes: readonly Index[]
   const capitalized = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1));
   const base = `by${capitalized.join('')}`.slice(0, 60);
   let name = base;
-  for (let count = 2; indexes.some((index) => index.name === name); count++) name = base + count;
+  for (let count = 2; indexes.some((index) => index.name === name); count++)
+    name = `${base}${count}`;
   return name;
 }

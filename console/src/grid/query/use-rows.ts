@@ -21,8 +21,37 @@ export function useRows(keyspace: string, scan: Scan | undefined, consistency: C
   const cursors = paging.scanKey === scanKey ? paging.cursors : [];
   // Returning to an earlier query must start at its first page.
   useEffect(() => setPaging({ scanKey, cursors: [] }), [scanKey]);
+  const { page, isCurrent, error, refetch } = useLivePage(scan, {
+    keyspace,
+    consistency,
+    cursor: cursors.at(-1),
+  });
+  const { shown, isFresh } = useShownPage(
+    page,
+    JSON.stringify([scanKey, cursors]),
+    isCurrent && !error,
+  );
+  const isHidden = !scan || (isCurrent && error !== undefined && (!isFresh || !page));
+  return {
+    page: isHidden ? undefined : shown,
+    isCurrent: isCurrent && !error && page !== undefined,
+    error: scan && isCurrent ? error : undefined,
+    refetch,
+    cursors,
+    setCursors: (next: readonly string[]) => setPaging({ scanKey, cursors: next }),
+  };
+}
+
+interface PageRequest {
+  readonly keyspace: string;
+  readonly consistency: ConsistencyLevel;
+  /** Undefined for the first page. */
+  readonly cursor: string | undefined;
+}
+
+function useLivePage(scan: Scan | undefined, { keyspace, consistency, cursor }: PageRequest) {
   const { selection, isDescending = false } = scan ?? {};
-  const shared = { keyspace, consistency, ...pageArguments(isDescending, cursors.at(-1)) };
+  const shared = { keyspace, consistency, ...pageArguments(isDescending, cursor) };
   const isIndexed = selection?.index !== undefined;
   const byKey = useQuery(
     RowsByKeyDocument,
@@ -45,20 +74,7 @@ export function useRows(keyspace: string, scan: Scan | undefined, consistency: C
     () => data && toPage(isDescending, data.rows),
     [data],
   );
-  const { shown, isFresh } = useShownPage(
-    page,
-    JSON.stringify([scanKey, cursors]),
-    isCurrent && !error,
-  );
-  const isHidden = !scan || (isCurrent && error !== undefined && (!isFresh || !page));
-  return {
-    page: isHidden ? undefined : shown,
-    isCurrent: isCurrent && !error && page !== undefined,
-    error: scan && isCurrent ? error : undefined,
-    refetch,
-    cursors,
-    setCursors: (next: readonly string[]) => setPaging({ scanKey, cursors: next }),
-  };
+  return { page, isCurrent, error, refetch };
 }
 
 /** Remembers the last page that loaded, and whether it is the requested one. */
