@@ -327,7 +327,7 @@ browserTest(
       }
     }
     expect(found).toEqual([]);
-    await page.evaluate(() => document.querySelector('nav')!.append(document.createElement('img')));
+    await page.locator('main').evaluate((main) => main.append(document.createElement('img')));
     expect((await axeViolations(page)).join()).toContain('image-alt'); // Control.
     await close();
   },
