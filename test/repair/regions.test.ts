@@ -50,3 +50,24 @@ test('without hints, a cut-off region repairs itself, keeps its tombstones and c
   expect(await reap()).toBe(1);
   expect(await holders('old')).toEqual([]);
 });
+
+test('a rebuild repairs partitions concurrently, so it does not wait for the far region once per partition', async () => {
+  const repair = { antiEntropyEveryMs: 0, retireEveryMs: 0 };
+  const bench = new RegionBench(undefined, { repair, partitions: 64 });
+  await bench.keyspace('notes');
+  const eu = bench.gateways.get('eu')!;
+  bench.replica('us-3').all('down');
+  const writes = Array.from({ length: 300 }, (_, index) =>
+    eu.store.put(me, { keyspace: 'notes', key: `k${index}`, value: '1' }, { level: 'EACH_QUORUM' }),
+  );
+  await bench.run(Promise.all(writes));
+  bench.replica('us-3').all(undefined);
+  await bench.clock.advance(4_000);
+
+  const scope = { keyspace: 'notes', replica: 'us-3' };
+  const rebuild = () => eu.repair.antiEntropy.run(scope, { forRepair: true });
+  const { result, crossings } = await bench.timed(rebuild);
+  expect(result).toMatchObject({ repaired: 300, failed: 0 });
+  expect(crossings).toBeLessThan(32);
+  expect(await bench.run(rebuild())).toMatchObject({ compared: 300, different: 0 });
+});

@@ -2,7 +2,7 @@ import type { BucketDigest, TokenRange } from '../../replica/buckets.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
-import { forEachLimited } from '../../runtime/limiter.ts';
+import { forEachLimited, Limiter } from '../../runtime/limiter.ts';
 import type { Log } from '../../runtime/log.ts';
 import type { Metrics } from '../../runtime/metrics.ts';
 import {
@@ -44,7 +44,7 @@ export interface RepairScope {
 }
 
 export interface RepairOptions {
-  /** Fraction of time spent working, in (0, 1]. Default: 1. */
+  /** Fraction of time spent working, in (0, 1]. If set, partitions are repaired one at a time. Default: 1. */
   readonly share?: number | undefined;
   readonly staleCopy?: StaleCopy | undefined;
   /** Compares only partitions that are being moved. */
@@ -75,12 +75,20 @@ export interface PassOptions extends RepairOptions {
   readonly onSegment?: (reached: number, result: RepairSummary) => Promise<boolean>;
 }
 
+interface DifferingSlice {
+  readonly slice: PartitionSlice;
+  readonly replicaDigests: ReplicaDigests;
+}
+
 const defaultCallTimeoutMs = 20_000;
 /** Caps the delay between segments, because a pass cannot be stopped during it. */
 const maxDelayMs = 2_000;
 const defaultSegmentRows = 20_000;
 const tokenBackfillRows = 500;
+/** Keys that are repaired concurrently, across all partitions of a segment. */
 const maxConcurrentRepairs = 128;
+/** Each differing partition costs several round trips, which add up if a replica is in another region. */
+const maxConcurrentPartitions = 16;
 
 /**
  * Compares the primaries of each partition and merges their differences.
@@ -197,6 +205,7 @@ export class AntiEntropy {
         tally,
         options: callOptions,
       });
+    const differing: DifferingSlice[] = [];
     for (const [partition, replicas] of primaries) {
       const responses = replicas.flatMap((primary) => {
         const buckets = digests.get(primary);
@@ -209,9 +218,9 @@ export class AntiEntropy {
       else tally.compared += maxRowCount(replicaDigests.values());
       if (responses.length < 2 || allEqual([...replicaDigests.values()])) continue;
       if (options.staleCopy && responses.length < replicas.length) continue;
-      const slice = partitionSlice(keyspace, partition, tokens);
-      await this.#repair({ keyspace, slice, replicaDigests }, options);
+      differing.push({ slice: partitionSlice(keyspace, partition, tokens), replicaDigests });
     }
+    await this.#repairAll(keyspace, differing, options);
     if (digests.size === 0) return undefined;
     return Math.max(
       ...[...digests.values()].map((buckets) =>
@@ -247,16 +256,27 @@ export class AntiEntropy {
     return new Map(digests.flat());
   }
 
+  async #repairAll(
+    keyspace: RepairKeyspace,
+    slices: readonly DifferingSlice[],
+    options: PassOptions & { tally: RepairTally },
+  ): Promise<void> {
+    const limiter = new Limiter({
+      maxRunning: maxConcurrentRepairs,
+      maxQueued: maxConcurrentPartitions * maxConcurrentRepairs,
+    });
+    const maxRunning = options.share === undefined ? maxConcurrentPartitions : 1;
+    await forEachLimited(slices, maxRunning, (slice) =>
+      this.#repair({ ...slice, keyspace, limiter }, options),
+    );
+  }
+
   async #repair(
-    target: {
-      keyspace: RepairKeyspace;
-      slice: PartitionSlice;
-      replicaDigests: ReplicaDigests;
-    },
+    target: DifferingSlice & { keyspace: RepairKeyspace; limiter: Limiter },
     passOptions: PassOptions & { tally: RepairTally },
   ): Promise<void> {
     const { tally, staleCopy } = passOptions;
-    const { keyspace, slice, replicaDigests } = target;
+    const { keyspace, slice, replicaDigests, limiter } = target;
     const options = (): CallOptions => this.#callOptions(passOptions);
     const comparison: Comparison = { keyspace, tally, options };
     const context = { keyspace, tally, staleCopy, abandonedPromises: this.#abandonedPromises };
@@ -264,7 +284,7 @@ export class AntiEntropy {
       for await (const differences of findDifferences(slice, replicaDigests, comparison)) {
         tally.different += differences.length;
         await forEachLimited(differences, maxConcurrentRepairs, (difference) =>
-          repairKey(difference, { ...context, options: options() }),
+          limiter.run(() => repairKey(difference, { ...context, options: options() })),
         );
       }
     } catch (error) {
