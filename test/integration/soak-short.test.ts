@@ -6,7 +6,8 @@ import { levels } from '../../src/service/levels.ts';
 import { checkLinearizable } from '../simulation/checkers/linearizable.ts';
 import { checkQuorum } from '../simulation/checkers/quorum.ts';
 import type { Operation } from '../simulation/history.ts';
-import { runSoak, type SoakResult } from '../soak/soak.ts';
+import type { SoakResult } from '../soak/result.ts';
+import { runSoak } from '../soak/soak.ts';
 import { runSeed as seed } from '../support/seed.ts';
 
 /** Those that are over in seconds; replaced and full disks have tests of their own. */
@@ -33,12 +34,16 @@ describe('a short soak', () => {
       {
         minutes: 20 / 60,
         clients: 8,
+        stepMs: 0,
         seed,
         history: file,
         operations: undefined,
         quiet: true,
         fast: true,
-        control: false,
+        rules: false,
+        regions: false,
+        everything: false,
+        control: undefined,
         // Two workers, the databases and the gateways share two cores: what never comes is later than this too.
         slackMs: 20_000,
         kinds,

@@ -5,8 +5,9 @@ import { Bank, bankKeyspaces } from '../simulation/workloads/transactions/bank-c
 import type { TestCluster } from '../support/cluster.ts';
 import { BankDriver } from './bank-driver.ts';
 import type { Verdict } from './checks.ts';
-import { pause, type RoundContext } from './client.ts';
+import { pause, repeat, type RoundContext } from './client.ts';
 import type { GatewayProcess } from './gateways.ts';
+import type { Activity, FinishedRound, Part } from './part.ts';
 
 /** An account lists its transfers, so clients move to new accounts after this many. */
 const transfersPerBank = 150;
@@ -21,7 +22,7 @@ const createKeyspace =
   'mutation ($input: CreateKeyspaceInput!) { result: createKeyspace(input: $input) { name } }';
 
 /** Runs the simulator's bank workload and checker for one round, on accounts of its own. */
-export class BankSoak {
+export class BankSoak implements Part {
   readonly #arena: RoundContext;
   readonly #cluster: TestCluster;
   readonly #round: number;
@@ -58,11 +59,7 @@ export class BankSoak {
       return this.#current.transfer(this.#random);
     };
     const clients = [transfer, transfer, transfer, () => this.#current.audit()];
-    await Promise.all(
-      clients.map(async (step) => {
-        while (!this.#arena.isOver()) await Promise.all([step(), pause(pauseMs)]);
-      }),
-    );
+    await Promise.all(clients.map((step) => repeat(this.#arena, step, pauseMs)));
   }
 
   /** Kills a gateway in the middle of a transfer. Until one kill has left an intent, it restarts it and tries again. */
@@ -76,7 +73,7 @@ export class BankSoak {
   }
 
   /** Call once the cluster is at rest. It looks for intents first, because its own reads could finish them. */
-  async check(members: readonly string[]): Promise<readonly Verdict[]> {
+  async check({ members }: FinishedRound): Promise<readonly Verdict[]> {
     const untilMs = performance.now() + sweepWithinMs;
     let locked = await this.#lockedKeys(members);
     for (; locked.length > 0 && performance.now() < untilMs; await pause(200))
@@ -87,13 +84,11 @@ export class BankSoak {
 
     for (const bank of this.#banks) await bank.close();
     const startMs = performance.now();
-    const commits = this.#banks
-      .flatMap(({ transfers }) => transfers)
-      .filter(({ status, amounts }) => status === 'committed' && Object.keys(amounts).length > 1);
-    const tooFew = commits.length > 0 ? [] : ['no transfer committed'];
+    const commits = this.#commits();
+    const tooFew = commits > 0 ? [] : ['no transfer committed'];
     return [
       {
-        ...{ group: 'bank', checker: 'transfers are all or nothing', operations: commits.length },
+        ...{ group: 'bank', checker: 'transfers are all or nothing', operations: commits },
         violations: [...this.#banks.flatMap(checkBank), ...tooFew],
         tookMs: performance.now() - startMs,
       },
@@ -102,6 +97,17 @@ export class BankSoak {
         ...{ operations: this.#intentsLeft, violations: intentViolations },
       },
     ];
+  }
+
+  activity(): Activity {
+    return new Map([['committed transfers', this.#commits()]]);
+  }
+
+  #commits(): number {
+    return this.#banks
+      .flatMap(({ transfers }) => transfers)
+      .filter(({ status, amounts }) => status === 'committed' && Object.keys(amounts).length > 1)
+      .length;
   }
 
   /** Uses new accounts that only this gateway writes, so any intent on them is one that it left. */

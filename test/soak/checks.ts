@@ -3,6 +3,7 @@ import { hangs } from '../simulation/checkers/hangs.ts';
 import { checkLastWriteWins } from '../simulation/checkers/last-write-wins.ts';
 import { checkLinearizable } from '../simulation/checkers/linearizable.ts';
 import { checkQuorum } from '../simulation/checkers/quorum.ts';
+import { withoutSecondAttempts } from '../simulation/checkers/regions.ts';
 import { checkSiblings, divergence, type FinalState } from '../simulation/checkers/siblings.ts';
 import type { Operation } from '../simulation/history.ts';
 import type { TestCluster } from '../support/cluster.ts';
@@ -10,7 +11,7 @@ import type { Archive } from './archive.ts';
 import { isGatewayKill } from './fault-kinds.ts';
 import type { Fault } from './faults.ts';
 import { everStored, finalState, offeredVersions, supersededByConsensus } from './final-state.ts';
-import { groupNames, groups, historyKey, roomsOf, type GroupName } from './groups.ts';
+import { groupNames, groups, historyKey, roomsOf, type Group, type GroupName } from './groups.ts';
 
 /** Group name for checks that apply to all requests. */
 export const allGroups = 'all';
@@ -101,7 +102,9 @@ export async function checkRound(
   for (const name of groupNames) {
     const rooms = roomsOf(groups[name], args.round).map((keys) => {
       const own = keys.flatMap((key) => byKey.get(historyKey(name, key)) ?? []);
-      return own.toSorted((a, b) => a.start - b.start);
+      const sorted = own.toSorted((a, b) => a.start - b.start);
+      const group: Group = groups[name];
+      return group.retried && !group.ignoresRegions ? withoutSecondAttempts(sorted) : sorted;
     });
     const own = rooms.flat();
     const held = await finalState(args.cluster, name, new Set(own.map(({ key }) => key)));
@@ -110,14 +113,21 @@ export async function checkRound(
     const left = [...held].filter((item) => !isMember(item));
     const input = { operations: own, rooms, final, ...args };
     if (left.length > 0) verdicts.push(checkEmptied(name, left));
-    for (const { checker, check } of checks[name]) {
-      const startMs = performance.now();
-      const violations = [...new Set(await check(input))];
-      const tookMs = performance.now() - startMs;
-      verdicts.push({ group: name, checker, operations: own.length, violations, tookMs });
-    }
+    const subject = { group: name, operations: own.length };
+    for (const { checker, check } of checks[name])
+      verdicts.push(await runChecker(subject, checker, () => check(input)));
   }
   return verdicts;
+}
+
+export async function runChecker(
+  subject: Pick<Verdict, 'group' | 'operations'>,
+  checker: string,
+  check: () => readonly string[] | Promise<readonly string[]>,
+): Promise<Verdict> {
+  const startMs = performance.now();
+  const violations = [...new Set(await check())];
+  return { ...subject, checker, violations, tookMs: performance.now() - startMs };
 }
 
 /** Checks that former members hold no keys. Leftover rows could resurrect deleted values. */
@@ -147,22 +157,34 @@ const needsAll: readonly (string | undefined)[] = ['ALL'];
 /** Minimum number of requests at a level during a fault for the check to apply. */
 const minAttempts = 5;
 
-/** Finds levels that never succeeded while one of three replicas was down. */
+/** Finds levels that never succeeded while one replica was down. `checkCuts` covers cuts between regions. */
 export function checkAvailable(
   operations: readonly Operation[],
   faults: readonly Fault[],
 ): readonly string[] {
-  return faults.flatMap(({ kind, target, startNs, endNs }) => {
-    if (isGatewayKill(kind) || endNs === undefined) return [];
-    const during = operations.filter(
-      ({ start, end }) => start > startNs && end !== undefined && end < endNs,
+  return faults
+    .filter(({ kind }) => !isGatewayKill(kind) && kind !== 'region cut off')
+    .flatMap((fault) =>
+      findUnavailableLevels(operationsDuring(operations, fault)).map(
+        (message) => `during the ${fault.kind} (${fault.target}) ${message}`,
+      ),
     );
-    return [...Map.groupBy(during, ({ level }) => level)]
-      .filter(([level, tried]) => !needsAll.includes(level) && tried.length >= minAttempts)
-      .filter(([, tried]) => tried.every(({ status }) => status !== 'ok'))
-      .map(([level, tried]) => {
-        const codes = [...new Set(tried.map(({ code }) => code ?? '?'))].join(', ');
-        return `during the ${kind} (${target}) none of ${tried.length} requests at ${level ?? '?'} succeeded: ${codes}`;
-      });
-  });
+}
+
+/** Returns the operations that started and ended during a fault. */
+export function operationsDuring(
+  operations: readonly Operation[],
+  { startNs, endNs = -Infinity }: Fault,
+): readonly Operation[] {
+  return operations.filter(({ start, end = Infinity }) => start > startNs && end < endNs);
+}
+
+export function findUnavailableLevels(operations: readonly Operation[]): readonly string[] {
+  return [...Map.groupBy(operations, ({ level }) => level)]
+    .filter(([level, tried]) => !needsAll.includes(level) && tried.length >= minAttempts)
+    .filter(([, tried]) => tried.every(({ status }) => status !== 'ok'))
+    .map(([level, tried]) => {
+      const codes = [...new Set(tried.map(({ code }) => code ?? '?'))].join(', ');
+      return `none of ${tried.length} requests at ${level ?? '?'} succeeded: ${codes}`;
+    });
 }

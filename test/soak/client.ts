@@ -22,6 +22,8 @@ export interface RoundContext {
   readonly http: GraphQLClient;
   /** Failures that no injected fault explains. */
   readonly problems: string[];
+  /** Minimum duration of a client's step. */
+  readonly stepMs: number;
   newProcess(): number;
   newValue(): number;
   isOver(): boolean;
@@ -182,7 +184,7 @@ export class Client {
       for (;;) {
         this.#turn = (this.#turn + 1) % this.arena.gateways.length;
         startMs = performance.now();
-        const answer = await this.#askOne(field, ask);
+        const answer = await this.#askOne(operation, field, ask);
         if (!answer) continue;
         this.#succeed(operation, { seat, key: ask.key, answer });
         break;
@@ -194,14 +196,20 @@ export class Client {
   }
 
   /** Returns undefined if the gateway is down, so the caller tries the next one. */
-  async #askOne(field: Field, ask: RequestVariables): Promise<KeyResult | undefined> {
+  async #askOne(
+    operation: Operation,
+    field: Field,
+    ask: RequestVariables,
+  ): Promise<KeyResult | undefined> {
     const gateway = this.arena.gateways[this.#turn]!;
     try {
-      return await this.arena.http.ask(gateway.port, field, ask);
+      const result = await this.arena.http.ask(gateway.port, field, ask);
+      recordRegion(operation, gateway);
+      return result;
     } catch (error) {
-      if (!(error instanceof GatewayDown)) throw error;
-      await pause(1);
-      return undefined;
+      if (error instanceof GatewayDown) return pause(5).then(() => undefined);
+      recordRegion(operation, gateway);
+      throw error;
     }
   }
 
@@ -241,6 +249,11 @@ export class Client {
   }
 }
 
+function recordRegion(operation: Operation, { region }: GatewayProcess): void {
+  if (operation.region !== undefined && operation.region !== region) operation.changedRegion = true;
+  operation.region = region;
+}
+
 function expectation(value: number | null | undefined): NonNullable<RequestVariables['expect']> {
   return typeof value === 'number' ? { value } : { absent: true };
 }
@@ -254,6 +267,16 @@ function codeOf(error: unknown): string {
 function shownAs(values: readonly number[]): Shown {
   if (values.length === 0) return null;
   return values.length === 1 ? values[0]! : values.toSorted((a, b) => a - b);
+}
+
+/** Repeats a step until the round is over, and starts it at most once in `minMs`. */
+export async function repeat(
+  arena: RoundContext,
+  step: () => Promise<unknown>,
+  minMs = 0,
+): Promise<void> {
+  const stepMs = Math.max(minMs, arena.stepMs);
+  while (!arena.isOver()) await Promise.all([step(), stepMs > 0 && pause(stepMs)]);
 }
 
 export function pause(ms: number): Promise<void> {

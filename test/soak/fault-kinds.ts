@@ -15,6 +15,7 @@ export type SequentialKind =
   | 'freeze of a leader'
   | 'leader cut off one way'
   | 'clock step of a gateway'
+  | 'region cut off'
   | 'full disk'
   | 'wiped disk'
   | 'older copy of a disk';
@@ -39,6 +40,8 @@ const clockStepMs = 20_000;
 const cutEveryMs = 150;
 /** Longer than an in-flight write, hint or heartbeat, so other replicas have recorded this one's progress. */
 const settledMs = 4_000;
+/** Added to each cut between regions, so that it outlasts several requests and the gateways' failure detection. */
+const minCutMs = 4_000;
 /** Keyspaces whose checkers need everything that was ever stored. */
 const archived = ['profiles', 'mixed'];
 
@@ -109,6 +112,22 @@ export const faultDefinitions: Readonly<Record<SequentialKind, FaultDefinition>>
         line: `the clock of ${gateway.name} steps by ${offMs} ms`,
         begin: () => gateway.setClock(offMs),
         end: () => gateway.setClock(0),
+      };
+    },
+  },
+  // A gateway that restarts during both a cut and a topology change is not ready until the cut ends.
+  'region cut off': {
+    alone: true,
+    aim({ gateways, rest }) {
+      const links = gateways.flatMap(({ paths }) => paths.remote);
+      return {
+        target: 'all links',
+        line: 'the regions are cut off from each other',
+        begin() {
+          for (const link of links) link.swallow('toServer', 'toClient');
+          return rest(minCutMs);
+        },
+        end: () => links.forEach((link) => link.heal()),
       };
     },
   },

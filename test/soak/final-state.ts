@@ -14,6 +14,7 @@ interface Row {
   readonly key: string;
   readonly siblings: string;
   readonly context: string;
+  readonly outcomes: string;
 }
 
 /** A cell from a replica's change log. */
@@ -29,7 +30,7 @@ export async function finalState(
   places: ReadonlySet<string>,
 ): Promise<FinalState> {
   const sql =
-    'select key, siblings, context from cells where tenant = $1 and keyspace = $2 and digest <> 0';
+    'select key, siblings, context, outcomes from cells where tenant = $1 and keyspace = $2 and digest <> 0';
   const held = await Promise.all(
     cluster.replicas.map(async ({ id }) => {
       const rows = await cluster.query<Row>(id, sql, [tenant, keyspace]);
@@ -43,8 +44,9 @@ export async function finalState(
   return new Map(held);
 }
 
-function stateOf({ siblings, context }: Row): { text: string; values: readonly number[] } {
-  return { text: `${siblings} ${context}`, values: valuesIn(decodeCell({ siblings, context })) };
+/** Decodes the outcome records too, because they decide which attempts of a retried write are visible. */
+function stateOf(row: Row): { text: string; values: readonly number[] } {
+  return { text: `${row.siblings} ${row.context}`, values: valuesIn(decodeCell(row)) };
 }
 
 function valuesIn(cell: Cell): readonly number[] {
@@ -56,13 +58,14 @@ export async function everStored(
   cluster: TestCluster,
   keyspace: string,
 ): Promise<readonly Logged[]> {
-  const sql = 'select key, siblings, context from changes where tenant = $1 and keyspace = $2';
+  const sql =
+    'select key, siblings, context, outcomes from changes where tenant = $1 and keyspace = $2';
   const logs = await Promise.all(
     cluster.replicas.map(({ id }) => cluster.query<Row>(id, sql, [tenant, keyspace])),
   );
-  return logs.flat().map(({ key, siblings, context }) => {
-    return { place: historyKey(keyspace, key), cell: decodeCell({ siblings, context }) };
-  });
+  return logs
+    .flat()
+    .map((row) => ({ place: historyKey(keyspace, row.key), cell: decodeCell(row) }));
 }
 
 /** Converts logged LWW cells to the checker's format. */

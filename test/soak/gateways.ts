@@ -5,6 +5,8 @@ import { findFreePorts } from '../../src/local-cluster/free-port.ts';
 import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
 import { runProgram, type RunningProgram } from '../support/process.ts';
 import { fileURLToPath } from 'node:url';
+import { regionAt, type Layout } from './layout.ts';
+import type { Defect } from './options.ts';
 import { ReplicaProxies } from './replica-proxies.ts';
 import { addRepairs, repairsIn, type Repairs } from './repairs.ts';
 
@@ -17,14 +19,21 @@ const readyMs = 180_000;
 
 interface GatewayOptions {
   readonly directory: string;
-  /** Whether to load `broken-mover.ts`, which loses data. */
-  readonly isBroken: boolean;
+  readonly defect: Defect | undefined;
 }
+
+/** The modules that break a gateway for a control. */
+const defectModules: Readonly<Record<Defect, readonly string[]>> = {
+  mover: ['broken-mover.ts'],
+  regions: ['broken-regions.ts'],
+  rules: [],
+};
 
 /** A gateway process that can be killed and restarted on the same port. */
 export class GatewayProcess {
   readonly name: string;
   readonly port: number;
+  readonly region: string | undefined;
   readonly paths: ReplicaProxies;
   readonly #preloads: readonly string[];
   readonly #configFile: string;
@@ -34,11 +43,15 @@ export class GatewayProcess {
   /** Totals from earlier processes. */
   #repairs: Repairs = {};
 
-  constructor(name: string, args: { port: number; paths: ReplicaProxies } & GatewayOptions) {
+  constructor(
+    name: string,
+    args: Pick<GatewayProcess, 'port' | 'region' | 'paths'> & GatewayOptions,
+  ) {
     this.name = name;
     this.port = args.port;
+    this.region = args.region;
     this.paths = args.paths;
-    this.#preloads = ['skewed-clock.ts', ...(args.isBroken ? ['broken-mover.ts'] : [])].map(
+    this.#preloads = ['skewed-clock.ts', ...(args.defect ? defectModules[args.defect] : [])].map(
       (file) => `--import=${fileURLToPath(new URL(file, import.meta.url))}`,
     );
     this.#configFile = join(args.directory, `${name}.json`);
@@ -49,7 +62,7 @@ export class GatewayProcess {
 
   /** Writes a configuration with the first `replicas` replicas. A running gateway reloads it. */
   configure(replicas: number): void {
-    const config = JSON.stringify(configOf(this.port, this.paths.replicas.slice(0, replicas)));
+    const config = JSON.stringify(configOf(this, this.paths.replicas.slice(0, replicas)));
     writeFileSync(this.#configFile, config, { mode: 0o600 });
   }
 
@@ -113,22 +126,28 @@ export class GatewayProcess {
 /** Creates gateways that share databases and signing keys. */
 export async function prepareGateways(
   count: number,
-  args: { replicas: readonly LocalReplica[] } & GatewayOptions,
+  args: { replicas: readonly LocalReplica[]; layout: Layout } & GatewayOptions,
 ): Promise<readonly GatewayProcess[]> {
   const ports = await findFreePorts(Array.from({ length: count }, () => undefined));
   const gateways = await Promise.all(
     ports.map(async (port, at) => {
-      const paths = await ReplicaProxies.open(args.replicas);
-      return new GatewayProcess(`gateway-${at + 1}`, { ...args, port, paths });
+      const region = regionAt(args.layout, at);
+      const paths = await ReplicaProxies.open(args.replicas, region);
+      return new GatewayProcess(`gateway-${at + 1}`, { ...args, port, region, paths });
     }),
   );
   process.once('exit', () => gateways.forEach((gateway) => gateway.abandon()));
   return gateways;
 }
 
-function configOf(port: number, replicas: readonly LocalReplica[]): object {
+function configOf({ port, region }: GatewayProcess, replicas: readonly LocalReplica[]): object {
   return {
-    replicas: replicas.map(({ id, url }) => ({ id, url })),
+    region,
+    replicas: replicas.map((replica) => ({
+      id: replica.id,
+      url: replica.url,
+      region: replica.region,
+    })),
     signingKeys: ['the key that all gateways of this soak share'],
     listen: { port, host: '127.0.0.1' },
     timeouts: { requestMs },

@@ -17,6 +17,8 @@ export interface Group {
   readonly blind?: boolean;
   /** Whether some clients retry unknown outcomes with an idempotency key. */
   readonly retried?: boolean;
+  /** Whether the keyspace has a plain replication factor even in a cluster with regions. */
+  readonly ignoresRegions?: true;
 }
 
 export const groups = {
@@ -47,6 +49,7 @@ export const groups = {
     keys: 20,
     rooms: 1,
     weight: 18,
+    ignoresRegions: true,
     retried: true,
   },
   own: {

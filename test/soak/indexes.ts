@@ -4,12 +4,12 @@ import { checkIndexes } from '../simulation/checkers/indexes/indexes.ts';
 import { IndexClient, type Space } from '../simulation/workloads/indexes/client.ts';
 import { byStatus, byTag, byTeam, byVotes } from '../simulation/workloads/indexes/data.ts';
 import { administer } from '../simulation/workloads/indexes/driver.ts';
-import type { TestCluster } from '../support/cluster.ts';
-import type { Verdict } from './checks.ts';
-import { pause, type RoundContext } from './client.ts';
+import { runChecker, type Verdict } from './checks.ts';
+import { pause, repeat, type RoundContext } from './client.ts';
 import type { Fault } from './faults.ts';
 import { HttpDriver } from './index-driver.ts';
 import { checkDamageIsReported, verifyIndexes } from './index-verification.ts';
+import { count, type Activity, type FinishedRound, type Part } from './part.ts';
 
 const kinds = {
   'find-merge': { conflicts: 'MERGE' },
@@ -37,24 +37,24 @@ const documents = {
     'mutation ($keyspace: String!, $name: String!) { result: dropIndex(keyspace: $keyspace, name: $name) }',
 };
 
-interface Part {
+interface IndexedSpace {
   readonly group: keyof typeof kinds;
   readonly space: Space;
   readonly client: IndexClient;
 }
 
 /** Runs the simulator's index workload and checkers for one round, in keyspaces of its own. */
-export class IndexSoak {
+export class IndexSoak implements Part {
   readonly #arena: RoundContext;
   readonly #round: number;
   readonly #admin: HttpDriver;
-  readonly #parts: readonly Part[];
+  readonly #parts: readonly IndexedSpace[];
 
   constructor(arena: RoundContext, round: number) {
     this.#arena = arena;
     this.#round = round;
     this.#admin = new HttpDriver(arena, seededRandom(arena.seed), false);
-    this.#parts = (Object.keys(kinds) as Part['group'][]).map((group, at) => {
+    this.#parts = (Object.keys(kinds) as IndexedSpace['group'][]).map((group, at) => {
       const { conflicts } = kinds[group];
       const space: Space = {
         ...{
@@ -85,32 +85,21 @@ export class IndexSoak {
 
   /** Runs the clients until the round is over. Once a fault is in progress, it creates and drops indexes. */
   async run(faults: readonly Fault[]): Promise<void> {
-    const working = this.#parts.map(async ({ client }) => {
-      while (!this.#arena.isOver()) await Promise.all([client.step(), pause(pauseMs)]);
-    });
+    const working = this.#parts.map(({ client }) =>
+      repeat(this.#arena, () => client.step(), pauseMs),
+    );
     await Promise.all([...working, this.#changeIndexes(faults)]);
   }
 
-  /** Call once the cluster is at rest. It ends by damaging an index on `replica`. */
-  async check(
-    faults: readonly Fault[],
-    target: { cluster: TestCluster; replica: string },
-  ): Promise<readonly Verdict[]> {
+  /** Call once the cluster is at rest. It ends by damaging an index on one member. */
+  async check({ cluster, faults, members }: FinishedRound): Promise<readonly Verdict[]> {
     const gateway = this.#arena.gateways[0]!;
     const losses = faults
       .filter(({ kind }) => kind === 'wiped disk' || kind === 'older copy of a disk')
       .map(({ startNs, endNs = Infinity }) => ({ start: startNs, end: endNs }));
     const verdicts: Verdict[] = [];
     const add = async (group: string, checker: string, operations: number, check: Check) => {
-      const startMs = performance.now();
-      const violations = await check();
-      verdicts.push({
-        group,
-        checker,
-        operations,
-        violations,
-        tookMs: performance.now() - startMs,
-      });
+      verdicts.push(await runChecker({ group, operations }, checker, check));
     };
     for (const { group, space, client } of this.#parts) {
       space.diskLosses.push(...losses);
@@ -130,9 +119,18 @@ export class IndexSoak {
       await add(keyspace, 'index verify', 1, () => verifyIndexes(gateway, keyspace));
     const { group, space } = this.#parts[0]!;
     await add(group, 'index verify reports damage', 1, () =>
-      checkDamageIsReported(gateway, { ...target, keyspace: space.keyspace }),
+      checkDamageIsReported(gateway, { cluster, replica: members[0]!, keyspace: space.keyspace }),
     );
     return verdicts;
+  }
+
+  activity(): Activity {
+    const writes = this.#parts.flatMap(({ space }) => space.writes);
+    const scans = this.#parts.flatMap(({ space }) => space.scans);
+    return new Map([
+      ['indexed writes', count(writes, ({ status }) => status === 'ok')],
+      ['index queries', count(scans, ({ isComplete }) => isComplete)],
+    ]);
   }
 
   async #changeIndexes(faults: readonly Fault[]): Promise<void> {

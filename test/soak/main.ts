@@ -1,7 +1,7 @@
-import { allGroups, type Verdict } from './checks.ts';
 import { readOptions, usage, type SoakOptions } from './options.ts';
 import { levelTable, table, verdictTable } from './report.ts';
-import { runSoak, type SoakResult } from './soak.ts';
+import { failuresOf, type SoakResult } from './result.ts';
+import { runSoak } from './soak.ts';
 
 /** Maximum number of violations printed per checker. */
 const violationsShown = 5;
@@ -36,6 +36,8 @@ function show(result: SoakResult, options: SoakOptions): void {
       Object.entries(repairs).map(([name, n]) => [name, n.toLocaleString('en')]),
     )}`,
   );
+  const activity = [...result.activity].map(([name, n]) => [name, n.toLocaleString('en')]);
+  print(`\nActivity\n${table(['what', 'times'], activity)}`);
   print(`\nVerdicts\n${verdictTable(verdicts)}`);
   for (const { group, checker, violations } of verdicts) {
     if (violations.length === 0) continue;
@@ -46,24 +48,6 @@ function show(result: SoakResult, options: SoakOptions): void {
   print(
     `\n${operations.toLocaleString('en')} operations by ${options.clients} clients in ${seconds.toFixed(0)} s: ${rate.toLocaleString('en')}/s (seed ${options.seed})\n`,
   );
-}
-
-/** Returns the reasons why the run failed, if any. */
-function judge({ operations, verdicts }: SoakResult, options: SoakOptions): readonly string[] {
-  const counted = (group: readonly Verdict[]): number =>
-    group.reduce((sum, item) => sum + item.violations.length, 0);
-  const violations = counted(verdicts);
-  // Late or rejected requests do not show that data was lost.
-  if (options.control)
-    return counted(verdicts.filter(({ group }) => group !== allGroups)) > 0
-      ? []
-      : ['no checker detected the injected defect'];
-  return [
-    ...(violations > 0 ? [`${violations} violations`] : []),
-    ...(operations < (options.operations ?? 1)
-      ? [`completed ${operations} of ${options.operations ?? 1} operations`]
-      : []),
-  ];
 }
 
 async function main(args: readonly string[]): Promise<number> {
@@ -96,7 +80,7 @@ async function main(args: readonly string[]): Promise<number> {
     isStopped: () => interrupts > 0,
   });
   show(result, options);
-  const wrong = judge(result, options);
+  const wrong = failuresOf(result, options);
   print(
     wrong.length === 0
       ? `${options.control ? 'The injected defect was detected' : 'No violations: no acknowledged write was lost'}.\n`

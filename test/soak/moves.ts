@@ -1,18 +1,18 @@
+import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
 import type { Random } from '../../src/runtime/random.ts';
-import type { TestCluster } from '../support/cluster.ts';
 import { pause } from './client.ts';
 import type { Fault } from './faults.ts';
 import { operatorKey, type GatewayProcess } from './gateways.ts';
 import { RequestRejected, type GraphQLClient } from './graphql-client.ts';
-import { groupNames } from './groups.ts';
+import { groupNames, groups, type GroupName } from './groups.ts';
+import { baseCopies, type Layout } from './layout.ts';
 import { MoverKiller } from './mover-killer.ts';
 import type { KillLock } from './kill-lock.ts';
-
-/** Number of members at the start and end of a round, when each holds every key. */
-export const baseMemberCount = 3;
+import type { Activity } from './part.ts';
 
 export interface MovesDeps {
-  readonly cluster: TestCluster;
+  readonly replicas: readonly LocalReplica[];
+  readonly layout: Layout;
   readonly gateways: readonly GatewayProcess[];
   readonly http: GraphQLClient;
   readonly random: Random;
@@ -39,11 +39,12 @@ export class Moves {
   #members: readonly string[];
   /** Number of keyspaces whose replication factor has been changed. */
   #copied = 0;
+  #membershipChanges = 0;
   readonly #deaths = new MoverKiller();
 
   constructor(deps: MovesDeps) {
     this.#deps = deps;
-    this.#members = deps.cluster.replicas.slice(0, baseMemberCount).map(({ id }) => id);
+    this.#members = deps.replicas.slice(0, deps.layout.members).map(({ id }) => id);
   }
 
   /** The current members, or the target members during a move. */
@@ -56,18 +57,26 @@ export class Moves {
     return this.#deaths.hits;
   }
 
+  get activity(): Activity {
+    return new Map([
+      ['membership changes', this.#membershipChanges],
+      ['keyspaces whose copies were raised and lowered', this.#copied],
+      ['mover kills', [...this.deaths.values()].reduce((sum, kills) => sum + kills, 0)],
+    ]);
+  }
+
   /** Adds all replicas, raises and lowers some replication factors, then makes random changes until the round ends. */
   async run(
     faults: Fault[],
     { tick, isOver }: { tick: () => number; isOver: () => boolean },
   ): Promise<void> {
-    const free = this.#deps.cluster.replicas
+    const free = this.#deps.replicas
       .map(({ id }) => id)
       .filter((id) => !this.#members.includes(id));
     await this.#apply({ add: free }, { faults, tick });
     for (let index = 0; index < copiedEachRound && this.#deps.kills && !isOver(); index += 1) {
       const name = groupNames[this.#copied++ % groupNames.length]!;
-      for (const copies of [this.#members.length, baseMemberCount])
+      for (const copies of [this.#members.length, this.#deps.layout.members])
         await this.#copy({ name, copies }, { faults, tick });
     }
     while (!isOver()) await this.#apply(this.#randomChange(), { faults, tick });
@@ -75,19 +84,29 @@ export class Moves {
 
   /** Shrinks the cluster to the replication factor, after the faults have ended. */
   async settle(faults: Fault[], { tick }: { tick: () => number }): Promise<void> {
-    const tooMany = this.#members.slice(baseMemberCount);
+    const tooMany = this.#pools().flatMap(({ members }) => members.slice(baseCopies));
     if (tooMany.length > 0) await this.#apply({ remove: tooMany }, { faults, tick });
   }
 
-  /** Picks a random change. Some replace two replicas at once, which is a majority of three. */
+  /** Returns the members and spares of each region, or of the whole cluster if it has no regions. */
+  #pools(): readonly { members: readonly string[]; free: readonly string[] }[] {
+    return [...Map.groupBy(this.#deps.replicas, ({ region }) => region).values()].map((pool) => {
+      const ids = pool.map(({ id }) => id);
+      return {
+        members: this.#members.filter((id) => ids.includes(id)),
+        free: ids.filter((id) => !this.#members.includes(id)),
+      };
+    });
+  }
+
+  /** Picks a random change within one region. Without regions, some replace two replicas at once, which is a majority of three. */
   #randomChange(): Change {
     const { random } = this.#deps;
-    const members = this.#shuffled(this.#members);
-    const ids = this.#deps.cluster.replicas.map(({ id }) => id);
-    const free = this.#shuffled(ids.filter((id) => !members.includes(id)));
+    const pool = this.#pick(this.#pools());
+    const [members, free] = [this.#shuffled(pool.members), this.#shuffled(pool.free)];
     const many = 1 + Math.floor(random.next() * 2);
     const [coming, roll] = [free.slice(0, many), random.next()];
-    const spare = members.length - baseMemberCount;
+    const spare = members.length - baseCopies;
     if (coming.length === 0 || (spare > 0 && roll < 0.5))
       return { remove: members.slice(0, Math.min(many, spare)) };
     if (spare === 0 && roll < 0.4) return { add: coming };
@@ -127,20 +146,27 @@ export class Moves {
     await this.#waitForMove(target);
     isOver.value = true;
     await killing;
+    this.#membershipChanges += 1;
     fault.endNs = tick();
     say(`move finished: ${target}`);
   }
 
   async #copy(
-    args: { name: string; copies: number },
+    args: { name: GroupName; copies: number },
     { faults, tick }: { faults: Fault[]; tick: () => number },
   ): Promise<void> {
     const target = `${args.copies} copies of ${args.name}`;
     const fault: Fault = { kind: 'topology', target, startNs: tick(), endNs: undefined };
     faults.push(fault);
     const query =
-      'mutation ($name: String!, $copies: Int) { updateKeyspace(name: $name, input: { replicationFactor: $copies }) { name } }';
-    await this.#request(query, args, { isOperator: false });
+      'mutation ($name: String!, $input: UpdateKeyspaceInput!) { updateKeyspace(name: $name, input: $input) { name } }';
+    const { name, copies } = args;
+    const { regions } = this.#deps.layout;
+    const input =
+      regions.length === 0 || 'ignoresRegions' in groups[name]
+        ? { replicationFactor: copies }
+        : { regions: regions.map((region) => ({ region, copies: copies / regions.length })) };
+    await this.#request(query, { name, input }, { isOperator: false });
     await this.#waitForMove(target);
     fault.endNs = tick();
     this.#deps.say(`move finished: ${target}`);

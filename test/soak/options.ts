@@ -3,6 +3,9 @@ import { parseArgs } from 'node:util';
 import { runSeed } from '../support/seed.ts';
 import { allFaultKinds, type FaultKind } from './fault-kinds.ts';
 
+/** The part that a control breaks on purpose. */
+export type Defect = 'mover' | 'rules' | 'regions';
+
 export interface SoakOptions {
   readonly minutes: number;
   readonly seed: number;
@@ -11,13 +14,21 @@ export interface SoakOptions {
   /** File for the history, as JSON Lines. */
   readonly history: string | undefined;
   readonly clients: number;
+  /** Minimum duration of each client's step. With 0, the main clients never pause. */
+  readonly stepMs: number;
   readonly quiet: boolean;
   /** Runs Postgres without fsync. */
   readonly fast: boolean;
   /** Allowed overrun of a request's timeout on a busy machine. */
   readonly slackMs: number;
-  /** Breaks the mover on purpose. The checkers must detect the data loss. */
-  readonly control: boolean;
+  /** Adds end users on keyspaces with access rules. */
+  readonly rules: boolean;
+  /** Spreads the replicas and gateways over two regions. */
+  readonly regions: boolean;
+  /** Fails the run if any workload or kind of fault did nothing. */
+  readonly everything: boolean;
+  /** The defect that the checkers must detect, if this run is a control. */
+  readonly control: Defect | undefined;
   /** Faults to inject, each at least once. */
   readonly kinds: readonly FaultKind[];
 }
@@ -29,9 +40,14 @@ export const usage = `npm run soak -- [options]
   --seed N         seed of workload and faults (default: QUORATE_TEST_SEED, or 1)
   --history FILE   write every operation to FILE as JSON Lines
   --clients N      number of concurrent clients (default: 24)
+  --step-ms N      let each client take at most one step in N ms, for a slow machine
   --fast           run Postgres without fsync
   --faults A,B     inject only these faults (default: all): ${allFaultKinds.join(', ')}
-  --control        break the mover on purpose and check that this is detected
+  --rules          add end users on keyspaces with access rules
+  --regions        use two regions with three replicas each
+  --everything     use --rules, --regions and every fault; fail if any does nothing
+  --control        break the mover on purpose and check that this is detected;
+                   with --rules, loosen the rules; with --regions, weaken EACH_QUORUM
   --quiet          print only the final report
 `;
 
@@ -44,35 +60,62 @@ export function readOptions(args: readonly string[]): SoakOptions {
       seed: { type: 'string' },
       history: { type: 'string' },
       clients: { type: 'string', default: '24' },
+      'step-ms': { type: 'string' },
       quiet: { type: 'boolean', default: false },
       fast: { type: 'boolean', default: false },
       control: { type: 'boolean', default: false },
+      rules: { type: 'boolean', default: false },
+      regions: { type: 'boolean', default: false },
+      everything: { type: 'boolean', default: false },
       faults: { type: 'string' },
     },
   });
-  const { operations, seed, history, quiet, fast, control } = values;
-  if (control && values.faults !== undefined)
-    throw new Error('--control cannot be combined with --faults.');
+  const { operations, seed, history, quiet, fast, everything, faults } = values;
+  if (everything && faults !== undefined)
+    throw new Error('--everything cannot be combined with --faults.');
+  const parts = { rules: everything || values.rules, regions: everything || values.regions };
+  const control = values.control ? defectOf(parts, faults) : undefined;
   return {
     minutes: positive('minutes', values.minutes),
     operations: operations === undefined ? undefined : whole('operations', operations),
     seed: seed === undefined ? runSeed : whole('seed', seed),
     history,
     clients: whole('clients', values.clients),
+    stepMs: values['step-ms'] === undefined ? 0 : whole('step-ms', values['step-ms']),
     quiet,
     fast,
+    ...parts,
+    everything,
     control,
     slackMs: 1_500,
-    kinds: control ? ['topology'] : kindsOf(values.faults),
+    kinds: control ? controlFaults[control] : kindsOf(faults, parts),
   };
 }
 
-function kindsOf(text: string | undefined): readonly FaultKind[] {
-  if (text === undefined) return allFaultKinds;
+const controlFaults: Readonly<Record<Defect, readonly FaultKind[]>> = {
+  mover: ['topology'],
+  rules: [],
+  regions: ['region cut off'],
+};
+
+type Parts = Pick<SoakOptions, 'rules' | 'regions'>;
+
+function defectOf({ rules, regions }: Parts, faults: string | undefined): Defect {
+  if (faults !== undefined) throw new Error('--control cannot be combined with --faults.');
+  if (rules && regions)
+    throw new Error('--control breaks one part at a time. Use either --rules or --regions.');
+  return rules ? 'rules' : regions ? 'regions' : 'mover';
+}
+
+function kindsOf(text: string | undefined, { regions }: Parts): readonly FaultKind[] {
+  const isPossible = (kind: FaultKind): boolean => regions || kind !== 'region cut off';
+  if (text === undefined) return allFaultKinds.filter(isPossible);
   return text.split(',').map((name) => {
     const found = allFaultKinds.find((kind) => kind === name.trim());
-    if (found) return found;
-    throw new Error(`Unknown fault "${name}". Available faults: ${allFaultKinds.join(', ')}.`);
+    if (!found)
+      throw new Error(`Unknown fault "${name}". Available faults: ${allFaultKinds.join(', ')}.`);
+    if (!isPossible(found)) throw new Error(`The fault "${found}" requires --regions.`);
+    return found;
   });
 }
 

@@ -1,23 +1,37 @@
 import { Client, pause, RoomSession, type RoundContext } from './client.ts';
-import type { GatewayProcess } from './gateways.ts';
+import { operatorKey, type GatewayProcess } from './gateways.ts';
 import type { GraphQLClient } from './graphql-client.ts';
-import { groupNames, groups, roomsOf, type GroupName } from './groups.ts';
+import { groupNames, groups, roomsOf, type Group } from './groups.ts';
 
 /** Longer than any write, repair or request still in flight when the clients stop. */
 const quietMs = 4_000;
 /** A replaced disk cannot vote for 30 s plus the time it takes to catch up. */
 const recoveryTimeoutMs = 150_000;
 
-interface Endpoints {
+export interface Endpoints {
   readonly gateways: readonly GatewayProcess[];
   readonly http: GraphQLClient;
 }
 
-/** Waits until a read at ALL succeeds on every gateway. */
+/** States of a replica that has not yet recovered from a fault. */
+const unhealthy = ['DOWN', 'REPAIRING'];
+
+/** Waits until every gateway can read at ALL and reports no unhealthy replica, even among those that lack that key. */
 export async function waitForRecovery({ gateways, http }: Endpoints): Promise<void> {
   const ask = { keyspace: 'carts', key: 'not-a-key-of-the-workload', level: 'ALL' } as const;
   for (const { port, name } of gateways) {
-    await eventually(`${name} does not reach every replica`, () => http.ask(port, 'get', ask));
+    await eventually(`${name} does not reach every replica`, async () => {
+      await http.ask(port, 'get', ask);
+      const { cluster } = await http.run(
+        port,
+        '{ cluster { replicas { id state } } }',
+        {},
+        operatorKey,
+      );
+      const { replicas } = cluster as { replicas: readonly { id: string; state: string }[] };
+      const found = replicas.find(({ state }) => unhealthy.includes(state));
+      if (found) throw new Error(`${found.id} is ${found.state}`);
+    });
   }
 }
 
@@ -32,7 +46,7 @@ export function busiestLeader({ gateways, http }: Endpoints, round: number): Pro
   });
 }
 
-async function eventually<T>(args: string, attempt: () => Promise<T>): Promise<T> {
+export async function eventually<T>(args: string, attempt: () => Promise<T>): Promise<T> {
   const untilMs = performance.now() + recoveryTimeoutMs;
   for (;;) {
     try {
@@ -52,23 +66,23 @@ async function eventually<T>(args: string, attempt: () => Promise<T>): Promise<T
 }
 
 /** Waits for background work, then reads every key at its own level and at ALL, which repairs every replica. */
-export async function settle(
-  stage: Endpoints,
-  { arena, round }: { arena: RoundContext; round: number },
-): Promise<void> {
-  await waitForRecovery(stage);
+export async function settle(arena: RoundContext, round: number): Promise<void> {
+  await waitForRecovery(arena);
   await pause(quietMs);
-  await Promise.all(groupNames.map((name) => readOnce(stage, { arena, round, name })));
+  await Promise.all(groupNames.map((name) => readEveryKey(arena, groups[name], round)));
   await pause(1_000);
 }
 
-async function readOnce(
-  { gateways, http }: Endpoints,
-  { arena, round, name }: { arena: RoundContext; round: number; name: GroupName },
+export async function readEveryKey(
+  arena: RoundContext,
+  group: Group,
+  round: number,
 ): Promise<void> {
+  const { gateways, http } = arena;
+  const name = group.keyspace;
   const client = new Client(arena, 0);
-  for (const keys of roomsOf(groups[name], round)) {
-    const seat = new RoomSession(groups[name], keys, client.newSession());
+  for (const keys of roomsOf(group, round)) {
+    const seat = new RoomSession(group, keys, client.newSession());
     for (const key of keys) {
       const { status, code = '?' } = await client.read(seat, key);
       const ask = { keyspace: name, key, level: 'ALL' } as const;

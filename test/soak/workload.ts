@@ -1,4 +1,4 @@
-import { Client, RoomSession, type RoundContext } from './client.ts';
+import { Client, repeat, RoomSession, type RoundContext } from './client.ts';
 import { groupNames, groups, roomsOf, type GroupName } from './groups.ts';
 
 type Step = (client: Client, seat: RoomSession, others: readonly RoomSession[]) => Promise<unknown>;
@@ -31,14 +31,14 @@ export async function work(
     return { client, seats };
   });
   await Promise.all(
-    clients.map(async ({ client, seats }) => {
-      while (!arena.isOver()) {
+    clients.map(({ client, seats }) =>
+      repeat(arena, async () => {
         const group = pickGroup(client);
         const room = Math.floor(client.random.next() * seats[group]!.length);
         const others = clients.map((other) => other.seats[group]![room]!);
         await steps[groupNames[group]!](client, seats[group]![room]!, others);
-      }
-    }),
+      }),
+    ),
   );
 }
 

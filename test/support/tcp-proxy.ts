@@ -48,8 +48,12 @@ interface Hold {
   readonly done: (release: () => void) => void;
 }
 
-export async function startTcpProxy(upstreamUrl: string): Promise<TcpProxy> {
-  const proxy = new FaultProxy(serverOf(upstreamUrl));
+/** `latencyMs` delays every chunk in both directions. Unlike `delay`, it is not a fault, so `heal` keeps it. */
+export async function startTcpProxy(
+  upstreamUrl: string,
+  { latencyMs = 0 } = {},
+): Promise<TcpProxy> {
+  const proxy = new FaultProxy(serverOf(upstreamUrl), latencyMs);
   await proxy.listen();
   return proxy;
 }
@@ -63,14 +67,16 @@ class FaultProxy implements TcpProxy {
   #target: { readonly host: string; readonly port: number };
   readonly #server: Server;
   readonly #pairs = new Set<Connection>();
+  readonly #latencyMs: number;
   #delayMs = 0;
   #swallowed: readonly Direction[] = [];
   #refuses = false;
   #cut: Cut | undefined;
   #hold: Hold | undefined;
 
-  constructor(target: { host: string; port: number }) {
+  constructor(target: { host: string; port: number }, latencyMs: number) {
     this.#target = target;
+    this.#latencyMs = latencyMs;
     this.#server = createServer((client) => this.#accept(client));
   }
 
@@ -80,7 +86,7 @@ class FaultProxy implements TcpProxy {
     return address.port;
   }
   get delayMs(): number {
-    return this.#delayMs;
+    return this.#latencyMs + this.#delayMs;
   }
   swallows(direction: Direction): boolean {
     return this.#swallowed.includes(direction);
@@ -181,8 +187,8 @@ class Connection {
       socket.on('error', () => this.break());
     }
     // Data sent before the close still arrives, as it would without a proxy.
-    client.on('close', () => (this.#held ? undefined : server.end()));
-    server.on('close', () => client.end());
+    client.on('close', () => (this.#held ? undefined : this.#deliver(() => server.end())));
+    server.on('close', () => this.#deliver(() => client.end()));
     client.on('data', (bytes) => this.#fromClient(bytes));
     server.on('data', (bytes) => this.#fromServer(bytes));
   }
@@ -208,9 +214,13 @@ class Connection {
   }
 
   #release(): void {
-    for (const bytes of this.#held ?? []) this.#server.write(bytes);
+    const held = this.#held ?? [];
+    const isClosed = this.#client.destroyed;
     this.#held = undefined;
-    if (this.#client.destroyed) this.#server.end();
+    this.#deliver(() => {
+      for (const bytes of held) this.#server.write(bytes);
+      if (isClosed) this.#server.end();
+    });
   }
 
   #fromServer(bytes: Buffer): void {
@@ -230,11 +240,14 @@ class Connection {
 
   #pass(direction: Direction, bytes: Buffer): void {
     const to = direction === 'toServer' ? this.#server : this.#client;
-    const write = (): void => {
+    this.#deliver(() => {
       if (!to.destroyed && !this.#proxy.swallows(direction)) to.write(bytes);
-    };
-    if (this.#proxy.delayMs === 0) write();
-    else setTimeout(write, this.#proxy.delayMs).unref();
+    });
+  }
+
+  #deliver(task: () => void): void {
+    if (this.#proxy.delayMs === 0) task();
+    else setTimeout(task, this.#proxy.delayMs).unref();
   }
 }
 
