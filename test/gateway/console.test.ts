@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -39,12 +39,18 @@ test('the page loads only same-origin assets, and its policy allows nothing else
   }
 });
 
-test('the first view loads at most 300 KB of compressed JavaScript', async () => {
-  const page = await (await fetch(`${edge.origin}/console`)).text();
-  const [script] = filesOf(page).filter((file) => file.endsWith('.js'));
-  const { headers } = await fetch(`${edge.origin}${script}`);
-  expect(headers.get('content-encoding')).toBe('gzip');
-  expect(Number(headers.get('content-length'))).toBeLessThan(300_000);
+test('all scripts, styles and fonts together take at most 300 KB to download', async () => {
+  const files = readdirSync('dist/console').filter((file) => /\.(js|css|woff2)$/.test(file));
+  let bytes = 0;
+  for (const file of files) {
+    const response = await fetch(`${edge.origin}/console/${file}`);
+    await response.arrayBuffer();
+    expect([file, response.status]).toEqual([file, 200]);
+    if (file.endsWith('.js')) expect(response.headers.get('content-encoding')).toBe('gzip');
+    bytes += Number(response.headers.get('content-length'));
+  }
+  expect(bytes).toBeGreaterThan(50_000);
+  expect(bytes).toBeLessThan(300_000);
 });
 
 test('unknown paths, including traversals, return 404', async () => {
