@@ -431,7 +431,7 @@ browserTest('a tenant shows its identity providers, per-user limits and USER key
   await click(page, 'Edit limits');
   await page.getByLabel('Requests per user per second').fill('25');
   await click(page, 'Save limits');
-  await see(page, 'request rate 25 per second, subscriptions 7');
+  await see(page, '25 requests per second and 7 subscriptions');
   await page.getByLabel('Role').selectOption('USER');
   await click(page, 'Create API key');
   await page.getByRole('cell', { name: 'user', exact: true }).waitFor();

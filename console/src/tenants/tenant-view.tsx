@@ -3,7 +3,7 @@ import type { Caller, Tenant } from '../api/models.ts';
 import { ConnectGuide } from '../connect/connect-guide.tsx';
 import { hasRole } from '../shell/roles.ts';
 import { linkTo } from '../shell/route.ts';
-import { formatBytes, formatCount } from '../ui/format.ts';
+import { formatBytes, formatCount, plural } from '../ui/format.ts';
 import { RelativeTime } from '../ui/relative-time.tsx';
 import { ApiKeys } from './api-keys.tsx';
 import { IdentityProviders } from './identity-providers.tsx';
@@ -95,13 +95,17 @@ function GetStarted({ caller, tenant }: { readonly caller: Caller; readonly tena
 }
 
 function UserLimits({ quota }: Pick<Tenant, 'quota'>) {
-  const format = (limit: number | null): string =>
-    limit === null ? 'default' : formatCount(limit);
+  const { userRequestsPerSecond: rate, userSubscriptions: subscriptions } = quota;
+  if (rate === null && subscriptions === null)
+    return <p class="user-limits">Each user has the default limits.</p>;
   return (
     <p class="user-limits">
-      Limits for each user: request rate {format(quota.userRequestsPerSecond)}
-      {quota.userRequestsPerSecond !== null && ' per second'}, subscriptions{' '}
-      {format(quota.userSubscriptions)}.
+      Each user is limited to{' '}
+      {rate === null ? 'the default request rate' : `${plural(rate, 'request')} per second`} and{' '}
+      {subscriptions === null
+        ? 'the default number of subscriptions'
+        : plural(subscriptions, 'subscription')}
+      .
     </p>
   );
 }
