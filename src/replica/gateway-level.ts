@@ -7,8 +7,14 @@ import type { IdentityStore } from './identity.ts';
  * To add a feature, give it a level above those of all released versions. Levels are stored, so they never change.
  */
 export const featureLevels = {
-  /** `conflicts: MERGE` and `replication: LEADER`. */
+  /** `conflicts: MERGE`, `replication: LEADER` and `resolve`. */
   keyspaceModes: 1,
+  /** Changes of members, copies and ranges. An older gateway places keys by its configuration. */
+  topologyChanges: 1,
+  /** Restores. An older gateway would let clients write to a keyspace that is being filled, and so hide restored data. */
+  restores: 1,
+  /** The keyspace setting `strictContext`. Some gateways of level 1 lack it. */
+  strictContext: 2,
   /** Access rules, USER API keys, identity providers and per-user quotas. */
   users: 2,
   /** Secondary indexes. */

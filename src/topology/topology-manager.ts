@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Cell } from '../causality/cell.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { keyspaceDefaults, type Keyspace } from '../service/keyspaces/keyspace.ts';
+import { fenceOlderGateways, isFenced } from '../service/keyspaces/older-gateways.ts';
 import { systemPlan } from '../service/system/system-keyspace.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import type { PlacedKey } from '../coordinator/plan.ts';
@@ -95,19 +96,28 @@ export class TopologyManager {
 
   /**
    * Updates the record by consensus and returns the result. If `modify` returns undefined, the record is unchanged.
-   * Throws consensus errors.
+   * The first change of placement locks out the gateways that cannot follow it. Throws consensus errors, and the errors
+   * of `fenceOlderGateways`.
    */
   async change(
     modify: (stored: TopologyRecord) => TopologyRecord | undefined,
   ): Promise<TopologyRecord> {
+    let mayStart = isFenced(this.#cluster, 'topologyChanges');
     for (;;) {
+      const attempt = { needsFence: false };
       const record = await this.#round((stored) => {
         const next = (stored && modify(stored)) ?? stored;
+        // A change that is already in progress can always be paused, canceled or finished.
+        attempt.needsFence = !mayStart && !stored?.change && next?.epoch !== stored?.epoch;
+        if (attempt.needsFence) return stored;
         return next && !next.leaders && stored?.leaders
           ? { ...next, leaders: stored.leaders }
           : next;
       });
-      if (record) return record;
+      if (!record) continue;
+      if (!attempt.needsFence) return record;
+      await fenceOlderGateways(this.#deps, this.#cluster, 'change the topology', 'topologyChanges');
+      mayStart = true;
     }
   }
 

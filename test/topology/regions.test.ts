@@ -193,7 +193,11 @@ test('older gateways are locked out before anything regional is stored', async (
   const marks = [];
   for (const { identityStore } of world.replicas) {
     identityStore.connectedLevels = async () => connected;
-    identityStore.excludeLegacyGateways = async (level) => void marks.push(level);
+    identityStore.excludeLegacyGateways = async (level) => {
+      marks.push(level);
+      const value = { ...identityStore.latest, minGatewayLevel: level };
+      Object.defineProperty(identityStore, 'latest', { value, configurable: true });
+    };
   }
   await world.create('carts', {});
   const level = { defaultReadLevel: 'LOCAL_QUORUM' };

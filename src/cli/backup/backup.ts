@@ -193,6 +193,7 @@ export async function* backupRecords(
       ),
     hasModels: withModels.size > 0,
     hasUserFeatures: records.some(usesUserFeatures) || keyspaces.some(hasRules),
+    hasStrictContext: keyspaces.some(({ strictContext }) => strictContext),
     hasIndexes: records.some(usesIndexes) || keyspaces.flatMap(indexesOf).length > 0,
     hasUniqueIndexes: keyspaces.flatMap(indexesOf).some(({ unique }) => unique),
   });

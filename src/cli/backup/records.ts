@@ -44,21 +44,25 @@ export type BackupRecord =
       readonly sha256?: string;
     };
 
-/** The contents that each format from 2 upward has added. */
-const formatContents = [
-  'hasUserFeatures',
-  'hasIndexes',
-  'hasUniqueIndexes',
-  'hasModels',
-  'hasRegions',
-] as const;
+/** The lowest format for each kind of content. Releases that cannot read that format would drop the content. */
+const contentFormats = {
+  hasStrictContext: 2,
+  hasUserFeatures: 2,
+  hasIndexes: 3,
+  hasUniqueIndexes: 4,
+  hasModels: 5,
+  hasRegions: 6,
+} as const;
+
+type Content = keyof typeof contentFormats;
 
 /** A backup gets the lowest format that covers its contents, so that it can still be restored after a rollback. */
 export function createHeader(
   startedAt: string,
-  contents: Partial<Record<(typeof formatContents)[number], boolean>> = {},
+  contents: Partial<Record<Content, boolean>> = {},
 ): BackupRecord {
-  const lowest = formatContents.findLastIndex((name) => contents[name]) + 2;
+  const present = (Object.keys(contentFormats) as Content[]).filter((name) => contents[name]);
+  const lowest = Math.max(1, ...present.map((name) => contentFormats[name]));
   return { backup: { format: lowest, begunAt: startedAt, checksum: 'sha256' } };
 }
 

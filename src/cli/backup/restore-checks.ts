@@ -63,6 +63,10 @@ export async function prepareCluster(
     await fenceOlderGateways(deps, cluster, 'restore indexes or their quota', 'indexes');
   const action = 'restore access rules, USER API keys, identity providers or per-user quotas';
   if (selected.some(usesUserFeatures)) await fenceOlderGateways(deps, cluster, action, 'users');
+  if (selected.some((record) => 'keyspace' in record && record.keyspace.settings.strictContext))
+    await fenceOlderGateways(deps, cluster, 'restore strictContext', 'strictContext');
+  // This level also covers MERGE, LEADER and `resolve`.
+  await fenceOlderGateways(deps, cluster, 'restore a backup', 'restores');
 }
 
 function isNamedApiKey(record: BackupRecord): boolean {

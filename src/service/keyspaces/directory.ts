@@ -23,14 +23,11 @@ import {
   checkRegions,
   defaultRegions,
   regionsAfterMove,
-  usesRegionFeatures,
   withCopies,
 } from './keyspace-regions.ts';
-import { checkExpectedVersion } from './keyspace-version.ts';
-import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
+      const settings = applyTo(keyspaceOf(tenant, name, before), before.settings);
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
-import { fenceOlderGateways } from './older-gateways.ts';
-import { fenceForModes, fenceForRegions } from './settings-fence.ts';
+import { fenceForSettings } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
 import { SystemRecords, type PlanOverrides } from '../system/system-records.ts';
 
@@ -218,9 +215,10 @@ export class Directory {
     checkRegions(name, settings, topology);
     checkSettings(name, settings, topology.members.length);
     checkLeaderRegion(name, settings, topology);
-    await fenceForRegions(this.#deps, this.#cluster, [settings]);
-    await fenceForModes(this.#deps, this.#cluster, settings);
-    if (settings.rules && !(await this.find(tenant, name))) await this.#prepareRules();
+    const nameTaken = () => badInput(`Keyspace "${name}" already exists.`, 'name', { value: name });
+    await fenceForSettings(this.#deps, this.#cluster, settings, async () => {
+      if (await this.reload(tenant, name)) throw nameTaken();
+    });
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (before && !before.dropped) return undefined;
       // A replica may have rejected the first attempt because a region is being removed.
@@ -238,8 +236,7 @@ export class Directory {
       } as KeyspaceRecord;
     });
     if (record) return this.#keyspaceOf(tenant, name, record);
-    const message = `Keyspace "${name}" already exists.`;
-    throw badInput(message, 'name', { value: name });
+    throw nameTaken();
   }
 
   /** Opens a restored keyspace to clients. */
@@ -255,22 +252,22 @@ export class Directory {
     name: string,
     { expectedRules, expectedVersion, ...changes }: KeyspaceChanges,
   ): Promise<Keyspace> {
-    if (usesRegionFeatures(changes)) await this.#prepareRegions(tenant, name, changes);
-    await fenceForModes(this.#deps, this.#cluster, changes);
-    if (changes.rules?.length) {
-      const current = await this.require(tenant, name);
-      checkSettings(name, applyChanges(current, changes), this.#cluster.topology.members.length);
-      await this.#prepareRules();
-    }
+    const applyTo = (current: Keyspace, before = toSettings(current)): KeyspaceSettings => {
+      if (expectedVersion !== undefined) checkExpectedVersion(current, expectedVersion);
+      if (expectedRules) checkExpectedRules(name, before, expectedRules);
+      const settings = applyChanges(before, changes);
+      checkModelSettingsKept(name, before, settings);
+      checkSettings(name, settings, this.#cluster.topology.members.length);
+      checkLevelKept(name, settings, current.indexes);
+      return settings;
+    };
+    if (changes.leaderRegion) await this.#checkLeaderRegion(tenant, name, changes);
+    await fenceForSettings(this.#deps, this.#cluster, changes, async () => {
+      applyTo(await this.#requireLatest(tenant, name));
+    });
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (!before || before.dropped) return undefined;
-      if (expectedVersion !== undefined)
-        checkExpectedVersion(keyspaceOf(tenant, name, before), expectedVersion);
-      if (expectedRules) checkExpectedRules(name, before.settings, expectedRules);
-      const settings = applyChanges(before.settings, changes);
-      checkModelSettingsKept(name, before.settings, settings);
-      checkSettings(name, settings, this.#cluster.topology.members.length);
-      checkLevelKept(name, settings, before.catalog?.indexes);
+      const settings = applyTo(keyspaceOf(tenant, name, before), before.settings);
       return { ...before, version: before.version + 1, settings } as KeyspaceRecord;
     });
     return record ? this.#keyspaceOf(tenant, name, record) : this.require(tenant, name);
@@ -365,19 +362,17 @@ export class Directory {
     await Promise.allSettled(this.#pendingRemovals);
   }
 
-  async #prepareRegions(tenant: string, name: string, changes: KeyspaceChanges): Promise<void> {
+  async #checkLeaderRegion(tenant: string, name: string, changes: KeyspaceChanges): Promise<void> {
     const { topology } = this.#cluster;
-    const current = (await this.reload(tenant, name)) ?? (await this.require(tenant, name));
+    const current = await this.#requireLatest(tenant, name);
     const settings = applyChanges(current, changes);
     checkSettings(name, settings, topology.members.length);
     const regions = regionsAfterMove(current, topology);
-    if (changes.leaderRegion) checkLeaderRegion(name, { ...settings, regions }, topology);
-    await fenceForRegions(this.#deps, this.#cluster, [changes]);
+    checkLeaderRegion(name, { ...settings, regions }, topology);
   }
 
-  /** An older gateway would drop the rules when it rewrites the record. */
-  #prepareRules(): Promise<void> {
-    return fenceOlderGateways(this.#deps, this.#cluster, 'store access rules', 'users');
+  async #requireLatest(tenant: string, name: string): Promise<Keyspace> {
+    return (await this.reload(tenant, name)) ?? this.require(tenant, name);
   }
 
   #keyspaceOf(tenant: string, name: string, record: KeyspaceRecord): Keyspace {

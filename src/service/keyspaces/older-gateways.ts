@@ -22,13 +22,11 @@ export async function fenceOlderGateways(
   { clock }: Pick<Deps, 'clock'>,
   { members }: Pick<Cluster, 'members'>,
   action: string,
-  feature: Feature = 'keyspaceModes',
+  feature: Feature,
 ): Promise<void> {
+  if (isFenced({ members }, feature)) return;
   const level = featureLevels[feature];
   const required = majority(members.length);
-  const isMarked = ({ identityStore }: GuardedReplica): boolean =>
-    !identityStore.excludeLegacyGateways || minLevelOf(identityStore) >= level;
-  if (members.filter(isMarked).length >= required) return;
   // Check every replica before marking any, so that a refused request leaves the older gateways working.
   const inUse: string[] = [];
   const reachable = await callMajority(members, { action, required }, async (replica) => {
@@ -39,7 +37,7 @@ export async function fenceOlderGateways(
   });
   // A mark on any replica means that an earlier check passed, and the lockout is already spreading.
   const [replica] = inUse.toSorted();
-  if (replica !== undefined && !reachable.some(isMarked))
+  if (replica !== undefined && !reachable.some((member) => isMarked(member, feature)))
     throw new StoreError(
       'QUORUM_UNAVAILABLE',
       `Cannot ${action}: a gateway of an earlier version is connected to replica "${replica}" and does not support this. Upgrade or stop all older gateways, then try again.`,
@@ -48,6 +46,15 @@ export async function fenceOlderGateways(
   await callMajority(reachable, { action, required }, async ({ identityStore }) => {
     await identityStore.excludeLegacyGateways?.(level, deadlineIn(clock, timeoutMs));
   });
+}
+
+/** Returns true if the gateways that are too old for `feature` are known to be locked out. Makes no replica call. */
+export function isFenced({ members }: Pick<Cluster, 'members'>, feature: Feature): boolean {
+  return members.filter((member) => isMarked(member, feature)).length >= majority(members.length);
+}
+
+function isMarked({ identityStore }: GuardedReplica, feature: Feature): boolean {
+  return !identityStore.excludeLegacyGateways || minLevelOf(identityStore) >= featureLevels[feature];
 }
 
 /** Calls all replicas concurrently and returns those that succeeded. Throws if they are fewer than `required`. */

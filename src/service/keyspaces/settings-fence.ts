@@ -1,9 +1,66 @@
 import type { Deps } from '../../coordinator/deps.ts';
+import type { Feature } from '../../replica/gateway-level.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { policies } from '../policies.ts';
 import { usesRegionFeatures } from './keyspace-regions.ts';
 import type { KeyspaceSettings } from './keyspace.ts';
-import { fenceOlderGateways } from './older-gateways.ts';
+import { fenceOlderGateways, isFenced } from './older-gateways.ts';
+
+/** Keyspace settings that an older gateway would ignore, and remove when it rewrites the keyspace's record. */
+interface NewerSetting {
+  readonly feature: Feature;
+  /** Completes the sentence "Cannot …". */
+  readonly action: string;
+  readonly isUsed: (settings: Partial<KeyspaceSettings>) => boolean;
+}
+
+const regions: NewerSetting = {
+  feature: 'regions',
+  action: 'store regions, LOCAL_QUORUM, EACH_QUORUM or a default staleness bound',
+  isUsed: usesRegionFeatures,
+};
+
+/** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
+const newerSettings: readonly NewerSetting[] = [
+  regions,
+  { feature: 'users', action: 'store access rules', isUsed: ({ rules }) => Boolean(rules?.length) },
+  {
+    feature: 'strictContext',
+    action: 'enable strictContext',
+    isUsed: ({ strictContext }) => strictContext === true,
+  },
+  {
+    feature: 'keyspaceModes',
+    action: 'create a keyspace with conflicts: MERGE',
+    isUsed: ({ conflicts }) => conflicts !== undefined && policies[conflicts].merges,
+  },
+  {
+    feature: 'keyspaceModes',
+    action: 'enable replication: LEADER',
+    isUsed: ({ replication }) => replication === 'LEADER',
+  },
+  {
+    feature: 'keyspaceModes',
+    action: 'store a resolve rule',
+    isUsed: ({ resolve = 'NONE' }) => resolve !== 'NONE',
+  },
+];
+
+/**
+ * Locks out the gateways that are too old for these settings. A lockout is permanent, so `validate` runs first, and must
+ * throw if the request would fail anyway. It does not run if there is nobody to lock out.
+ */
+export async function fenceForSettings(
+  deps: Pick<Deps, 'clock'>,
+  cluster: Pick<Cluster, 'members'>,
+  settings: Partial<KeyspaceSettings>,
+  validate: () => Promise<void>,
+): Promise<void> {
+  const newest = newerSettings.find(({ isUsed }) => isUsed(settings));
+  if (!newest || isFenced(cluster, newest.feature)) return;
+  await validate();
+  await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
+}
 
 /** Locks out the gateways that predate regions if any of these valid settings needs that. */
 export async function fenceForRegions(
@@ -11,18 +68,6 @@ export async function fenceForRegions(
   cluster: Pick<Cluster, 'members'>,
   settings: readonly Partial<KeyspaceSettings>[],
 ): Promise<void> {
-  const action = 'store regions, LOCAL_QUORUM, EACH_QUORUM or a default staleness bound';
-  if (settings.some(usesRegionFeatures)) await fenceOlderGateways(deps, cluster, action, 'regions');
-}
-
-/** Locks out the gateways that predate MERGE and LEADER if these settings use either. */
-export async function fenceForModes(
-  deps: Pick<Deps, 'clock'>,
-  cluster: Pick<Cluster, 'members'>,
-  { conflicts, replication }: Partial<KeyspaceSettings>,
-): Promise<void> {
-  if (conflicts && policies[conflicts].merges)
-    await fenceOlderGateways(deps, cluster, 'create a keyspace with conflicts: MERGE');
-  if (replication === 'LEADER')
-    await fenceOlderGateways(deps, cluster, 'enable replication: LEADER');
+  if (settings.some(regions.isUsed))
+    await fenceOlderGateways(deps, cluster, regions.action, regions.feature);
 }

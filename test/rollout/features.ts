@@ -1,0 +1,219 @@
+/** An operation, and the value of its first field or its error code. A query is repeated until it matches. */
+export type Step = readonly [operation: string, expected: unknown];
+
+/** A feature that some release lacks. Each has its own tenant, whose keyspace `items` holds the key `a`. */
+export interface Feature {
+  readonly name: string;
+  readonly tenant: string;
+  /** The level of the first release that is safe with it. Stated here, so that the product's table is checked. */
+  readonly level: number;
+  /** Further settings of `items`, which the old release creates. */
+  readonly keyspace?: string;
+  /** The mutation that enables the feature. `TENANT` stands for the tenant's name. */
+  readonly enable: string;
+  /** Steps that show the feature working. */
+  readonly proof: readonly Step[];
+  /** True if a backup of the tenant contains the feature. */
+  readonly isInBackup?: true;
+}
+
+const create = (input: string) => `createKeyspace(input: { name: "more", ${input} }) { name }`;
+const update = (input: string) => `updateKeyspace(name: "items", input: { ${input} }) { name }`;
+const updateTenant = (input: string) => `updateTenant(name: "TENANT", input: { ${input} }) { name }`;
+const put = (args: string, keyspace = 'items') =>
+  `mutation { put(keyspace: "${keyspace}", ${args}) { __typename } }`;
+const stored = { __typename: 'PutPayload' };
+const get = (key: string, value: unknown, keyspace = 'items'): Step => [
+  `{ get(keyspace: "${keyspace}", key: "${key}") { entry { current { value } } } }`,
+  { entry: { current: { value } } },
+];
+const setting = (name: string, value: unknown, keyspace = 'items'): Step => [
+  `{ keyspace(name: "${keyspace}") { ${name} } }`,
+  { [name]: value },
+];
+const quota = (name: string, value: unknown): Step => [
+  `{ tenant { quota { ${name} } } }`,
+  { quota: { [name]: value } },
+];
+const indexIsReady: Step = [
+  '{ keyspace(name: "items") { indexes { state } } }',
+  { indexes: [{ state: 'READY' }] },
+];
+const moveEnds: Step = ['{ topologyChange { stage } }', null];
+const rules = 'rules: [{ keys: "a", allow: [READ] }]';
+const ranged = 'partitioner: RANGE, replicationFactor: 1';
+
+export const initialValue = { color: 'red' };
+const keyIsKept = get('a', initialValue);
+
+const definitions: readonly Omit<Feature, 'tenant'>[] = [
+  {
+    name: 'conflicts: MERGE',
+    level: 1,
+    enable: create('conflicts: MERGE'),
+    proof: [
+      [put('key: "a", value: { x: 1 }', 'more'), stored],
+      [put('key: "a", value: { y: 2 }', 'more'), stored],
+      get('a', { x: 1, y: 2 }, 'more'),
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'replication: LEADER',
+    level: 1,
+    keyspace: 'minimumWriteLevel: LINEARIZABLE',
+    enable: update('replication: LEADER'),
+    proof: [setting('replication', 'LEADER'), [put('key: "a", value: 2'), stored], get('a', 2)],
+  },
+  {
+    name: 'resolve',
+    level: 1,
+    enable: update('resolve: LARGEST'),
+    proof: [
+      [put('key: "b", value: 5'), stored],
+      [put('key: "b", value: 1'), stored],
+      get('b', 5),
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'a new replication factor',
+    level: 1,
+    enable: update('replicationFactor: 2'),
+    proof: [moveEnds, setting('replicationFactor', 2), keyIsKept],
+  },
+  {
+    name: 'splitting a range',
+    level: 1,
+    keyspace: ranged,
+    enable: 'splitRange(keyspace: "items", at: "m") { from }',
+    proof: [['mutation { mergeRange(keyspace: "items", at: "m") { to } }', [{ to: null }]], moveEnds],
+  },
+  {
+    name: 'moving a range',
+    level: 1,
+    keyspace: ranged,
+    enable: 'moveRange(keyspace: "items", from: "", to: ["replica-2"]) { from }',
+    proof: [moveEnds, keyIsKept],
+  },
+  {
+    name: 'strictContext in a new keyspace',
+    level: 2,
+    enable: create('strictContext: true'),
+    proof: [setting('strictContext', true, 'more')],
+  },
+  {
+    name: 'strictContext',
+    level: 2,
+    enable: update('strictContext: true'),
+    proof: [[put('key: "a", value: 2, consistency: LINEARIZABLE'), 'CONFLICT'], keyIsKept],
+    isInBackup: true,
+  },
+  {
+    name: 'access rules',
+    level: 2,
+    enable: update(rules),
+    proof: [
+      [
+        '{ checkAccess(keyspace: "items", key: "a", operation: READ, claims: { sub: "ada" }) { allowed } }',
+        { allowed: true },
+      ],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'USER API keys',
+    level: 2,
+    enable: 'createApiKey(tenant: "TENANT", role: USER) { secret }',
+    proof: [['{ tenant { apiKeys { role } } }', { apiKeys: [{ role: 'OPERATOR' }, { role: 'USER' }] }]],
+    isInBackup: true,
+  },
+  {
+    name: 'identity providers',
+    level: 2,
+    enable: updateTenant(`identityProviders: [{ issuer: "rollout", secret: "${'s'.repeat(40)}" }]`),
+    proof: [
+      ['{ tenant { identityProviders { issuer } } }', { identityProviders: [{ issuer: 'rollout' }] }],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'per-user quotas',
+    level: 2,
+    enable: updateTenant('quota: { userRequestsPerSecond: 5 }'),
+    proof: [quota('userRequestsPerSecond', 5)],
+    isInBackup: true,
+  },
+  {
+    name: 'indexes',
+    level: 3,
+    enable: 'createIndex(keyspace: "items", input: { name: "color", fields: ["/color"] }) { name }',
+    proof: [
+      indexIsReady,
+      [
+        '{ find(keyspace: "items", index: "color", equal: ["red"]) { nodes { key } } }',
+        { nodes: [{ key: 'a' }] },
+      ],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'the index quota',
+    level: 3,
+    enable: updateTenant('quota: { indexes: 3 }'),
+    proof: [quota('indexes', 3)],
+    isInBackup: true,
+  },
+  {
+    name: 'transactions',
+    level: 4,
+    keyspace: 'minimumWriteLevel: LINEARIZABLE',
+    enable: `transact(writes: [
+      { put: { keyspace: "items", key: "a", value: 2 } }, { put: { keyspace: "items", key: "b", value: 3 } }
+    ]) { applied }`,
+    proof: [get('a', 2), get('b', 3)],
+  },
+  {
+    name: 'unique indexes',
+    level: 4,
+    keyspace: 'minimumWriteLevel: LINEARIZABLE',
+    enable:
+      'createIndex(keyspace: "items", input: { name: "color", fields: ["/color"], unique: true }) { name }',
+    proof: [indexIsReady, [put('key: "b", value: { color: "red" }'), 'UNIQUE_VIOLATION']],
+    isInBackup: true,
+  },
+  {
+    name: 'typed models',
+    level: 5,
+    enable: 'pushSchema(sdl: "type Note @model { id: ID! text: String! }") { applied }',
+    proof: [[put('key: "a", value: { text: 1 }', 'Note'), 'BAD_USER_INPUT']],
+    isInBackup: true,
+  },
+  {
+    name: 'a default staleness bound',
+    level: 6,
+    enable: update('defaultMaxStalenessMs: 500'),
+    proof: [setting('defaultMaxStalenessMs', 500), keyIsKept],
+    isInBackup: true,
+  },
+  {
+    name: 'LOCAL_QUORUM as a default level',
+    level: 6,
+    enable: update('defaultReadLevel: LOCAL_QUORUM'),
+    proof: [setting('defaultReadLevel', 'LOCAL_QUORUM'), keyIsKept],
+    isInBackup: true,
+  },
+  {
+    name: 'EACH_QUORUM in allowedLevels',
+    level: 6,
+    enable: updateTenant('quota: { allowedLevels: [QUORUM, EACH_QUORUM] }'),
+    proof: [quota('allowedLevels', ['QUORUM', 'EACH_QUORUM'])],
+    isInBackup: true,
+  },
+];
+
+/** Sorted by level. */
+export const features: readonly Feature[] = definitions.map((definition, index) => ({
+  ...definition,
+  tenant: `feature-${index + 1}`,
+}));

@@ -1,0 +1,71 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { queryOnce, startTestCluster } from '../support/cluster.ts';
+import { client } from './api.ts';
+import { Deployment, type Database } from './deployment.ts';
+import { extractRelease } from './release.ts';
+import { Report } from './report.ts';
+import { runRollout } from './rollout.ts';
+
+const usage = `npm run rollout -- --from COMMIT [--cache DIRECTORY]
+
+Upgrades a cluster from an earlier commit to this checkout, with old and new gateways side by side.
+
+  --from COMMIT      The old release. It is extracted from Git, and its dependencies are installed with npm.
+  --cache DIRECTORY  Keeps the old release there for later runs.
+`;
+
+/** Creates an empty database beside each of the given ones. */
+async function createDatabases(servers: readonly Database[], name: string): Promise<Database[]> {
+  for (const { url } of servers) await queryOnce(url, `create database ${name}`);
+  return servers.map(({ id, url }) => ({
+    id,
+    url: Object.assign(new URL(url), { pathname: name }).href,
+  }));
+}
+
+async function run(report: Report, directory: string, oldRelease: string): Promise<void> {
+  const cluster = await startTestCluster({ replicas: 4, migrated: false });
+  const databases = cluster.replicas.map(({ id, url }) => ({ id, url }));
+  const members = databases.slice(0, 3);
+  const deployments = [new Deployment(directory, members)];
+  const emptyDeployment = async (): Promise<Deployment> => {
+    const replicas = await createDatabases(members, `restored_${deployments.length}`);
+    deployments.push(new Deployment(directory, replicas));
+    return deployments.at(-1)!;
+  };
+  try {
+    await runRollout({
+      ...{ report, directory, oldRelease, emptyDeployment },
+      deployment: deployments[0],
+      spare: databases[3],
+    });
+  } finally {
+    client.close();
+    for (const deployment of deployments) await deployment.close();
+    await cluster.stop();
+  }
+}
+
+async function main(): Promise<number> {
+  const { values } = parseArgs({
+    options: { from: { type: 'string' }, cache: { type: 'string' }, help: { type: 'boolean' } },
+  });
+  if (values.help || values.from === undefined) {
+    process.stdout.write(usage);
+    return values.help ? 0 : 2;
+  }
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-rollout-'));
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  const report = new Report((line) => process.stdout.write(`${line}\n`));
+  report.print(`Rollout from ${values.from}`);
+  await run(report, directory, extractRelease(values.from, resolve(values.cache ?? directory)));
+  report.print(`\n${report.passed} checks passed, ${report.failed} failed.`);
+  return report.failed === 0 ? 0 : 1;
+}
+
+// Exiting runs the handlers that stop the gateways and databases.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
+process.exitCode = await main();
