@@ -87,6 +87,13 @@ test('the package keeps its entry points', () => {
   expect(Object.keys(bin)).toContain('quorate');
 });
 
+test('the console keeps its page URLs', () => {
+  const pages = [...read('../console/src/shell/pages.tsx').matchAll(/^ {2}(\w+): \{/gm)];
+  expect(pages.map(([, name]) => name)).toEqual(
+    expect.arrayContaining(['cluster', 'keys', 'conflicts', 'write', 'tenants', 'audit']),
+  );
+});
+
 describe('the public surface of each recorded commit is preserved', () => {
   const surfaces = commits.map((commit) => JSON.parse(offered(`${commit}/surface.json`)));
   /** Limits that have been raised. Every request that the old default accepted is still accepted. */

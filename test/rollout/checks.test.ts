@@ -1,12 +1,15 @@
 import { expect, test } from '@jest/globals';
+import { featureLevels } from '../../src/replica/gateway-level.ts';
 import {
   checkCounter,
+  checkDetected,
   checkFormatRefused,
   checkNothingLost,
   checkRefusal,
   checkSame,
   checkSucceeded,
 } from './checks.ts';
+import { features } from './features.ts';
 import { Report } from './report.ts';
 
 test('a changed, missing or extra key is found, and so is an empty snapshot', () => {
@@ -50,4 +53,15 @@ test('a violation or an exception fails the report', async () => {
   await report.check('violates', async () => ['lost']);
   await report.check('throws', () => Promise.reject(new Error('crashed')));
   expect([report.passed, report.failed]).toEqual([1, 2]);
+});
+
+test('a control fails if the fault that it planted goes unnoticed', () => {
+  expect(checkDetected(['a: lost', 'b: lost'], ['a'])).toEqual([]);
+  expect(checkDetected(['b: lost'], ['a'])).toHaveLength(1);
+  expect(checkDetected([], ['a', 'b'])).toHaveLength(2);
+});
+
+test('the rollout tries a feature of every gateway level', () => {
+  const tried = new Set(features.map(({ level }) => level));
+  expect(tried).toEqual(new Set(Object.values(featureLevels)));
 });

@@ -33,7 +33,9 @@ export function checkCounter(
 ): readonly string[] {
   if (acknowledged === 0) return ['No increment was acknowledged.'];
   if (value >= acknowledged && value <= acknowledged + unknown) return [];
-  return [`The counter is ${value} after ${acknowledged} acknowledged and ${unknown} uncertain increments.`];
+  return [
+    `The counter is ${value} after ${acknowledged} acknowledged and ${unknown} uncertain increments.`,
+  ];
 }
 
 /** `message` is the error of a request for a newer feature, or undefined if it succeeded. */
@@ -51,4 +53,14 @@ export function checkFormatRefused({ code, output }: CommandResult): readonly st
 
 export function checkSucceeded({ code, output }: CommandResult): readonly string[] {
   return code === 0 ? [] : [`The command exited with ${code}: ${output}`];
+}
+
+/** For controls: another check must have returned a violation that starts with each of these texts. */
+export function checkDetected(
+  violations: readonly string[],
+  expected: readonly string[],
+): readonly string[] {
+  return expected
+    .filter((start) => !violations.some((violation) => violation.startsWith(start)))
+    .map((start) => `The check missed "${start}". It found: ${violations.join(' ') || 'nothing'}`);
 }

@@ -8,7 +8,9 @@ const moveMs = 240_000;
 
 /** Plans and commits the addition of a replica that the gateways' configurations already name. */
 export async function addReplica(gateway: Gateway, id: string): Promise<void> {
-  const plan = await eventually(() => asOperator(gateway, `{ topologyPlan(add: ["${id}"]) { id } }`));
+  const plan = await eventually(() =>
+    asOperator(gateway, `{ topologyPlan(add: ["${id}"]) { id } }`),
+  );
   await asOperator(gateway, `mutation { commitTopology(plan: "${plan.id}") { stage } }`);
   await waitForMove(gateway);
   const { replicas } = await asOperator(gateway, '{ cluster { replicas { id ownedPartitions } } }');
@@ -40,7 +42,10 @@ export async function checkSettingsRefused(gateway: Gateway): Promise<readonly s
 }
 
 export async function expectSettingsApplied(gateway: Gateway): Promise<undefined> {
-  const configured = await asOperator(gateway, '{ keyspace(name: "configured") { strictContext } }');
+  const configured = await asOperator(
+    gateway,
+    '{ keyspace(name: "configured") { strictContext } }',
+  );
   assert.deepEqual(configured, { strictContext: true });
   const input = '{ name: "regional", regions: [{ region: "eu", copies: 3 }] }';
   await eventually(

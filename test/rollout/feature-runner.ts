@@ -19,7 +19,8 @@ export interface Trial extends Feature {
 export async function prepareTrial(old: Gateway, feature: Feature): Promise<Trial> {
   const { tenant, keyspace = '', proof } = feature;
   const apiKey = await createTenant(old, tenant, [`name: "items" ${keyspace}`]);
-  const seed = 'mutation ($value: JSON!) { put(keyspace: "items", key: "a", value: $value) { writeId } }';
+  const seed =
+    'mutation ($value: JSON!) { put(keyspace: "items", key: "a", value: $value) { writeId } }';
   await request(old, apiKey, seed, { value: initialValue });
   const enable = (gateway: Gateway) =>
     request(gateway, apiKey, `mutation { ${feature.enable.replaceAll('TENANT', tenant)} }`);

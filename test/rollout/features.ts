@@ -19,7 +19,8 @@ export interface Feature {
 
 const create = (input: string) => `createKeyspace(input: { name: "more", ${input} }) { name }`;
 const update = (input: string) => `updateKeyspace(name: "items", input: { ${input} }) { name }`;
-const updateTenant = (input: string) => `updateTenant(name: "TENANT", input: { ${input} }) { name }`;
+const updateTenant = (input: string) =>
+  `updateTenant(name: "TENANT", input: { ${input} }) { name }`;
 const put = (args: string, keyspace = 'items') =>
   `mutation { put(keyspace: "${keyspace}", ${args}) { __typename } }`;
 const stored = { __typename: 'PutPayload' };
@@ -40,6 +41,10 @@ const indexIsReady: Step = [
   { indexes: [{ state: 'READY' }] },
 ];
 const moveEnds: Step = ['{ topologyChange { stage } }', null];
+const rangesStartAt = (...keys: string[]): Step => [
+  '{ cluster { ranges(keyspace: "items") { from } } }',
+  { ranges: keys.map((from) => ({ from })) },
+];
 const rules = 'rules: [{ keys: "a", allow: [READ] }]';
 const ranged = 'partitioner: RANGE, replicationFactor: 1';
 
@@ -69,11 +74,7 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     name: 'resolve',
     level: 1,
     enable: update('resolve: LARGEST'),
-    proof: [
-      [put('key: "b", value: 5'), stored],
-      [put('key: "b", value: 1'), stored],
-      get('b', 5),
-    ],
+    proof: [[put('key: "b", value: 5'), stored], [put('key: "b", value: 1'), stored], get('b', 5)],
     isInBackup: true,
   },
   {
@@ -87,7 +88,14 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     level: 1,
     keyspace: ranged,
     enable: 'splitRange(keyspace: "items", at: "m") { from }',
-    proof: [['mutation { mergeRange(keyspace: "items", at: "m") { to } }', [{ to: null }]], moveEnds],
+    proof: [
+      moveEnds,
+      rangesStartAt('', 'm'),
+      ['mutation { mergeRange(keyspace: "items", at: "m") { from } }', [{ from: '' }]],
+      moveEnds,
+      rangesStartAt(''),
+      keyIsKept,
+    ],
   },
   {
     name: 'moving a range',
@@ -125,7 +133,9 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     name: 'USER API keys',
     level: 2,
     enable: 'createApiKey(tenant: "TENANT", role: USER) { secret }',
-    proof: [['{ tenant { apiKeys { role } } }', { apiKeys: [{ role: 'OPERATOR' }, { role: 'USER' }] }]],
+    proof: [
+      ['{ tenant { apiKeys { role } } }', { apiKeys: [{ role: 'OPERATOR' }, { role: 'USER' }] }],
+    ],
     isInBackup: true,
   },
   {
@@ -133,7 +143,10 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     level: 2,
     enable: updateTenant(`identityProviders: [{ issuer: "rollout", secret: "${'s'.repeat(40)}" }]`),
     proof: [
-      ['{ tenant { identityProviders { issuer } } }', { identityProviders: [{ issuer: 'rollout' }] }],
+      [
+        '{ tenant { identityProviders { issuer } } }',
+        { identityProviders: [{ issuer: 'rollout' }] },
+      ],
     ],
     isInBackup: true,
   },
@@ -208,6 +221,15 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     level: 6,
     enable: updateTenant('quota: { allowedLevels: [QUORUM, EACH_QUORUM] }'),
     proof: [quota('allowedLevels', ['QUORUM', 'EACH_QUORUM'])],
+    isInBackup: true,
+  },
+  {
+    name: 'API keys with names',
+    level: 7,
+    enable: 'createApiKey(tenant: "TENANT", role: READER, name: "reports") { secret }',
+    proof: [
+      ['{ tenant { apiKeys { name } } }', { apiKeys: [{ name: null }, { name: 'reports' }] }],
+    ],
     isInBackup: true,
   },
 ];

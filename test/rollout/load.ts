@@ -148,7 +148,7 @@ export class Load {
       nodes { current { siblings { value } } } pageInfo { hasNextPage endCursor }
     } }`;
     const values = [];
-    for (let after = null; ; ) {
+    for (let after = null; ;) {
       const { nodes, pageInfo } = await request(gateway, this.#apiKey, query, { after });
       values.push(...nodes.flatMap(({ current }) => current.siblings.map(({ value }) => value)));
       if (!pageInfo.hasNextPage) return values;

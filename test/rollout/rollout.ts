@@ -1,15 +1,16 @@
 import { join } from 'node:path';
 import { featureLevels } from '../../src/replica/gateway-level.ts';
-import { asOperator, createTenant } from './api.ts';
+import { asOperator, createTenant, request } from './api.ts';
 import {
   backUp,
   checkNewerBackups,
   checkRestore,
+  checkRestoreBesideOld,
   hasBackups,
   waitForOldSessions,
   type BackupContext,
 } from './backups.ts';
-import { checkRefusal, checkSame } from './checks.ts';
+import { checkDetected, checkRefusal, checkSame } from './checks.ts';
 import {
   addReplica,
   checkSettingsRefused,
@@ -21,6 +22,7 @@ import type { Database, Deployment, Gateway } from './deployment.ts';
 import { errorOf, prepareTrial, type Trial } from './feature-runner.ts';
 import { features } from './features.ts';
 import { Load } from './load.ts';
+import { checkEachLockout, checkLockedOut } from './lockouts.ts';
 import { currentRelease } from './release.ts';
 import { expectLiveChange, issueTokens, tokenKeyspace, tokenKinds, tokenTenant } from './tokens.ts';
 
@@ -45,6 +47,7 @@ export async function runRollout(options: RolloutOptions): Promise<void> {
     await tryFeatures(state, gateway);
     await finishUpgrade(state, gateway);
     await checkBackups(state, newBackup);
+    await checkEachLockout(state);
   } finally {
     await state.load.drain();
   }
@@ -97,6 +100,13 @@ async function runSideBySide(state: State, gateway: Gateway): Promise<string> {
       expectLiveChange(one, other, apiKey),
     );
   }
+  await report.check('control: tokens fail on a gateway with another signing key', async () => {
+    const redeem = await issueTokens(old, apiKey, 'control');
+    const settings = { signingKeys: ['a key that no other gateway of this cluster has'] };
+    const stranger = await deployment.serve('stranger', currentRelease, settings);
+    const signed = ['context', 'session token', 'range cursor', 'subscription cursor'];
+    return checkDetected(await redeem(stranger).finally(stranger.stop), signed);
+  });
   return backUp(deployment, currentRelease, join(directory, 'new.backup'));
 }
 
@@ -139,7 +149,7 @@ async function finishUpgrade(state: State, gateway: Gateway): Promise<void> {
     await report.check(`works: ${trial.name}`, () => trial.expectSuccess(gateway));
     if (trial === newer[0])
       await report.check('that first feature locks the old release out', () =>
-        checkLockedOut(state),
+        checkLockedOut(deployment, state.oldRelease),
       );
   }
   if (oldLevel < featureLevels.topologyChanges)
@@ -159,18 +169,6 @@ async function finishUpgrade(state: State, gateway: Gateway): Promise<void> {
   await gateway.stop();
 }
 
-async function checkLockedOut({ deployment, oldRelease }: State): Promise<readonly string[]> {
-  const gateway = await deployment.launch('locked-out', oldRelease);
-  try {
-    await gateway.program.waitForOutput(/newer Quorate/);
-    const write = 'mutation { createTenant(input: { name: "too-late" }) { name } }';
-    const hasWritten = (await errorOf(asOperator(gateway, write))) === undefined;
-    return hasWritten || (await gateway.isReady()) ? ['The old gateway still serves.'] : [];
-  } finally {
-    await gateway.stop();
-  }
-}
-
 async function checkBackups(state: State, newBackup: string): Promise<void> {
   const { report, oldBackup, oldRelease, deployment, allReplicas } = state;
   report.section('Backups');
@@ -186,5 +184,13 @@ async function checkBackups(state: State, newBackup: string): Promise<void> {
   await report.check('the new release restores its backup of the old data', () =>
     checkRestore(state, currentRelease, newBackup),
   );
+  await report.check('control: a value that changed after the restore is found', async () => {
+    const change = 'mutation { put(keyspace: "newest", key: "plain", value: 0) { writeId } }';
+    const violations = await checkRestore(state, currentRelease, newBackup, (gateway) =>
+      request(gateway, state.dataset.apiKey, change),
+    );
+    return checkDetected(violations, ['newest/plain']);
+  });
+  await checkRestoreBesideOld(state, newBackup);
   await checkNewerBackups(state, { deployment, settings: newerSettings(allReplicas) });
 }

@@ -26,9 +26,11 @@ class Keys {
     this.send(
       gateway,
       `mutation { put(${this.at(key)}, ${args}) {
-        writeId session entry { id current { context siblings { value } } }
+        writeId session entry { id current { context siblings { value dot } } }
       } }`,
     );
+  resolve = (gateway: Gateway, key: string, writeId: string) =>
+    this.send(gateway, `mutation { resolveWrite(${this.at(key)}, writeId: "${writeId}") }`);
 }
 
 /** Each function obtains a token from `issuer`. */
@@ -79,18 +81,40 @@ const kinds: Record<string, (issuer: Gateway, keys: Keys) => Promise<Redeem>> = 
       await waitForKey(resumed, `${keys.prefix}missed`).finally(resumed.close);
     };
   },
+  // The text of a write ID differs between releases, so the two IDs are compared by what they resolve to.
   async 'idempotency key'(issuer, keys) {
-    const args = 'value: 1, idempotencyKey: "once"';
-    const { writeId } = await keys.put(issuer, 'a', args);
+    const put = (gateway: Gateway, value: number) =>
+      keys.put(gateway, 'a', `value: ${value}, idempotencyKey: "once"`);
+    const first = await put(issuer, 1);
     return async (gateway) => {
-      const retry = await keys.put(gateway, 'a', args);
-      assert.deepEqual([retry.writeId, retry.entry.current.siblings], [writeId, [{ value: 1 }]]);
+      const retry = await put(gateway, 1);
+      // A second application would have another dot.
+      assert.deepEqual(retry.entry.current.siblings, first.entry.current.siblings);
+      await assert.rejects(put(gateway, 2), { code: 'BAD_USER_INPUT' });
+      const resolveBoth = async () => [
+        await keys.resolve(gateway, 'a', first.writeId),
+        await keys.resolve(gateway, 'a', retry.writeId),
+      ];
+      assert.deepEqual(await resolveBoth(), ['APPLIED', 'APPLIED']);
+      const next = await keys.put(
+        gateway,
+        'a',
+        `value: 3, context: "${first.entry.current.context}"`,
+      );
+      assert.deepEqual(await resolveBoth(), ['SUPERSEDED', 'SUPERSEDED']);
+      const late = await put(gateway, 1);
+      assert.equal(late.writeId, retry.writeId);
+      const { entry } = await keys.send(
+        gateway,
+        `{ get(${keys.at('a')}) { entry { current { siblings { value dot } } } } }`,
+      );
+      assert.deepEqual(entry.current.siblings, next.entry.current.siblings);
+      assert.equal(entry.current.siblings.length, 1);
     };
   },
   async 'write ID'(issuer, keys) {
     const { writeId } = await keys.put(issuer, 'a', 'value: 1');
-    const mutation = `mutation { resolveWrite(${keys.at('a')}, writeId: "${writeId}") }`;
-    return async (gateway) => assert.equal(await keys.send(gateway, mutation), 'APPLIED');
+    return async (gateway) => assert.equal(await keys.resolve(gateway, 'a', writeId), 'APPLIED');
   },
   async 'node ID'(issuer, keys) {
     const { id } = (await keys.put(issuer, 'a', 'value: 1')).entry;

@@ -1,8 +1,10 @@
 /** The parts of the public surface that the source declares, each as a list of one-line facts. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import { parse } from 'graphql';
 import ts from 'typescript';
 import { z } from 'zod';
+import { changeFields, planFields } from '../../src/cli/admin/topology-format.ts';
 import { commands } from '../../src/cli/help.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { errorTable } from '../../src/errors.ts';
@@ -26,6 +28,17 @@ export const commandLine = (): string[] =>
       ([flag, option]) => `${name} --${flag}${'value' in option ? ' VALUE' : ''}`,
     ),
   ]);
+
+/** The JSON members that `quorate topology` prints for a plan and a change. The test gateway has no replica to add. */
+export const topologyOutput = (): string[] =>
+  fieldPaths(parse(`{ plan { ${planFields} } change { ${changeFields} } }`).definitions[0], '');
+
+function fieldPaths({ selectionSet }, path: string): string[] {
+  return (selectionSet?.selections ?? []).flatMap((field) => {
+    const inner = `${path}.${(field.alias ?? field.name).value}`;
+    return [inner, ...fieldPaths(field, inner)];
+  });
+}
 
 /** Every setting, with its types, its allowed words and its default. */
 export const settings = (): string[] =>

@@ -6,6 +6,7 @@ import {
   metrics,
   packageExports,
   settings,
+  topologyOutput,
 } from './declared.ts';
 import { headers, jsonOutput, requestErrors } from './observed.ts';
 
@@ -15,6 +16,7 @@ export const sections: Readonly<Record<string, (edge: Edge) => string[] | Promis
   requestErrors,
   commandLine,
   jsonOutput,
+  topologyOutput,
   settings,
   environment,
   headers,

@@ -7,7 +7,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import type { Coverage, KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 6;
+export const format = 7;
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
@@ -52,6 +52,7 @@ const contentFormats = {
   hasUniqueIndexes: 4,
   hasModels: 5,
   hasRegions: 6,
+  hasApiKeyNames: 7,
 } as const;
 
 type Content = keyof typeof contentFormats;
@@ -64,6 +65,10 @@ export function createHeader(
   const present = (Object.keys(contentFormats) as Content[]).filter((name) => contents[name]);
   const lowest = Math.max(1, ...present.map((name) => contentFormats[name]));
   return { backup: { format: lowest, begunAt: startedAt, checksum: 'sha256' } };
+}
+
+export function isNamedApiKey(record: BackupRecord): boolean {
+  return 'apiKey' in record && record.apiKey.record.name !== undefined;
 }
 
 export function toCellRecord({ key, cell }: KeyedCell): BackupRecord {

@@ -4,7 +4,7 @@ import { isSelected, type Deployment, type Selection } from './backup.ts';
 import { usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import { usesModels } from './backup-schemas.ts';
-import type { BackupRecord } from './records.ts';
+import { isNamedApiKey, type BackupRecord } from './records.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
 import { usesUserFeatures } from './user-features.ts';
 
@@ -67,8 +67,4 @@ export async function prepareCluster(
     await fenceOlderGateways(deps, cluster, 'restore strictContext', 'strictContext');
   // This level also covers MERGE, LEADER and `resolve`.
   await fenceOlderGateways(deps, cluster, 'restore a backup', 'restores');
-}
-
-function isNamedApiKey(record: BackupRecord): boolean {
-  return 'apiKey' in record && record.apiKey.record.name !== undefined;
 }

@@ -25,7 +25,13 @@ import {
   regionsAfterMove,
   withCopies,
 } from './keyspace-regions.ts';
-      const settings = applyTo(keyspaceOf(tenant, name, before), before.settings);
+import { checkExpectedVersion } from './keyspace-version.ts';
+import {
+  toSettings,
+  type Keyspace,
+  type KeyspaceChanges,
+  type KeyspaceSettings,
+} from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
 import { fenceForSettings } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';

@@ -54,7 +54,9 @@ export function isFenced({ members }: Pick<Cluster, 'members'>, feature: Feature
 }
 
 function isMarked({ identityStore }: GuardedReplica, feature: Feature): boolean {
-  return !identityStore.excludeLegacyGateways || minLevelOf(identityStore) >= featureLevels[feature];
+  return (
+    !identityStore.excludeLegacyGateways || minLevelOf(identityStore) >= featureLevels[feature]
+  );
 }
 
 /** Calls all replicas concurrently and returns those that succeeded. Throws if they are fewer than `required`. */

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
+import { readRecords } from '../../../src/cli/backup/backup-file.ts';
 import { writeBackup } from '../../../src/cli/backup/backup.ts';
 import { featureLevels } from '../../../src/replica/gateway-level.ts';
 import { openSite, recorder, restore } from './cluster.ts';
@@ -36,6 +37,12 @@ test('the name and expiry of an API key survive backup and restore', async () =>
   const site = newSite();
   await restore(await backUp(named), site);
   expect(await site.apiKeys.find('qk_1')).toEqual(named);
+});
+
+test('only a backup with a named key has a format that older releases refuse', async () => {
+  const formatOf = async (record) =>
+    (await Array.fromAsync(readRecords(await backUp(record))))[0].backup.format;
+  expect([await formatOf(unnamed), await formatOf(named)]).toEqual([1, 7]);
 });
 
 test('a gateway that predates names stops the restore of a named key only', async () => {

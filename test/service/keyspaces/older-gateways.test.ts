@@ -50,6 +50,8 @@ describe('keyspace settings', () => {
     await expect(update('carts', { strictContext: true, maxSiblings: 0 })).rejects.toThrow(
       'maxSiblings',
     );
+    const outdated = { strictContext: true, expectedVersion: '1.99' };
+    await expect(update('carts', outdated)).rejects.toThrow('has changed');
     expect(state.marks.size).toBe(0);
   });
 });

@@ -1,0 +1,64 @@
+import { eventually } from '../support/store.ts';
+import { asOperator } from './api.ts';
+import { checkDetected } from './checks.ts';
+import type { Deployment } from './deployment.ts';
+import { errorOf, prepareTrial } from './feature-runner.ts';
+import { features, type Feature } from './features.ts';
+import { currentRelease } from './release.ts';
+import type { Report } from './report.ts';
+
+export interface LockoutContext {
+  readonly report: Report;
+  readonly oldRelease: string;
+  readonly oldLevel: number;
+  /** Returns a deployment on new, empty databases. */
+  readonly emptyDeployment: () => Promise<Deployment>;
+}
+
+const startupMs = 120_000;
+const stillServes = 'The old gateway still serves.';
+
+/** Starts an old gateway. It must report the newer release, refuse a write and not be ready. */
+export async function checkLockedOut(
+  deployment: Deployment,
+  oldRelease: string,
+): Promise<readonly string[]> {
+  const gateway = await deployment.launch('locked-out', oldRelease);
+  try {
+    await eventually(async () => {
+      const output = gateway.program.output();
+      if (!output.includes('newer Quorate') && !(await gateway.isReady()))
+        throw new Error(`The old gateway is neither ready nor locked out:\n${output}`);
+    }, startupMs);
+    const write = 'mutation { createTenant(input: { name: "too-late" }) { name } }';
+    const hasWritten = (await errorOf(asOperator(gateway, write))) === undefined;
+    return hasWritten || (await gateway.isReady()) ? [stillServes] : [];
+  } finally {
+    await gateway.stop();
+  }
+}
+
+/** A lockout is permanent, so each feature needs its own cluster to show that it causes one. */
+export async function checkEachLockout(context: LockoutContext): Promise<void> {
+  const { report, oldLevel } = context;
+  report.section('Lockouts, each feature in a cluster of its own');
+  await report.check('control: without a newer feature, the check finds no lockout', async () =>
+    checkDetected(await startOldAfter(context), [stillServes]),
+  );
+  for (const feature of features.filter(({ level }) => level > oldLevel))
+    await report.check(`locks the old release out: ${feature.name}`, () =>
+      startOldAfter(context, feature),
+    );
+}
+
+async function startOldAfter({ emptyDeployment, oldRelease }: LockoutContext, feature?: Feature) {
+  const deployment = await emptyDeployment();
+  const gateway = await deployment.serve('new', currentRelease);
+  try {
+    const trial = await prepareTrial(gateway, feature ?? features[0]);
+    if (feature) await trial.expectSuccess(gateway);
+  } finally {
+    await gateway.stop();
+  }
+  return checkLockedOut(deployment, oldRelease);
+}
