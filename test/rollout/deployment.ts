@@ -77,7 +77,8 @@ export class Deployment {
   /** Runs a command that connects to the databases, such as `backup`. */
   async command(release: string, args: string[], settings: object = {}): Promise<CommandResult> {
     const config = this.#configure('command', settings);
-    const program = this.#run(release, [...args, '--config', config, '--timeout-ms', '20000']);
+    const timeout = args[0] === 'migrate' ? [] : ['--timeout-ms', '20000'];
+    const program = this.#run(release, [...args, '--config', config, ...timeout]);
     return { code: await program.ended, output: program.output() };
   }
 

@@ -1,4 +1,3 @@
-import { eventually } from '../support/store.ts';
 import { asOperator } from './api.ts';
 import { checkDetected } from './checks.ts';
 import type { Deployment } from './deployment.ts';
@@ -16,23 +15,28 @@ export interface LockoutContext {
 }
 
 const startupMs = 120_000;
+const notRefused = 'The old release does not report a newer one.';
 const stillServes = 'The old gateway still serves.';
 
-/** Starts an old gateway. It must report the newer release, refuse a write and not be ready. */
+/** The old release must report the newer one, and its gateway must refuse a write and not be ready. */
 export async function checkLockedOut(
   deployment: Deployment,
   oldRelease: string,
 ): Promise<readonly string[]> {
-  const gateway = await deployment.launch('locked-out', oldRelease);
+  // Some releases do not log why they refuse a database, but `migrate` makes the same check and prints the reason.
+  const { code, output } = await deployment.command(oldRelease, ['migrate']);
+  const isRefused = code !== 0 && output.includes('newer Quorate');
+  const gateway = await (isRefused
+    ? deployment.launch('locked-out', oldRelease)
+    : deployment.serve('not-locked-out', oldRelease));
   try {
-    await eventually(async () => {
-      const output = gateway.program.output();
-      if (!output.includes('newer Quorate') && !(await gateway.isReady()))
-        throw new Error(`The old gateway is neither ready nor locked out:\n${output}`);
-    }, startupMs);
+    await gateway.program.waitForOutput(/ready at|newer Quorate/, startupMs);
     const write = 'mutation { createTenant(input: { name: "too-late" }) { name } }';
     const hasWritten = (await errorOf(asOperator(gateway, write))) === undefined;
-    return hasWritten || (await gateway.isReady()) ? [stillServes] : [];
+    return [
+      ...(isRefused ? [] : [`${notRefused} ${output}`]),
+      ...(hasWritten || (await gateway.isReady()) ? [stillServes] : []),
+    ];
   } finally {
     await gateway.stop();
   }
@@ -43,7 +47,7 @@ export async function checkEachLockout(context: LockoutContext): Promise<void> {
   const { report, oldLevel } = context;
   report.section('Lockouts, each feature in a cluster of its own');
   await report.check('control: without a newer feature, the check finds no lockout', async () =>
-    checkDetected(await startOldAfter(context), [stillServes]),
+    checkDetected(await startOldAfter(context), [notRefused, stillServes]),
   );
   for (const feature of features.filter(({ level }) => level > oldLevel))
     await report.check(`locks the old release out: ${feature.name}`, () =>

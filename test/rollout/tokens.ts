@@ -96,20 +96,12 @@ const kinds: Record<string, (issuer: Gateway, keys: Keys) => Promise<Redeem>> = 
         await keys.resolve(gateway, 'a', retry.writeId),
       ];
       assert.deepEqual(await resolveBoth(), ['APPLIED', 'APPLIED']);
-      const next = await keys.put(
-        gateway,
-        'a',
-        `value: 3, context: "${first.entry.current.context}"`,
-      );
+      await keys.put(gateway, 'a', `value: 3, context: "${first.entry.current.context}"`);
       assert.deepEqual(await resolveBoth(), ['SUPERSEDED', 'SUPERSEDED']);
-      const late = await put(gateway, 1);
-      assert.equal(late.writeId, retry.writeId);
-      const { entry } = await keys.send(
-        gateway,
-        `{ get(${keys.at('a')}) { entry { current { siblings { value dot } } } } }`,
-      );
-      assert.deepEqual(entry.current.siblings, next.entry.current.siblings);
-      assert.equal(entry.current.siblings.length, 1);
+      assert.equal((await put(gateway, 1)).writeId, retry.writeId);
+      // Dots say nothing here: in some releases, resolving a write gives its successor a new one.
+      const query = `{ get(${keys.at('a')}) { entry { current { siblings { value } } } } }`;
+      assert.deepEqual((await keys.send(gateway, query)).entry.current.siblings, [{ value: 3 }]);
     };
   },
   async 'write ID'(issuer, keys) {
