@@ -41,7 +41,6 @@ export class Deployment {
   constructor(directory: string, replicas: readonly Database[]) {
     this.#directory = directory;
     this.replicas = replicas;
-    process.once('exit', () => this.#programs.forEach(({ child }) => child.kill('SIGKILL')));
   }
 
   /** Starts a gateway without waiting for it. */
@@ -89,11 +88,10 @@ export class Deployment {
     return rows.flat().flatMap((row) => levelOfSession(row['application_name']) ?? []);
   }
 
+  /** Signals every program before it first waits, so an exit handler can call it too. */
   async close(): Promise<void> {
-    for (const { child, ended } of this.#programs) {
-      child.kill('SIGKILL');
-      await ended;
-    }
+    for (const { child } of this.#programs) child.kill('SIGKILL');
+    await Promise.all(this.#programs.map(({ ended }) => ended));
   }
 
   #run(release: string, args: readonly string[]): RunningProgram {

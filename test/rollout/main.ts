@@ -31,6 +31,7 @@ async function run(report: Report, directory: string, oldRelease: string): Promi
   const databases = cluster.replicas.map(({ id, url }) => ({ id, url }));
   const members = databases.slice(0, 3);
   const deployments = [new Deployment(directory, members)];
+  process.once('exit', () => deployments.forEach((deployment) => void deployment.close()));
   const emptyDeployment = async (): Promise<Deployment> => {
     const replicas = await createDatabases(members, `restored_${deployments.length}`);
     deployments.push(new Deployment(directory, replicas));
