@@ -26,12 +26,7 @@ import {
   withCopies,
 } from './keyspace-regions.ts';
 import { checkExpectedVersion } from './keyspace-version.ts';
-import {
-  toSettings,
-  type Keyspace,
-  type KeyspaceChanges,
-  type KeyspaceSettings,
-} from './keyspace.ts';
+import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
 import { fenceForSettings } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
@@ -258,7 +253,7 @@ export class Directory {
     name: string,
     { expectedRules, expectedVersion, ...changes }: KeyspaceChanges,
   ): Promise<Keyspace> {
-    const applyTo = (current: Keyspace, before = toSettings(current)): KeyspaceSettings => {
+    const applyTo = (current: Keyspace, before: KeyspaceSettings = current) => {
       if (expectedVersion !== undefined) checkExpectedVersion(current, expectedVersion);
       if (expectedRules) checkExpectedRules(name, before, expectedRules);
       const settings = applyChanges(before, changes);
