@@ -1,6 +1,7 @@
 import type { AssembledRepair } from './repair.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import { Readmission } from '../repair/identity/readmission.ts';
+import { isComplete, rebuildKeyspaces } from '../repair/identity/rebuild.ts';
 import { Incarnations } from '../repair/identity/incarnations.ts';
 import type { GuardedReplica } from '../replica/guard/guarded-replica.ts';
 import type { ReplicaIdentity } from '../replica/identity.ts';
@@ -56,16 +57,20 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
   ): Promise<boolean> => {
     const detectedAtMs = clock.nowMs() - statusAgeMs;
     const staleCopy = { replica: id, beforeMs: detectedAtMs - graceMs };
-    const { failed, errors, removed } = await repair.antiEntropy.run(
-      { replica: id },
-      { ...passOptions, ...(cause === 'copy' ? { staleCopy } : {}) },
-    );
+    const options = { ...passOptions, replica: id, ...(cause === 'copy' ? { staleCopy } : {}) };
+    const summary = await rebuildKeyspaces(repair.antiEntropy, await repair.keyspaces(), options);
+    const { errors, removed } = summary;
     if (removed > 0)
       log.warn(
         { replica: id, keys: removed, before: new Date(staleCopy.beforeMs).toISOString() },
         'restored replica held old versions that no other replica has; removed them as deleted',
       );
-    return failed === 0 && errors.size === 0;
+    if (!isComplete(summary))
+      log.warn(
+        { replica: id, errors: Object.fromEntries(errors) },
+        'failed to compare some data of the replica; will retry',
+      );
+    return isComplete(summary);
   };
   const rebuildFromReachable = async ({
     id,

@@ -151,7 +151,7 @@ function configOf({ port, region }: GatewayProcess, replicas: readonly LocalRepl
     signingKeys: ['the key that all gateways of this soak share'],
     listen: { port, host: '127.0.0.1' },
     timeouts: { requestMs },
-    logLevel: 'error',
+    logLevel: 'info',
     auth: {
       anonymousTenant: tenant,
       apiKeys: [{ tenant: 'operators', secretHash, role: 'OPERATOR' }],

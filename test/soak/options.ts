@@ -13,6 +13,8 @@ export interface SoakOptions {
   readonly operations: number | undefined;
   /** File for the history, as JSON Lines. */
   readonly history: string | undefined;
+  /** File for the gateways' logs, written when the run ends. */
+  readonly logs?: string | undefined;
   readonly clients: number;
   /** Minimum duration of each client's step. With 0, the main clients never pause. */
   readonly stepMs: number;
@@ -39,6 +41,7 @@ export const usage = `npm run soak -- [options]
   --operations N   stop after N operations; fail if fewer complete
   --seed N         seed of workload and faults (default: QUORATE_TEST_SEED, or 1)
   --history FILE   write every operation to FILE as JSON Lines
+  --logs FILE      write the gateways' logs to FILE when the run ends
   --clients N      number of concurrent clients (default: 24)
   --step-ms N      let each client take at most one step in N ms, for a slow machine
   --fast           run Postgres without fsync
@@ -59,6 +62,7 @@ export function readOptions(args: readonly string[]): SoakOptions {
       operations: { type: 'string' },
       seed: { type: 'string' },
       history: { type: 'string' },
+      logs: { type: 'string' },
       clients: { type: 'string', default: '24' },
       'step-ms': { type: 'string' },
       quiet: { type: 'boolean', default: false },
@@ -80,6 +84,7 @@ export function readOptions(args: readonly string[]): SoakOptions {
     operations: operations === undefined ? undefined : whole('operations', operations),
     seed: seed === undefined ? runSeed : whole('seed', seed),
     history,
+    logs: values.logs,
     clients: whole('clients', values.clients),
     stepMs: values['step-ms'] === undefined ? 0 : whole('step-ms', values['step-ms']),
     quiet,

@@ -70,6 +70,8 @@ export async function runSoak(options: SoakOptions, hooks: SoakHooks): Promise<S
   } finally {
     http.close();
     await Promise.all(gateways.map((gateway) => gateway.stop()));
+    if (options.logs !== undefined)
+      writeFileSync(options.logs, gateways.map((one) => `${one.name}\n${one.said()}`).join('\n'));
     if (smallDisk) await cluster.kill(smallDisk.replica);
     smallDisk?.remove();
     await cluster.stop();

@@ -2,7 +2,7 @@ import type { BucketDigest, TokenRange } from '../../replica/buckets.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
-import { forEachLimited, Limiter } from '../../runtime/limiter.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Log } from '../../runtime/log.ts';
 import type { Metrics } from '../../runtime/metrics.ts';
 import {
@@ -23,6 +23,7 @@ import {
   type PartitionSlice,
   type RepairKeyspace,
 } from './repair-keyspace.ts';
+import { maxConcurrentKeys, maxConcurrentPartitions, RepairLimits } from './repair-limits.ts';
 import { MisplacedRows } from './misplaced-rows.ts';
 import { ringSegments } from './ring-segment.ts';
 import { RepairTally, type RepairSummary } from './repair-summary.ts';
@@ -71,6 +72,8 @@ export interface PassOptions extends RepairOptions {
   /** Approximate number of rows per replica that one statement should cover. */
   readonly segmentRows?: number;
   readonly from?: number;
+  /** Shared with concurrent passes. Default: limits for this pass alone. */
+  readonly limits?: RepairLimits;
   /** Called after each segment with the first unfinished step. Return false to stop the pass. */
   readonly onSegment?: (reached: number, result: RepairSummary) => Promise<boolean>;
 }
@@ -85,10 +88,6 @@ const defaultCallTimeoutMs = 20_000;
 const maxDelayMs = 2_000;
 const defaultSegmentRows = 20_000;
 const tokenBackfillRows = 500;
-/** Keys that are repaired concurrently, across all partitions of a segment. */
-const maxConcurrentRepairs = 128;
-/** Each differing partition costs several round trips, which add up if a replica is in another region. */
-const maxConcurrentPartitions = 16;
 
 /**
  * Compares the primaries of each partition and merges their differences.
@@ -261,30 +260,27 @@ export class AntiEntropy {
     slices: readonly DifferingSlice[],
     options: PassOptions & { tally: RepairTally },
   ): Promise<void> {
-    const limiter = new Limiter({
-      maxRunning: maxConcurrentRepairs,
-      maxQueued: maxConcurrentPartitions * maxConcurrentRepairs,
-    });
+    const { limits = new RepairLimits() } = options;
     const maxRunning = options.share === undefined ? maxConcurrentPartitions : 1;
     await forEachLimited(slices, maxRunning, (slice) =>
-      this.#repair({ ...slice, keyspace, limiter }, options),
+      limits.partitions.run(() => this.#repair({ ...slice, keyspace, limits }, options)),
     );
   }
 
   async #repair(
-    target: DifferingSlice & { keyspace: RepairKeyspace; limiter: Limiter },
+    target: DifferingSlice & { keyspace: RepairKeyspace; limits: RepairLimits },
     passOptions: PassOptions & { tally: RepairTally },
   ): Promise<void> {
     const { tally, staleCopy } = passOptions;
-    const { keyspace, slice, replicaDigests, limiter } = target;
+    const { keyspace, slice, replicaDigests, limits } = target;
     const options = (): CallOptions => this.#callOptions(passOptions);
     const comparison: Comparison = { keyspace, tally, options };
     const context = { keyspace, tally, staleCopy, abandonedPromises: this.#abandonedPromises };
     try {
       for await (const differences of findDifferences(slice, replicaDigests, comparison)) {
         tally.different += differences.length;
-        await forEachLimited(differences, maxConcurrentRepairs, (difference) =>
-          limiter.run(() => repairKey(difference, { ...context, options: options() })),
+        await forEachLimited(differences, maxConcurrentKeys, (difference) =>
+          limits.keys.run(() => repairKey(difference, { ...context, options: options() })),
         );
       }
     } catch (error) {
