@@ -46,7 +46,8 @@ interface Round {
   readonly parts: readonly Part[];
 }
 
-const faultsLateMs = 180_000;
+/** Limits how long a round is extended. With regions, recovery from each fault takes longer. */
+const faultsLateMs = { plain: 180_000, withRegions: 900_000 };
 const progressMs = 5_000;
 
 /** Runs and checks one round on new keys. */
@@ -60,11 +61,12 @@ export async function runRound(
   const faults: Fault[] = [];
   let untilMs = Infinity;
   let hasFailed = false;
+  const maxLateMs = options.regions ? faultsLateMs.withRegions : faultsLateMs.plain;
   const isOver = (): boolean => {
     const isFull = arena.history.operations.length >= maxOperations;
     const lateMs = performance.now() - untilMs;
     // On a slow machine, extend the round until every kind of fault has run.
-    const isTime = lateMs > 0 && (hasRunEveryKind(faults, kinds) || lateMs > faultsLateMs);
+    const isTime = lateMs > 0 && (hasRunEveryKind(faults, kinds) || lateMs > maxLateMs);
     return hasFailed || isFull || isTime || context.isStopped();
   };
   const arena = openArena(context, round, isOver);
