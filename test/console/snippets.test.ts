@@ -16,10 +16,10 @@ const texts = [
 ];
 const target = { origin: 'http://[::1]:8080', keyspace: `a'b "$c"`, needsKey: true };
 
-/** Runs a snippet with `curl` and `quorate` replaced by functions that print their arguments. */
+/** Runs a snippet with `curl` and `npx quorate` replaced by functions that print their arguments. */
 function argumentsOf(code) {
   const prelude =
-    'QUORATE_API_KEY=secret; curl() { printf "%s\\n" "$@"; }; quorate() { curl "$@"; }';
+    'QUORATE_API_KEY=secret; curl() { printf "%s\\n" "$@"; }; npx() { shift; curl "$@"; }';
   return execFileSync('sh', ['-c', `${prelude}\n${code}`], { encoding: 'utf8' }).split('\n');
 }
 
@@ -53,7 +53,7 @@ test('the snippets of a model only read, and select no field that needs a select
     name: kind,
     type: { kind },
   }));
-  const model = { name: 'Person', names: { many: 'people' }, fields };
+  const model = { name: 'Person', names: { many: 'people' }, shape: { fields } };
   const snippets = snippetsFor({ ...target, model });
   expect(snippets[0].code).toContain('people(first: 10) { nodes { id scalar enum } }');
   for (const { code } of snippets) expect(code).not.toMatch(/\bput\b/);

@@ -131,7 +131,7 @@ async function runSnippet(code, secret) {
   );
   const [program, ...args] = code.startsWith('import')
     ? [process.execPath, '--input-type=module', '--eval', script]
-    : ['sh', '-ec', `quorate() { "$NODE" src/main.ts "$@"; }\n${code}`];
+    : ['sh', '-ec', `npx() { shift; "$NODE" src/main.ts "$@"; }\n${code}`];
   const env = { PATH: process.env.PATH, NODE: process.execPath, QUORATE_API_KEY: secret };
   return (await promisify(execFile)(program, args, { cwd: fileURLToPath(root), env })).stdout;
 }

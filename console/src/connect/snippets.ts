@@ -1,8 +1,6 @@
-export interface Model {
-  readonly name: string;
-  readonly names: { readonly many: string };
-  readonly fields: readonly { readonly name: string; readonly type: { readonly kind: string } }[];
-}
+import type { Model as CompiledModel } from '../../../src/models/model.ts';
+
+export type Model = Pick<CompiledModel, 'name' | 'names' | 'shape'>;
 
 export interface Target {
   /** The gateway's origin, such as `https://data.example.com`. */
@@ -46,7 +44,7 @@ export function snippetsFor(target: Target): readonly Snippet[] {
     { title: 'curl', help: 'Any HTTP client can send GraphQL requests.', code: curlCode(target) },
     {
       title: 'CLI',
-      help: 'If Quorate is installed in your project, run the command as “npx quorate”.',
+      help: 'Run this in your clone of Quorate, or in a project that has Quorate installed.',
       code: cliCode(target),
     },
     { title: 'Apollo Client', help: runHelp, code: apolloCode(target) },
@@ -56,7 +54,7 @@ export function snippetsFor(target: Target): readonly Snippet[] {
 }
 
 export function createKeyspaceCommand({ origin, keyspace }: Target): string {
-  return `quorate keyspace create ${shellWord(keyspace)} --url ${shellWord(origin)}`;
+  return `npx quorate keyspace create ${shellWord(keyspace)} --url ${shellWord(origin)}`;
 }
 
 const putField = `put(keyspace: $keyspace, key: "${exampleKey}", value: "Hello", overwrite: true)`;
@@ -83,10 +81,10 @@ function curlCode({ origin, keyspace, model, needsKey }: Target): string {
 function cliCode({ origin, keyspace, model }: Target): string {
   const name = shellWord(keyspace);
   const commands = model
-    ? [`quorate range ${name} --limit 10`]
+    ? [`npx quorate range ${name} --limit 10`]
     : [
-        `quorate put ${name} ${exampleKey} '"Hello"' --overwrite`,
-        `quorate get ${name} ${exampleKey}`,
+        `npx quorate put ${name} ${exampleKey} '"Hello"' --overwrite`,
+        `npx quorate get ${name} ${exampleKey}`,
       ];
   return [`export QUORATE_URL=${shellWord(origin)}`, ...commands].join('\n');
 }
@@ -130,8 +128,8 @@ console.log(data.get.entry.current.value);`;
 }
 
 /** The names need no quoting, because they are GraphQL names. */
-function typedCode(target: Target, { names, fields }: Model): string {
-  const leaves = fields.filter(({ type }) => type.kind === 'scalar' || type.kind === 'enum');
+function typedCode(target: Target, { names, shape }: Model): string {
+  const leaves = shape.fields.filter(({ type }) => type.kind === 'scalar' || type.kind === 'enum');
   const selection = ['id', ...leaves.slice(0, maxSelectedFields).map(({ name }) => name)];
   return `${clientCode(target)}
 
