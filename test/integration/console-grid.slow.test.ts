@@ -376,3 +376,11 @@ browserTest('two users edit one row while a replica is dead', async () => {
   await click(bob, 'Replace with my edit');
   await expectCells(ada, 'row', ['from Bob', '3']);
 });
+
+browserTest("a model's rules point to the schema instead of failing to save", async () => {
+  const page = await open('rules/Task');
+  await see(page, 'Edit its @allow directives');
+  await click(page, 'Private data');
+  await see(page, 'Unsaved draft');
+  expect(await button(page, 'Save rules').getAttribute('aria-disabled')).toBe('true');
+});

@@ -114,6 +114,28 @@ browserTest('the page works with a gateway that has no verdict and no history', 
   await close();
 });
 
+/** Needs one replica to be down. */
+async function expectFailedWriteWithoutReceipt(): Promise<void> {
+  const { page, close } = await open('write/demo/other');
+  await page.getByLabel('Value (JSON)').fill('1');
+  await page.getByRole('button', { name: 'Write' }).click();
+  await heading(page, 'Saved other');
+  await page.getByLabel('Consistency level').selectOption('ALL');
+  await page.getByRole('button', { name: 'Write' }).click();
+  await page.getByRole('alert').getByText('Nothing was written.').waitFor();
+  expect(await page.getByRole('heading', { name: 'Saved other' }).count()).toBe(0);
+  await close();
+}
+
+browserTest('a link to an unknown keyspace does not open another one', async () => {
+  for (const name of ['write', 'keys']) {
+    const { page, close } = await open(`${name}/missing/k`);
+    await page.getByText('This keyspace does not exist.').waitFor();
+    expect(await page.locator('main button').count()).toBe(0);
+    await close();
+  }
+});
+
 browserTest(
   'the verdict, the errors and a receipt follow replicas that are killed and restarted',
   async () => {
@@ -137,6 +159,7 @@ browserTest(
     await key.close();
     await page.getByRole('img', { name: /^Errors .* Server: at most 0\.2\./ }).waitFor();
     await checkLayout(page, 'degraded');
+    await expectFailedWriteWithoutReceipt();
 
     await edge.cluster.kill('replica-3');
     await page.reload();
@@ -144,10 +167,17 @@ browserTest(
     await levelRow(page, 'QUORUM No keys No keys');
     await levelRow(page, 'ONE All keys All keys');
     await checkLayout(page, 'unavailable');
+    const data = await open('data/demo');
+    await data.page.getByText(/^The other keyspaces cannot be listed/).waitFor();
+    await data.page.getByLabel('Consistency level').selectOption('ONE');
+    await data.page.getByRole('link', { name: 'k', exact: true }).waitFor();
+    await checkLayout(data.page, 'data-without-majority');
 
     await Promise.all(['replica-2', 'replica-3'].map((id) => edge.cluster.restart(id)));
     await heading(page, 'All 3 replicas are responding');
     await levelRow(page, 'ALL All keys All keys');
+    await data.page.getByText(/^The other keyspaces/).waitFor({ state: 'detached' });
+    await data.close();
     await close();
   },
   120_000,

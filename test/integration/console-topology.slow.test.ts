@@ -175,43 +175,37 @@ browserTest(
   },
 );
 
-browserTest(
-  'the snippets of the Connect page run, from an empty tenant to a model',
-  async () => {
-    const page = await open('connect', shopKey);
-    await page.getByRole('link', { name: 'Keyspaces page' }).waitFor();
-    await runSnippet(
-      await block(page, 'the command that creates a keyspace').textContent(),
-      shopKey,
-    );
-    await see(page, 'Choose a keyspace');
-    for (const title of ['curl', 'CLI', 'Apollo Client']) {
-      expect([title, await runExample(page, title, shopKey)]).toEqual([
-        title,
-        expect.stringContaining('Hello'),
-      ]);
-      await run(
-        'mutation { put(keyspace: "notes", key: "quorate-example", value: 0, overwrite: true) { writeId } }',
-        shopKey,
-      );
-    }
-    expect(await page.content()).not.toContain(shopKey);
-    await expectAccessible(page, 'connect');
-
+browserTest('the snippets of the Connect page run, from an empty tenant to a model', async () => {
+  const page = await open('connect', shopKey);
+  await page.getByRole('link', { name: 'Keyspaces page' }).waitFor();
+  await runSnippet(await block(page, 'the command that creates a keyspace').textContent(), shopKey);
+  await see(page, 'Choose a keyspace');
+  for (const title of ['curl', 'CLI', 'Apollo Client']) {
+    expect([title, await runExample(page, title, shopKey)]).toEqual([
+      title,
+      expect.stringContaining('Hello'),
+    ]);
     await run(
-      'mutation { pushSchema(sdl: "type Task @model { id: ID! title: String! }") { version } }',
+      'mutation { put(keyspace: "notes", key: "quorate-example", value: 0, overwrite: true) { writeId } }',
       shopKey,
     );
-    await eventually(() =>
-      run('mutation { createTask(input: { id: "a", title: "Ship" }) { id } }', shopKey),
-    );
-    for (const title of ['Typed API', 'curl', 'CLI', 'Apollo Client'])
-      expect([title, await runExample(page, title, shopKey)]).toEqual([
-        title,
-        expect.stringContaining('Ship'),
-      ]);
-  },
-);
+  }
+  expect(await page.content()).not.toContain(shopKey);
+  await expectAccessible(page, 'connect');
+
+  await run(
+    'mutation { pushSchema(sdl: "type Task @model { id: ID! title: String! }") { version } }',
+    shopKey,
+  );
+  await eventually(() =>
+    run('mutation { createTask(input: { id: "a", title: "Ship" }) { id } }', shopKey),
+  );
+  for (const title of ['Typed API', 'curl', 'CLI', 'Apollo Client'])
+    expect([title, await runExample(page, title, shopKey)]).toEqual([
+      title,
+      expect.stringContaining('Ship'),
+    ]);
+});
 
 browserTest(
   'a plan is refused, discarded by an edit, committed, or rejected as stale',
@@ -248,76 +242,67 @@ browserTest(
   },
 );
 
-browserTest(
-  'ranges, leaders and copies can be changed',
-  async () => {
-    await run(`mutation {
+browserTest('ranges, leaders and copies can be changed', async () => {
+  await run(`mutation {
     a: createKeyspace(input: { name: "log", partitioner: RANGE }) { id }
     b: createKeyspace(input: { name: "locks", replication: LEADER }) { id } }`);
-    const page = await open('topology');
-    const rangeRows = page.getByRole('table', { name: 'Ranges' }).getByRole('row');
-    await page.getByLabel('Start key of the new range').fill(markup);
-    await confirm(page, 'Change range', 'Confirm split');
-    await see(rangeRows, markup);
-    const leader = page
-      .getByRole('table', { name: 'Leaders' })
-      .getByRole('row', { name: 'replica-1' });
-    await click(leader, 'Move leadership off');
-    await click(leader, 'Return leadership');
-    await select(page, 'Action', 'Move a range');
-    await page.getByRole('checkbox', { name: 'replica-4' }).check();
-    await expectAccessible(page, 'topology');
-    await select(page, 'Action', 'Merge a range into the previous one');
-    await confirm(page, 'Change range', 'Confirm merge');
-    await rangeRows.getByText(markup).waitFor({ state: 'detached' });
-    await expectMembers([...firstMembers, 'replica-4']);
+  const page = await open('topology');
+  const rangeRows = page.getByRole('table', { name: 'Ranges' }).getByRole('row');
+  await page.getByLabel('Start key of the new range').fill(markup);
+  await confirm(page, 'Change range', 'Confirm split');
+  await see(rangeRows, markup);
+  const leader = page
+    .getByRole('table', { name: 'Leaders' })
+    .getByRole('row', { name: 'replica-1' });
+  await click(leader, 'Move leadership off');
+  await click(leader, 'Return leadership');
+  await select(page, 'Action', 'Move a range');
+  await page.getByRole('checkbox', { name: 'replica-4' }).check();
+  await expectAccessible(page, 'topology');
+  await select(page, 'Action', 'Merge a range into the previous one');
+  await confirm(page, 'Change range', 'Confirm merge');
+  await rangeRows.getByText(markup).waitFor({ state: 'detached' });
+  await expectMembers([...firstMembers, 'replica-4']);
 
-    await select(page, 'Copies on any replicas', '4');
-    await confirm(page, 'Change copies', 'Confirm change');
-    await see(page, 'Each key of demo has 4 copies');
-    await expectMembers([...firstMembers, 'replica-4']);
-  },
-);
+  await select(page, 'Copies on any replicas', '4');
+  await confirm(page, 'Change copies', 'Confirm change');
+  await see(page, 'Each key of demo has 4 copies');
+  await expectMembers([...firstMembers, 'replica-4']);
+});
 
-browserTest(
-  'a change shows its progress, and can be paused and rolled back',
-  async () => {
-    const page = await open('topology');
-    await stage(page, 'replica-4', 'Replace with replica-5');
-    await click(page, 'Plan');
-    await click(page, 'Commit');
-    // The lock keeps the change from finishing before the test cancels it.
-    const client = new pg.Client(cluster.url('replica-5'));
-    await client.connect();
-    await client.query('begin; lock table cells in exclusive mode');
-    try {
-      await click(page, 'Confirm commit');
-      await see(page, 'replica-5 is joining, replica-4 is leaving');
-      await click(page, 'Pause');
-      await page.getByRole('button', { name: 'Resume' }).waitFor();
-      expect(await page.getByLabel('Change for replica-1').isDisabled()).toBe(true);
-    } finally {
-      await client.end();
-    }
-    await expectAccessible(page, 'progress');
-    await confirm(page, 'Cancel and roll back', 'Confirm rollback');
-    await see(page, 'No change is in progress');
-    await expectMembers([...firstMembers, 'replica-4']);
-  },
-);
+browserTest('a change shows its progress, and can be paused and rolled back', async () => {
+  const page = await open('topology');
+  await stage(page, 'replica-4', 'Replace with replica-5');
+  await click(page, 'Plan');
+  await click(page, 'Commit');
+  // The lock keeps the change from finishing before the test cancels it.
+  const client = new pg.Client(cluster.url('replica-5'));
+  await client.connect();
+  await client.query('begin; lock table cells in exclusive mode');
+  try {
+    await click(page, 'Confirm commit');
+    await see(page, 'replica-5 is joining, replica-4 is leaving');
+    await click(page, 'Pause');
+    await page.getByRole('button', { name: 'Resume' }).waitFor();
+    expect(await page.getByLabel('Change for replica-1').isDisabled()).toBe(true);
+  } finally {
+    await client.end();
+  }
+  await expectAccessible(page, 'progress');
+  await confirm(page, 'Cancel and roll back', 'Confirm rollback');
+  await see(page, 'No change is in progress');
+  await expectMembers([...firstMembers, 'replica-4']);
+});
 
-browserTest(
-  'a dead replica is replaced only after its loss is accepted',
-  async () => {
-    await cluster.kill('replica-4');
-    const page = await open('topology');
-    await stage(page, 'replica-4', 'Replace with replica-5');
-    await click(page, 'Plan');
-    await see(page.getByRole('alert'), 'Bring it back first');
-    await page.getByLabel('Accept the permanent loss of replica-4').check();
-    await click(page, 'Plan');
-    await click(page, 'Commit');
-    await see(page, 'Data that is stored only on replica-4 will be lost permanently.');
-    await expectAccessible(page, 'loss');
-  },
-);
+browserTest('a dead replica is replaced only after its loss is accepted', async () => {
+  await cluster.kill('replica-4');
+  const page = await open('topology');
+  await stage(page, 'replica-4', 'Replace with replica-5');
+  await click(page, 'Plan');
+  await see(page.getByRole('alert'), 'Bring it back first');
+  await page.getByLabel('Accept the permanent loss of replica-4').check();
+  await click(page, 'Plan');
+  await click(page, 'Commit');
+  await see(page, 'Data that is stored only on replica-4 will be lost permanently.');
+  await expectAccessible(page, 'loss');
+});

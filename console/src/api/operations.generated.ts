@@ -737,10 +737,19 @@ export type HistoryQueryVariables = Exact<{
 
 export type HistoryQuery = { readonly history: { readonly complete: boolean, readonly versions: ReadonlyArray<{ readonly replacedAt: string | null, readonly transactionId: string | null, readonly version: { readonly dot: string, readonly deleted: boolean, readonly writtenAt: string, readonly json: string | null } }> } };
 
+export type ListedKeyspaceFragment = { readonly name: string, readonly storesModel: boolean, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null, readonly regions: ReadonlyArray<{ readonly region: string }> };
+
 export type KeyspacesQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type KeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null, readonly regions: ReadonlyArray<{ readonly region: string }> }> };
+export type KeyspacesQuery = { readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly storesModel: boolean, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null, readonly regions: ReadonlyArray<{ readonly region: string }> }> };
+
+export type OneKeyspaceQueryVariables = Exact<{
+  name: string;
+}>;
+
+
+export type OneKeyspaceQuery = { readonly keyspace: { readonly name: string, readonly storesModel: boolean, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null, readonly regions: ReadonlyArray<{ readonly region: string }> } | null };
 
 export type PolicyQueryVariables = Exact<{
   keyspace: string;
@@ -1232,6 +1241,24 @@ export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
   state
 }
     `, {"fragmentName":"IndexDefinition"}) as unknown as TypedDocumentString<IndexDefinitionFragment, unknown>;
+export const ListedKeyspaceFragmentDoc = new TypedDocumentString(`
+    fragment ListedKeyspace on Keyspace {
+  name
+  storesModel
+  conflicts
+  partitioner
+  replicationFactor
+  regions {
+    region
+  }
+  defaultReadLevel
+  defaultWriteLevel
+  minimumReadLevel
+  minimumWriteLevel
+  maxValueBytes
+  defaultTtlSeconds
+}
+    `, {"fragmentName":"ListedKeyspace"}) as unknown as TypedDocumentString<ListedKeyspaceFragment, unknown>;
 export const ReceiptFragmentDoc = new TypedDocumentString(`
     fragment Receipt on Receipt {
   level
@@ -1945,22 +1972,47 @@ export const HistoryDocument = new TypedDocumentString(`
 export const KeyspacesDocument = new TypedDocumentString(`
     query Keyspaces {
   keyspaces {
-    name
-    conflicts
-    partitioner
-    replicationFactor
-    regions {
-      region
-    }
-    defaultReadLevel
-    defaultWriteLevel
-    minimumReadLevel
-    minimumWriteLevel
-    maxValueBytes
-    defaultTtlSeconds
+    ...ListedKeyspace
   }
 }
-    `) as unknown as TypedDocumentString<KeyspacesQuery, KeyspacesQueryVariables>;
+    fragment ListedKeyspace on Keyspace {
+  name
+  storesModel
+  conflicts
+  partitioner
+  replicationFactor
+  regions {
+    region
+  }
+  defaultReadLevel
+  defaultWriteLevel
+  minimumReadLevel
+  minimumWriteLevel
+  maxValueBytes
+  defaultTtlSeconds
+}`) as unknown as TypedDocumentString<KeyspacesQuery, KeyspacesQueryVariables>;
+export const OneKeyspaceDocument = new TypedDocumentString(`
+    query OneKeyspace($name: String!) {
+  keyspace(name: $name) {
+    ...ListedKeyspace
+  }
+}
+    fragment ListedKeyspace on Keyspace {
+  name
+  storesModel
+  conflicts
+  partitioner
+  replicationFactor
+  regions {
+    region
+  }
+  defaultReadLevel
+  defaultWriteLevel
+  minimumReadLevel
+  minimumWriteLevel
+  maxValueBytes
+  defaultTtlSeconds
+}`) as unknown as TypedDocumentString<OneKeyspaceQuery, OneKeyspaceQueryVariables>;
 export const PolicyDocument = new TypedDocumentString(`
     query Policy($keyspace: String!) {
   keyspace(name: $keyspace) {

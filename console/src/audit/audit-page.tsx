@@ -114,12 +114,12 @@ const columns: readonly Column<Entry>[] = [
   {
     title: 'Credential',
     cell: ({ actor, role }) => (
-      <>
+      <span>
         <code>
           <UserText>{actor}</UserText>
         </code>{' '}
         <small>{role?.toLowerCase()}</small>
-      </>
+      </span>
     ),
   },
   { title: 'Action', cell: ({ action }) => action.replace(/^(Mutation|Query|Subscription)\./, '') },
@@ -129,7 +129,7 @@ const columns: readonly Column<Entry>[] = [
       <ul class="target">
         {target.map(({ name, value }) => (
           <li key={name}>
-            <small>{name}</small> <UserText>{value}</UserText>
+            <small>{name}</small> {value === '' ? '–' : <UserText>{value}</UserText>}
           </li>
         ))}
       </ul>

@@ -53,7 +53,7 @@ export function Verdict({ replicas }: { readonly replicas: Replicas }) {
         </div>
         {nextFailures.length > 0 && (
           <div>
-            <h3>After one more failure</h3>
+            <h3>{status === 'HEALTHY' ? 'After a failure' : 'After one more failure'}</h3>
             <ul>
               {nextFailures.map(({ description }) => (
                 <li key={description}>{description}</li>

@@ -7,6 +7,7 @@ import {
 } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
 import { isViewingAsUser } from '../api/user-session.ts';
+import { KeyspaceListError } from '../keys/keyspace-page.tsx';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
 import { useKeyspaces } from '../keys/use-keyspaces.ts';
 import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
@@ -22,9 +23,9 @@ import type { ListedConflict } from './conflict-list.ts';
 import { useConflicts } from './use-conflicts.ts';
 
 export function ConflictsPage({ caller, route }: PageProps) {
-  const { data, error, refetch } = useKeyspaces();
   const [selected] = route.path;
-  const keyspaces = data?.keyspaces ?? [];
+  const list = useKeyspaces(selected);
+  const keyspaces = list.keyspaces ?? [];
   const keyspace =
     keyspaces.find(({ name }) => name === selected) ??
     keyspaces.find(({ conflicts }) => conflicts === 'SIBLINGS') ??
@@ -38,8 +39,8 @@ export function ConflictsPage({ caller, route }: PageProps) {
           conflict by keeping one version or by merging them.
         </p>
       </div>
-      {error && <ErrorMessage error={error} onRetry={refetch} />}
-      {data && !keyspace && <NoKeyspaces caller={caller} />}
+      <KeyspaceListError list={list} />
+      {list.keyspaces && !keyspace && <NoKeyspaces caller={caller} />}
       {keyspace && (
         <>
           <KeyspaceSelect

@@ -28,9 +28,8 @@ export function SortHeader({ source, query, scan, onQuery, column }: SortHeaderP
   const isSorted = scan !== undefined && scan.orderedBy === path;
   const direction = scan?.isDescending ? 'descending' : 'ascending';
   const next = { ...query, sort: path, isDescending: isSorted && !scan.isDescending };
-  const { obstacle } = planQuery({ ...next, prefix: '' }, source.indexes);
-  const note =
-    obstacle && { 'no-index': 'no index', building: 'indexing', invalid: '' }[obstacle.kind];
+  // If the filters themselves cannot run, a note would mark even the indexed columns.
+  const note = scan && indexNote(next, source);
   return (
     <th scope="col" class="sortable" aria-sort={isSorted ? direction : undefined}>
       <button type="button" tabIndex={-1} onClick={() => onQuery(next)}>
@@ -38,4 +37,9 @@ export function SortHeader({ source, query, scan, onQuery, column }: SortHeaderP
       </button>
     </th>
   );
+}
+
+function indexNote(query: GridQuery, { indexes }: Source): string | undefined {
+  const { obstacle } = planQuery({ ...query, prefix: '' }, indexes);
+  return obstacle && { 'no-index': 'no index', building: 'indexing', invalid: '' }[obstacle.kind];
 }

@@ -15,7 +15,7 @@ import { PlanNotice } from './query/plan-notice.tsx';
 import { planQuery, type Scan } from './query/plan-query.ts';
 import { useRows } from './query/use-rows.ts';
 import { versionsOf, type Row } from './rows.ts';
-import { readLevelOf, type Source } from './source.ts';
+import { readLevelOf, writeLevelOf, type Source } from './source.ts';
 import { Toolbar } from './toolbar.tsx';
 
 interface KeyspaceGridProps {
@@ -72,7 +72,9 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
           operation="range"
           onChange={(next) => onQuery({ ...query, level: next })}
         />
-        {rows.length > 0 && <Summary count={loaded.length} {...{ scan, canWrite, isTruncated }} />}
+        {rows.length > 0 && (
+          <Summary count={loaded.length} {...{ source, scan, canWrite, isTruncated }} />
+        )}
       </div>
       {editing.dialog}
     </>
@@ -98,20 +100,22 @@ function useColumns(source: Source, rows: readonly Row[]) {
 }
 
 interface SummaryProps {
+  readonly source: Source;
   readonly count: number;
   readonly scan: Scan | undefined;
   readonly canWrite: boolean;
   readonly isTruncated: boolean;
 }
 
-function Summary({ count, scan, canWrite, isTruncated }: SummaryProps) {
+function Summary({ source, count, scan, canWrite, isTruncated }: SummaryProps) {
   const index = scan?.selection.index;
   return (
     <p class="muted grid-summary">
       {plural(count, 'row')} on this page.{' '}
       {index !== undefined && `Index ${index} omits rows that it cannot index. `}
       {isTruncated && `Only the first ${maxColumns} fields have a column. `}
-      {canWrite && 'To edit a cell, double-click it or press Enter.'}
+      {canWrite &&
+        `To edit a cell, double-click it or press Enter. Edits are written at ${writeLevelOf(source.keyspace)}.`}
     </p>
   );
 }

@@ -30,7 +30,7 @@ export function IndexesPage({ caller, route }: PageProps) {
       description="An index finds keys by the fields of their values. Reads and writes continue while it is built."
       selected={selected}
     >
-      {(name) => <KeyspaceIndexes key={name} keyspace={name} canManage={canManage} />}
+      {({ name }) => <KeyspaceIndexes key={name} keyspace={name} canManage={canManage} />}
     </KeyspacePage>
   );
 }

@@ -1,36 +1,26 @@
 import { fromSearch, toSearch } from '../find/index-query.ts';
 import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
 import type { PageProps } from '../shell/page-props.ts';
-import { linkTo } from '../shell/route.ts';
-import { ErrorMessage } from '../ui/error-message.tsx';
+import { linkTo, navigate } from '../shell/route.ts';
 import { KeyList } from './key-list.tsx';
 import { KeyView } from './key-view.tsx';
-import { useKeyspaces } from './use-keyspaces.ts';
+import { KeyspaceListError, UnknownKeyspace } from './keyspace-page.tsx';
+import { KeyspaceSelect } from './keyspace-select.tsx';
+import { useKeyspaces, type KeyspaceList } from './use-keyspaces.ts';
 
 export function KeysPage({ caller, route }: PageProps) {
-  const { data, error, refetch } = useKeyspaces();
   const [selected, key] = route.path;
-  if (!data)
-    return error ? (
-      <ErrorMessage error={error} onRetry={refetch} />
-    ) : (
-      <h1 aria-busy="true">Keys</h1>
-    );
-  const keyspace = data.keyspaces.find(({ name }) => name === selected) ?? data.keyspaces[0];
-  if (!keyspace)
-    return (
-      <>
-        <h1>Keys</h1>
-        <NoKeyspaces caller={caller} />
-      </>
-    );
+  const list = useKeyspaces(selected);
+  const { keyspaces } = list;
+  const keyspace = keyspaces?.find(({ name }) => name === (selected ?? name));
+  if (!keyspaces || !keyspace) return <WithoutKeyspace {...{ caller, list }} />;
   const { prefix = '' } = route.search;
   const query = fromSearch(route.search);
   return (
     <div class={`keys ${key === undefined ? '' : 'has-key'}`}>
       <KeyList
         key={keyspace.name}
-        keyspaces={data.keyspaces}
+        keyspaces={keyspaces}
         keyspace={keyspace}
         prefix={prefix}
         query={query}
@@ -53,6 +43,30 @@ export function KeysPage({ caller, route }: PageProps) {
           name={key}
           back={linkTo(['keys', keyspace.name], query ? toSearch(query) : { prefix })}
         />
+      )}
+    </div>
+  );
+}
+
+function WithoutKeyspace({
+  caller,
+  list,
+}: Pick<PageProps, 'caller'> & { readonly list: KeyspaceList }) {
+  const { keyspaces, error } = list;
+  return (
+    <div class="entries" aria-busy={!keyspaces && !error}>
+      <h1>Keys</h1>
+      <KeyspaceListError list={list} />
+      {keyspaces?.length === 0 && <NoKeyspaces caller={caller} />}
+      {keyspaces?.[0] && (
+        <>
+          <KeyspaceSelect
+            keyspaces={keyspaces}
+            name=""
+            onChange={(name) => navigate(linkTo(['keys', name]))}
+          />
+          <UnknownKeyspace />
+        </>
       )}
     </div>
   );

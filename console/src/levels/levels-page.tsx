@@ -20,7 +20,7 @@ export function LevelsPage({ route }: PageProps) {
       description="Latency and stale reads by consistency level, at this gateway in the last five minutes."
       selected={route.path[0]}
     >
-      {(name) => <KeyspaceLevels key={name} name={name} />}
+      {({ name }) => <KeyspaceLevels key={name} name={name} />}
     </KeyspacePage>
   );
 }

@@ -16,9 +16,11 @@ interface RulesEditorProps {
   readonly keyspace: string;
   /** The saved rules when the page was opened. */
   readonly loaded: readonly Rule[];
+  /** False for a model's keyspace, where a draft can only be tested. */
+  readonly isSavable: boolean;
 }
 
-export function RulesEditor({ tenant, keyspace, loaded }: RulesEditorProps) {
+export function RulesEditor({ tenant, keyspace, loaded, isSavable }: RulesEditorProps) {
   const draft = useDraft(`${tenant}/${keyspace}`, loaded);
   const [ruleError, setRuleError] = useState<RuleError>();
   const [hasSaved, setHasSaved] = useState(false);
@@ -36,7 +38,7 @@ export function RulesEditor({ tenant, keyspace, loaded }: RulesEditorProps) {
     (result.isSaved ? draft.rebase : draft.setSaved)(result.current);
     setHasSaved(result.isSaved);
   });
-  const canSave = draft.isDirty && !draft.hasConflict && !save.isRunning;
+  const canSave = isSavable && draft.isDirty && !draft.hasConflict && !save.isRunning;
   return (
     <div class="rules-columns">
       <section class="rules-editor" aria-labelledby="rules-title">

@@ -2,6 +2,7 @@ import { RulesDocument } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
 import { KeyspacePage, UnknownKeyspace } from '../keys/keyspace-page.tsx';
 import type { PageProps } from '../shell/page-props.ts';
+import { linkTo } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { RulesEditor } from './rules-editor.tsx';
 
@@ -22,21 +23,42 @@ export function RulesPage({ caller, route }: PageProps) {
       description={description}
       selected={route.path[0]}
     >
-      {(name) => <KeyspaceRules key={name} tenant={caller.tenant} keyspace={name} />}
+      {({ name, storesModel }) => (
+        <>
+          {storesModel && <DeclaredInSchema />}
+          <KeyspaceRules
+            key={name}
+            tenant={caller.tenant}
+            keyspace={name}
+            isSavable={!storesModel}
+          />
+        </>
+      )}
     </KeyspacePage>
+  );
+}
+
+function DeclaredInSchema() {
+  return (
+    <p class="caution">
+      This keyspace stores a model, so you can test rules here but not save them. Edit its{' '}
+      <code>@allow</code> directives on the <a href={linkTo(['models'])}>Models page</a>.
+    </p>
   );
 }
 
 function KeyspaceRules({
   tenant,
   keyspace,
+  isSavable,
 }: {
   readonly tenant: string;
   readonly keyspace: string;
+  readonly isSavable: boolean;
 }) {
   const { data, error, refetch } = useQuery(RulesDocument, { keyspace });
   if (error) return <ErrorMessage error={error} onRetry={refetch} />;
   if (!data) return <div aria-busy="true" />;
   if (!data.keyspace) return <UnknownKeyspace />;
-  return <RulesEditor tenant={tenant} keyspace={keyspace} loaded={data.keyspace.rules} />;
+  return <RulesEditor {...{ tenant, keyspace, isSavable }} loaded={data.keyspace.rules} />;
 }

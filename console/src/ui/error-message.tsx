@@ -12,7 +12,7 @@ const defaultAdvice: Readonly<Record<string, string>> = {
   UNREACHABLE: 'Check that the gateway is running. Pages with live data retry automatically.',
   FORBIDDEN: 'Sign in with an API key or token that has the required permission.',
   QUORUM_UNAVAILABLE:
-    'Check replica status on the Cluster page, or try a weaker consistency level.',
+    'The Cluster page shows which replicas are down, and which consistency levels still work.',
   READ_TIMEOUT: 'Try again, or read at a weaker consistency level.',
   WRITE_UNCERTAIN:
     'The write may have been applied, or may still be applied. Read the key before you retry.',

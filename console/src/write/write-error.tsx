@@ -24,8 +24,13 @@ export function WriteError({ writeState }: { readonly writeState: WriteState }) 
 /** Shows the error of a write, and offers to check its outcome if that is unknown. */
 export function WriteFailure({ error, write, onNever }: UncertainWriteProps) {
   if (error.code === 'UNIQUE_VIOLATION') return <UniqueViolation error={error} write={write} />;
-  if (!isUncertain(error)) return <ErrorMessage error={error} />;
-  return <UncertainWrite {...{ error, write, onNever }} />;
+  if (isUncertain(error)) return <UncertainWrite {...{ error, write, onNever }} />;
+  // The message can be about the read that precedes a write, so the advice states the outcome.
+  const advice =
+    error.code === 'QUORUM_UNAVAILABLE'
+      ? 'Nothing was written. Try again when more replicas are responding.'
+      : undefined;
+  return <ErrorMessage error={error} advice={advice} />;
 }
 
 /** The error names the other key only if the caller may read it. */

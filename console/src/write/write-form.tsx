@@ -12,6 +12,7 @@ import { validateValue, ValueField } from './value-field.tsx';
 import { WriteError } from './write-error.tsx';
 
 export interface WriteOutcome {
+  readonly keyspace: string;
   readonly key: string;
   readonly receipt: ReceiptFragment;
   /** Whether the key has conflicting versions after the write. */
@@ -32,6 +33,8 @@ interface WriteFormProps {
    */
   readonly state?: StateFragment;
   readonly submitLabel: string;
+  /** Called before a write is sent. */
+  readonly onSubmit?: () => void;
   readonly onWritten: (outcome: WriteOutcome) => void;
 }
 
@@ -46,6 +49,7 @@ export function WriteForm(props: WriteFormProps) {
   const guard = guardOf(keyspace.conflicts, level);
   const send = (event: Event): void => {
     event.preventDefault();
+    props.onSubmit?.();
     const json = asText ? JSON.stringify(text) : text.trim();
     const [expiry, withoutRetry] = [expiryOf(ttl, baseState), waitsForOne(level) && !isRetried];
     writeState.run({ keyspace: keyspace.name, key, json, baseState, level, expiry, withoutRetry });
@@ -94,7 +98,8 @@ function useBaseState({ keyspace, state, onWritten }: WriteFormProps, key: strin
     );
     const isReplaced = isOwn && guardOf(keyspace.conflicts, write.level) !== 'siblings';
     setBase({ key: write.key, state: isReplaced ? current : undefined });
-    onWritten({ key: write.key, receipt, inConflict: current.inConflict, exists: current.exists });
+    const { inConflict, exists } = current;
+    onWritten({ keyspace: write.keyspace, key: write.key, receipt, inConflict, exists });
   });
   const baseState = base.key === key ? base.state : undefined;
   const rejectedState =

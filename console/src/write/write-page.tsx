@@ -1,20 +1,23 @@
 import { useState } from 'preact/hooks';
 import { isViewingAsUser } from '../api/user-session.ts';
+import { KeyspaceListError, UnknownKeyspace } from '../keys/keyspace-page.tsx';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
 import { useKeyspaces } from '../keys/use-keyspaces.ts';
 import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { linkTo, navigate } from '../shell/route.ts';
-import { ErrorMessage } from '../ui/error-message.tsx';
 import { UserText } from '../ui/user-text.tsx';
 import { Receipt } from './receipt.tsx';
 import { WriteForm, type WriteOutcome } from './write-form.tsx';
 
 export function WritePage({ caller, route }: PageProps) {
-  const { data, error, refetch } = useKeyspaces();
   const [outcome, setOutcome] = useState<WriteOutcome>();
   const [selected, key] = route.path;
-  const keyspace = data?.keyspaces.find(({ name }) => name === selected) ?? data?.keyspaces[0];
+  const list = useKeyspaces(selected);
+  const { keyspaces } = list;
+  // An unknown name must not send writes to another keyspace.
+  const name = selected ?? keyspaces?.[0]?.name;
+  const keyspace = keyspaces?.find((each) => each.name === name);
   return (
     <div class="write-page">
       <section>
@@ -25,51 +28,52 @@ export function WritePage({ caller, route }: PageProps) {
             acknowledge it.
           </p>
         </div>
-        {error && <ErrorMessage error={error} onRetry={refetch} />}
-        {data && !keyspace && <NoKeyspaces caller={caller} />}
-        {keyspace && (
+        <KeyspaceListError list={list} />
+        {keyspaces && name === undefined && <NoKeyspaces caller={caller} />}
+        {keyspaces && name !== undefined && (
           <>
             <KeyspaceSelect
-              keyspaces={data?.keyspaces ?? []}
-              name={keyspace.name}
-              onChange={(name) => navigate(linkTo(['write', name]))}
+              keyspaces={keyspaces}
+              name={name}
+              onChange={(next) => navigate(linkTo(['write', next]))}
             />
-            <WriteForm
-              key={keyspace.name}
-              keyspace={keyspace}
-              initialKey={key}
-              submitLabel="Write"
-              onWritten={setOutcome}
-            />
+            {keyspace ? (
+              <WriteForm
+                key={keyspace.name}
+                keyspace={keyspace}
+                initialKey={key}
+                submitLabel="Write"
+                onSubmit={() => setOutcome(undefined)}
+                onWritten={setOutcome}
+              />
+            ) : (
+              <UnknownKeyspace />
+            )}
           </>
         )}
       </section>
       <section class="outcome" aria-live="polite">
-        {outcome && keyspace ? (
-          <Outcome keyspace={keyspace.name} outcome={outcome} />
-        ) : (
-          <div class="empty">
-            <h2>No receipt yet</h2>
-            <p>
-              {isViewingAsUser()
-                ? 'Write a value to see whether the rules allow it. An allowed write changes real data.'
-                : 'Write a value to see which replicas acknowledged it and how quickly. With one of three replicas stopped, a write succeeds at QUORUM but fails at ALL.'}
-            </p>
-          </div>
-        )}
+        {outcome ? <Outcome outcome={outcome} /> : <NoReceipt />}
       </section>
     </div>
   );
 }
 
-function Outcome({
-  keyspace,
-  outcome,
-}: {
-  readonly keyspace: string;
-  readonly outcome: WriteOutcome;
-}) {
-  const { key, receipt, inConflict, exists } = outcome;
+function NoReceipt() {
+  return (
+    <div class="empty">
+      <h2>No receipt yet</h2>
+      <p>
+        {isViewingAsUser()
+          ? 'Write a value to see whether the rules allow it. An allowed write changes real data.'
+          : 'Write a value to see which replicas acknowledged it and how quickly. With one of three replicas stopped, a write succeeds at QUORUM but fails at ALL.'}
+      </p>
+    </div>
+  );
+}
+
+function Outcome({ outcome }: { readonly outcome: WriteOutcome }) {
+  const { keyspace, key, receipt, inConflict, exists } = outcome;
   return (
     <>
       <h2>
