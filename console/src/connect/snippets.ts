@@ -108,7 +108,7 @@ const { data } = await client.query({
   }\`,
   variables,
 });
-console.log(data.range.nodes);`;
+console.dir(data.range.nodes, { depth: null });`;
   return `${start}
 
 await client.mutate({
