@@ -128,7 +128,7 @@ async function expectFailedWriteWithoutReceipt(): Promise<void> {
 }
 
 browserTest('a link to an unknown keyspace does not open another one', async () => {
-  for (const name of ['write', 'keys']) {
+  for (const name of ['write', 'keys', 'conflicts']) {
     const { page, close } = await open(`${name}/missing/k`);
     await page.getByText('This keyspace does not exist.').waitFor();
     expect(await page.locator('main button').count()).toBe(0);

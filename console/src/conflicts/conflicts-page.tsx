@@ -7,7 +7,7 @@ import {
 } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
 import { isViewingAsUser } from '../api/user-session.ts';
-import { KeyspaceListError } from '../keys/keyspace-page.tsx';
+import { KeyspaceListError, UnknownKeyspace } from '../keys/keyspace-page.tsx';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
 import { useKeyspaces } from '../keys/use-keyspaces.ts';
 import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
@@ -26,10 +26,9 @@ export function ConflictsPage({ caller, route }: PageProps) {
   const [selected] = route.path;
   const list = useKeyspaces(selected);
   const keyspaces = list.keyspaces ?? [];
-  const keyspace =
-    keyspaces.find(({ name }) => name === selected) ??
-    keyspaces.find(({ conflicts }) => conflicts === 'SIBLINGS') ??
-    keyspaces[0];
+  const fallback = keyspaces.find(({ conflicts }) => conflicts === 'SIBLINGS') ?? keyspaces[0];
+  const name = selected ?? fallback?.name;
+  const keyspace = keyspaces.find((each) => each.name === name);
   return (
     <div class="conflicts">
       <div class="headline">
@@ -40,15 +39,17 @@ export function ConflictsPage({ caller, route }: PageProps) {
         </p>
       </div>
       <KeyspaceListError list={list} />
-      {list.keyspaces && !keyspace && <NoKeyspaces caller={caller} />}
-      {keyspace && (
+      {list.keyspaces && name === undefined && <NoKeyspaces caller={caller} />}
+      {list.keyspaces && name !== undefined && (
         <>
           <KeyspaceSelect
             keyspaces={keyspaces}
-            name={keyspace.name}
-            onChange={(name) => navigate(linkTo(['conflicts', name]))}
+            name={name}
+            onChange={(next) => navigate(linkTo(['conflicts', next]))}
           />
-          {keyspace.conflicts === 'SIBLINGS' ? (
+          {!keyspace ? (
+            <UnknownKeyspace />
+          ) : keyspace.conflicts === 'SIBLINGS' ? (
             <OpenConflicts key={keyspace.name} keyspace={keyspace} canWrite={mayWrite(caller)} />
           ) : (
             <div class="empty">
