@@ -22,6 +22,8 @@ export interface FaultTiming {
   readonly awayMs: number;
 }
 
+const maxMoveUnderFaultsMs = 90_000;
+
 /** Scales the durations so that short runs also get every fault. */
 export function faultTimingFor(roundMs: number, kinds: number): FaultTiming {
   const unitMs = Math.min(3_000, roundMs / (3 * kinds));
@@ -64,6 +66,7 @@ export async function injectFaults(nemesis: Nemesis, faults: Fault[]): Promise<v
   const neededMs = pace.awayMs * 2 + 500;
   let open: SequentialKind[] = [];
   for (;;) {
+    await letMoveFinish(nemesis, faults);
     await rest(nemesis, pace.calmMs * (0.5 + random.next()));
     const isLate = performance.now() + neededMs > nemesis.untilMs;
     if (nemesis.isOver() || (isLate && hasRunEveryKind(faults, kinds))) return;
@@ -73,6 +76,13 @@ export async function injectFaults(nemesis: Nemesis, faults: Fault[]): Promise<v
     await nemesis.whole();
     unlock();
   }
+}
+
+/** A move waits for every replica, so on a slow machine, faults that follow each other closely would stall it forever. */
+async function letMoveFinish({ tick, isOver }: Nemesis, faults: readonly Fault[]): Promise<void> {
+  const move = faults.findLast(({ kind }) => kind === 'topology');
+  if (!move || tick() - move.startNs < maxMoveUnderFaultsMs * 1e6) return;
+  while (move.endNs === undefined && !isOver()) await pause(50);
 }
 
 /** Returns whether every kind of fault has run to completion. */
