@@ -1,5 +1,6 @@
 import type { AssembledRepair } from './repair.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
+import type { PassOptions } from '../repair/anti-entropy/anti-entropy.ts';
 import { Readmission } from '../repair/identity/readmission.ts';
 import { isComplete, rebuildKeyspaces } from '../repair/identity/rebuild.ts';
 import { Incarnations } from '../repair/identity/incarnations.ts';
@@ -42,7 +43,7 @@ export interface AssembledIdentity {
 
 /** Starts verifying replica identities, and repairing and readmitting replicas that may have lost data. */
 export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
-  const { clock, random, log, cluster, repair, owner, graceMs, identity } = deps;
+  const { clock, random, log, cluster, repair, owner, identity } = deps;
   const incarnations = new Incarnations({
     ...{ clock, random, log },
     epoch: () => cluster.topology.epoch,
@@ -50,28 +51,6 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
       return cluster.replicas;
     },
   });
-  const passOptions = { forRepair: true, callTimeoutMs: identity.callMs } as const;
-  const rebuild = async (
-    { id }: GuardedReplica,
-    { statusAgeMs, cause }: ReplicaIdentity,
-  ): Promise<boolean> => {
-    const detectedAtMs = clock.nowMs() - statusAgeMs;
-    const staleCopy = { replica: id, beforeMs: detectedAtMs - graceMs };
-    const options = { ...passOptions, replica: id, ...(cause === 'copy' ? { staleCopy } : {}) };
-    const summary = await rebuildKeyspaces(repair.antiEntropy, await repair.keyspaces(), options);
-    const { errors, removed } = summary;
-    if (removed > 0)
-      log.warn(
-        { replica: id, keys: removed, before: new Date(staleCopy.beforeMs).toISOString() },
-        'restored replica held old versions that no other replica has; removed them as deleted',
-      );
-    if (!isComplete(summary))
-      log.warn(
-        { replica: id, errors: Object.fromEntries(errors) },
-        'failed to compare some data of the replica; will retry',
-      );
-    return isComplete(summary);
-  };
   const rebuildFromReachable = async ({
     id,
   }: GuardedReplica): Promise<ReadonlyMap<string, string>> => {
@@ -81,7 +60,7 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
       ({ identityStore }) => identityStore.latest?.status === 'admitted',
     );
     if (!hasAdmittedReplica) return missing;
-    const options = { ...passOptions, replica: id };
+    const options = passOptions(id, identity);
     // Do not purge old versions here: the replicas that could prove a deletion have lost their data too.
     for (const keyspace of await repair.keyspaces({ need: 1, writeBack: false })) {
       const { errors } = await repair.antiEntropy.pass(keyspace, options);
@@ -90,7 +69,8 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
     return missing;
   };
   const admission = new Readmission({
-    ...{ clock, log, owner, rebuild, rebuildFromReachable },
+    ...{ clock, log, owner, rebuildFromReachable },
+    rebuild: (replica, current) => rebuild(deps, replica, current),
     get replicas() {
       return cluster.replicas;
     },
@@ -104,4 +84,32 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
   if (identity.admits === false) return { admission, watch, loops: [heartbeatLoop] };
   const admissionLoop = repeat({ ...loopOptions, name: 'admission' }, () => admission.pass());
   return { admission, watch, loops: [heartbeatLoop, admissionLoop] };
+}
+
+/** Repairs a replica from all the others. Returns true if all of its data was compared. */
+async function rebuild(
+  { clock, log, repair, graceMs, identity }: IdentityDeps,
+  { id }: GuardedReplica,
+  { statusAgeMs, cause }: ReplicaIdentity,
+): Promise<boolean> {
+  const detectedAtMs = clock.nowMs() - statusAgeMs;
+  const staleCopy = { replica: id, beforeMs: detectedAtMs - graceMs };
+  const options = { ...passOptions(id, identity), ...(cause === 'copy' ? { staleCopy } : {}) };
+  const summary = await rebuildKeyspaces(repair.antiEntropy, await repair.keyspaces(), options);
+  const { errors, removed } = summary;
+  if (removed > 0)
+    log.warn(
+      { replica: id, keys: removed, before: new Date(staleCopy.beforeMs).toISOString() },
+      'restored replica held old versions that no other replica has; removed them as deleted',
+    );
+  if (!isComplete(summary))
+    log.warn(
+      { replica: id, errors: Object.fromEntries(errors) },
+      'failed to compare some data of the replica; will retry',
+    );
+  return isComplete(summary);
+}
+
+function passOptions(replica: string, { callMs }: IdentityOptions): PassOptions {
+  return { replica, forRepair: true, callTimeoutMs: callMs };
 }

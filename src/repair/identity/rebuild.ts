@@ -28,9 +28,11 @@ export async function rebuildKeyspaces(
     const incomplete: RepairKeyspace[] = [];
     await forEachLimited(pending, maxConcurrentKeyspaces, async (keyspace) => {
       const result = await antiEntropy.pass(keyspace, { ...options, limits });
-      if (isComplete(result) || attempt === maxAttempts) return total.add(result);
-      total.removed += result.removed;
-      incomplete.push(keyspace);
+      if (isComplete(result) || attempt === maxAttempts) total.add(result);
+      else {
+        total.removed += result.removed;
+        incomplete.push(keyspace);
+      }
     });
     pending = incomplete;
   }
