@@ -181,7 +181,7 @@ export class TopologyManager {
         return this.#confirm(later);
       });
       if (record) this.#adopt(record);
-      // Re-read a later record from a majority of its own members, which may hold an even later one.
+      // Re-read a later record from a majority of the members it lists, which may hold an even later one.
       if (!record || record.epoch <= epoch) return record;
     }
   }
@@ -230,7 +230,7 @@ export class TopologyManager {
   }
 
   /**
-   * Follows `stored` to a record that a majority of its own members holds. A single replica may show a record that is
+   * Follows `stored` to a record that a majority of its listed members holds. A single replica may show a record that is
    * never chosen, and a gateway cannot return to an earlier epoch.
    */
   async #confirm(stored: TopologyRecord): Promise<TopologyRecord> {

@@ -48,7 +48,7 @@ const newerSettings: readonly NewerSetting[] = [
 
 /**
  * Locks out the gateways that are too old for these settings. A lockout is permanent, so `validate` runs first, and must
- * throw if the request would fail anyway. It does not run if there is nobody to lock out.
+ * throw if the request would fail anyway. It runs only if a new lockout is needed.
  */
 export async function fenceForSettings(
   deps: Pick<Deps, 'clock'>,

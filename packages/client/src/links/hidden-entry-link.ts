@@ -188,7 +188,7 @@ function showsHidden(result: Result): boolean | undefined {
 
 /**
  * Trusts the zero revision if the check is refused, as when the key is denied or the query is not a trusted document.
- * Every later check would be refused too, which would keep a hidden value on screen for good.
+ * Every later check would be refused too, which would keep a hidden value on screen indefinitely.
  */
 function isHiddenAfter(error: unknown): true | undefined {
   return isTransientWriteError(error) ? undefined : true;
