@@ -378,6 +378,8 @@ export type IdentityProvider = {
   readonly issuer: Scalars['String']['output'];
   readonly jwksUrl?: Maybe<Scalars['String']['output']>;
   readonly keyCount: Scalars['Int']['output'];
+  readonly refusedClaims?: Maybe<Scalars['JSON']['output']>;
+  readonly requiredClaims?: Maybe<Scalars['JSON']['output']>;
 };
 
 export type IdentityProviderInput = {
@@ -385,6 +387,8 @@ export type IdentityProviderInput = {
   readonly issuer: Scalars['String']['input'];
   readonly jwksUrl?: InputMaybe<Scalars['String']['input']>;
   readonly keys?: InputMaybe<ReadonlyArray<Scalars['JSON']['input']>>;
+  readonly refusedClaims?: InputMaybe<Scalars['JSON']['input']>;
+  readonly requiredClaims?: InputMaybe<Scalars['JSON']['input']>;
   readonly secret?: InputMaybe<Scalars['String']['input']>;
 };
 
@@ -2148,6 +2152,8 @@ export type IdentityProviderResolvers<ContextType = RequestContext, ParentType e
   issuer?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   jwksUrl?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   keyCount?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  refusedClaims?: Resolver<Maybe<ResolversTypes['JSON']>, ParentType, ContextType>;
+  requiredClaims?: Resolver<Maybe<ResolversTypes['JSON']>, ParentType, ContextType>;
 };
 
 export type IndexResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Index'] = ResolversParentTypes['Index']> = {
