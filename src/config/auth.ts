@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { claimRestrictionsShape } from './claim-restrictions.ts';
 import {
   checkProviders,
   isSameProvider,
@@ -71,17 +72,20 @@ const jwtSchema = z
       .describe('How long cached keys stay in use while `jwksUrl` is failing; 0 disables this.'),
     keys: publicKeysSchema.optional().describe('Public keys in JWK format.'),
     algorithms: z
-      .array(z.enum(algorithms))
+      .array(z.enum([...algorithms, 'Ed25519']))
       .min(1)
       .readonly()
       .default(algorithms)
-      .describe('The accepted signature algorithms.'),
+      .describe(
+        'The accepted signature algorithms. EdDSA and Ed25519 are two names for the same one.',
+      ),
     clockToleranceSeconds: z
       .int()
       .min(0)
       .max(300)
       .default(5)
       .describe('Allowed clock skew when checking the validity period of a token.'),
+    ...claimRestrictionsShape,
     tenant: nameSchema
       .optional()
       .describe('The tenant of every token. If set, `tenantClaim` is ignored.'),

@@ -1,5 +1,6 @@
 import { createPublicKey } from 'node:crypto';
 import { z } from 'zod';
+import { claimRestrictionsShape, type ClaimRestrictions } from './claim-restrictions.ts';
 import { isTrustedKeyUrl, keyUrlSchema, publicKeysSchema } from './public-keys.ts';
 
 /** The `iss` claim of the tokens that `createUserToken` issues. */
@@ -31,6 +32,7 @@ export const providerShape = {
     .refine((secret) => !secret.includes('-----BEGIN'), 'must be a shared secret, not a PEM key')
     .optional()
     .describe('The shared secret of HS256 tokens. Setting it turns discovery off.'),
+  ...claimRestrictionsShape,
 };
 
 /** The pair that selects a tenant. */
@@ -39,7 +41,7 @@ export interface ProviderId {
   readonly audience?: string | undefined;
 }
 
-export interface IdentityProvider extends ProviderId {
+export interface IdentityProvider extends ProviderId, ClaimRestrictions {
   readonly jwksUrl?: string | undefined;
   readonly keys?: readonly Readonly<Record<string, unknown>>[] | undefined;
   readonly secret?: string | undefined;

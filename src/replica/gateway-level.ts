@@ -27,6 +27,9 @@ export const featureLevels = {
   regions: 6,
   /** Names of API keys. An older gateway would drop the name when it revokes the key, and leave it out of backups. */
   apiKeyNames: 7,
+  // Features of the same release share a level.
+  /** Required and refused claims of identity providers. An older gateway would accept the tokens that they reject. */
+  claimRestrictions: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

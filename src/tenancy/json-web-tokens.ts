@@ -3,6 +3,7 @@ import type { JwtConfig } from '../config/config.ts';
 import type { Claims } from '../rules/rule.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { silentLog, type Log } from '../runtime/log.ts';
+import { checkClaims, getClaim } from './claims.ts';
 import type { Role } from './principal.ts';
 import { SignatureVerifier, type VerifiedSignature } from './signature-verifier.ts';
 import { unauthenticated } from './tenant-lookup.ts';
@@ -46,6 +47,7 @@ export function createTokenVerifier(
     async verify(token) {
       const requirements = { issuer, audience, algorithms, clockToleranceSeconds };
       const { claims, ...validity } = await signatures.verify(token, requirements);
+      checkClaims(claims, config);
       return { ...grantOf(claims, config), ...validity };
     },
   };
@@ -105,18 +107,6 @@ function keyspacesOf(
       'An OPERATOR token cannot be limited to keyspaces. Set its keyspaces claim to ["*"], or use another role.',
     );
   return keyspaces;
-}
-
-/** Returns the claim with this exact name, or else follows the name as a dotted path. */
-function getClaim(claims: Claims, name: string): unknown {
-  if (Object.hasOwn(claims, name)) return claims[name];
-  let value: unknown = claims;
-  for (const part of name.split('.')) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, part))
-      return undefined;
-    value = (value as Claims)[part];
-  }
-  return value;
 }
 
 function isStringArray(value: unknown): value is readonly string[] {

@@ -41,6 +41,9 @@ export interface VerifiedSignature {
   readonly isKeyLastKnown: () => boolean;
 }
 
+/** RFC 9864 renames EdDSA on this curve, the only one that `jose` supports. Tokens and keys may use either name. */
+const ed25519Names = ['EdDSA', 'Ed25519'];
+
 /**
  * Verifies JWTs against one source of keys.
  *
@@ -73,7 +76,9 @@ export class SignatureVerifier {
         { token, keys },
         {
           ...expected,
-          algorithms: [...algorithms],
+          algorithms: algorithms.flatMap((name) =>
+            ed25519Names.includes(name) ? ed25519Names : name,
+          ),
           clockTolerance: clockToleranceSeconds,
           requiredClaims: ['exp'],
           currentDate: new Date(clock.nowMs()),
@@ -101,7 +106,7 @@ async function loadKeys(
   const url = jwksUrl ?? discoverFrom;
   if (url === undefined) {
     const lookup = {
-      getKey: configuredKeys(jose, options.keys ?? []),
+      getKey: configuredKeys(jose, (options.keys ?? []).map(underEitherName)),
       isCurrent: () => true,
       isLastKnown: () => false,
     };
@@ -111,10 +116,16 @@ async function loadKeys(
   const remote = new RemoteKeySet({
     ...options,
     jose,
-    download: (signal) => download(url, signal),
+    download: async (signal) => (await download(url, signal)).map(underEitherName),
   });
   if (options.prefetches) remote.prefetch();
   return { jose, startLookup: () => remote.startLookup() };
+}
+
+/** Removes `alg` from an Ed25519 key. Its curve still limits it to that algorithm. */
+function underEitherName(key: Jose.JWK): Jose.JWK {
+  const { alg = '', ...rest } = key;
+  return key.crv === 'Ed25519' && ed25519Names.includes(alg) ? rest : key;
 }
 
 /** Verifies a token. If its header matches several keys, tries each of them. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isTombstone, type Cell } from '../causality/cell.ts';
+import { claimValuesSchema } from '../config/claim-restrictions.ts';
 import { levels, type LevelName } from '../service/levels.ts';
 import type { CachePolicy } from '../service/system/record-cache.ts';
 import type { RecordKind } from '../service/system/system-records.ts';
@@ -37,6 +38,8 @@ export const storedProviderSchema = z.object({
   jwksUrl: z.string().optional(),
   keys: z.array(z.record(z.string(), z.unknown())).readonly().optional(),
   secret: z.string().optional(),
+  requiredClaims: claimValuesSchema.optional(),
+  refusedClaims: claimValuesSchema.optional(),
 });
 
 const reservationSchema = z.object({

@@ -232,6 +232,20 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
+  {
+    name: 'required and refused claims',
+    level: 8,
+    enable: updateTenant(
+      `identityProviders: [{ issuer: "rollout-claims", secret: "${'s'.repeat(40)}", refusedClaims: { sts: "pending" } }]`,
+    ),
+    proof: [
+      [
+        '{ tenant { identityProviders { refusedClaims } } }',
+        { identityProviders: [{ refusedClaims: { sts: 'pending' } }] },
+      ],
+    ],
+    isInBackup: true,
+  },
 ];
 
 /** Sorted by level. */

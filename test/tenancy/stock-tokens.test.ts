@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
 import { keyPair, signToken, startProvider } from './mock-provider.ts';
 import { openGateway, openWorld } from './world.ts';
 
@@ -8,6 +10,7 @@ const rsaJwk = { ...rsa.jwk, use: 'sig', alg: 'RS256' };
 const secret = 'super-secret-jwt-token-with-at-least-32-characters';
 const hmac = { alg: 'HS256', kid: 'legacy', privateKey: Buffer.from(secret) };
 const guid = '6e74172b-be56-4843-9ff4-e66a39bb12e3';
+const scp = 'Files.Read access_as_user';
 const api = 'https://api.shop.example';
 
 let mock, world, gateway;
@@ -115,7 +118,15 @@ const shapes = {
     const iss = mock.publish(`/${guid}/v2.0`, [entraJwk], `/${guid}/discovery/v2.0/keys`);
     return {
       provider: { issuer: iss, audience: guid },
-      claims: { iss, aud: guid, azp: guid, sub: 'HKZp', ver: '2.0', groups: Array(200).fill(guid) },
+      claims: {
+        iss,
+        aud: guid,
+        azp: guid,
+        scp,
+        sub: 'HKZp',
+        ver: '2.0',
+        groups: Array(200).fill(guid),
+      },
       // The same client, calling another API.
       foreign: { aud: 'another-api' },
     };
@@ -124,9 +135,17 @@ const shapes = {
     const iss = mock.publish(`/${guid}/`, [entraJwk], '/common/discovery/keys');
     return {
       provider: { issuer: iss, audience: `api://${guid}` },
-      claims: { iss, aud: `api://${guid}`, appid: guid, sub: 'HKZp', ver: '1.0' },
+      claims: { iss, aud: `api://${guid}`, appid: guid, scp, sub: 'HKZp', ver: '1.0' },
       header: { x5t: rsa.kid },
       foreign: { iss: `${mock.origin}/another-directory/` },
+    };
+  },
+  'Entra v1.0 access token for the bare client ID': () => {
+    const iss = mock.publish(`/${guid}/`, [entraJwk], '/common/discovery/keys');
+    return {
+      provider: { issuer: iss, audience: guid },
+      claims: { iss, aud: guid, appid: guid, scp, sub: 'HKZp', ver: '1.0' },
+      foreign: { aud: 'another-api' },
     };
   },
 };
@@ -140,6 +159,42 @@ describe('an unchanged token', () => {
     await expect(signIn(key, { ...claims, ...foreign }, header)).rejects.toThrow(
       'No identity provider',
     );
+  });
+});
+
+describe("the manual's recipe", () => {
+  const manual = readFileSync('docs/guides/identity-providers.md', 'utf8');
+  const rows = manual.matchAll(/^\| (\w[^|]*?) +\| `https.*`(\w+Claims: .*)` +\|$/gm);
+  const recipes = Object.fromEntries([...rows].map(([, name, text]) => [name, parse(text)]));
+  const cases = [
+    ['Auth0', 'Auth0 access token', { gty: 'client-credentials', sub: 'K1AUPhZq@clients' }],
+    ['Clerk', 'Clerk session token', { sts: 'pending' }],
+    ['Supabase', 'Supabase access token with the legacy secret', { is_anonymous: true }],
+    ['Firebase', 'Firebase ID token', { firebase: { sign_in_provider: 'anonymous' } }],
+    ['Amazon Cognito', 'Cognito access token', { token_use: 'id', aud: '1example23456789' }],
+    ['Keycloak', 'Keycloak access token', { typ: 'ID', aud: 'shop-web' }],
+    ['Microsoft Entra ID, v1.0', 'Entra v1.0 access token', { scp: 'Files.Read' }],
+    [
+      'Microsoft Entra ID, v1.0',
+      'Entra v1.0 access token for the bare client ID',
+      { scp: undefined },
+    ],
+    ['Microsoft Entra ID, v2.0', 'Entra v2.0 access token with 200 groups', { scp: undefined }],
+  ];
+
+  test.each(cases)('for %s accepts a %s, but not with %j', async (recipe, shape, change) => {
+    const { provider, key = rsa, claims, header } = shapes[shape]();
+    const signInUnwanted = () => signIn(key, { ...claims, ...change }, header);
+    await gateway.tenants.create('shop', {}, [provider]);
+    // Control: nothing else rejects this token.
+    await signInUnwanted();
+    await gateway.tenants.update('shop', undefined, [{ ...provider, ...recipes[recipe] }]);
+    expect((await signIn(key, claims, header)).role).toBe('USER');
+    await expect(signInUnwanted()).rejects.toThrow(`JWT claim "${Object.keys(change)[0]}`);
+  });
+
+  test('is tested for every provider', () => {
+    expect(new Set(cases.map(([name]) => name))).toEqual(new Set(Object.keys(recipes)));
   });
 });
 

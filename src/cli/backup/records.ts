@@ -1,5 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { decodeCell, encodeCell, type CellText } from '../../causality/cell-codec.ts';
+import { restrictsClaims } from '../../config/claim-restrictions.ts';
 import type { IndexConfig } from '../../config/indexes.ts';
 import type { KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
@@ -7,7 +8,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import type { Coverage, KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 7;
+export const format = 8;
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
@@ -53,6 +54,7 @@ const contentFormats = {
   hasModels: 5,
   hasRegions: 6,
   hasApiKeyNames: 7,
+  hasClaimRestrictions: 8,
 } as const;
 
 type Content = keyof typeof contentFormats;
@@ -69,6 +71,10 @@ export function createHeader(
 
 export function isNamedApiKey(record: BackupRecord): boolean {
   return 'apiKey' in record && record.apiKey.record.name !== undefined;
+}
+
+export function hasClaimRestrictions(record: BackupRecord): boolean {
+  return 'tenant' in record && (record.tenant.record.identityProviders ?? []).some(restrictsClaims);
 }
 
 export function toCellRecord({ key, cell }: KeyedCell): BackupRecord {

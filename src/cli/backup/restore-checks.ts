@@ -4,7 +4,7 @@ import { isSelected, type Deployment, type Selection } from './backup.ts';
 import { usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import { usesModels } from './backup-schemas.ts';
-import { isNamedApiKey, type BackupRecord } from './records.ts';
+import { hasClaimRestrictions, isNamedApiKey, type BackupRecord } from './records.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
 import { usesUserFeatures } from './user-features.ts';
 
@@ -46,6 +46,13 @@ export async function prepareCluster(
   await tenants.check([...names]);
   const { deps, cluster } = deployment.assembled;
   // The highest level goes first, so that a refusal leaves no gateway locked out.
+  if (selected.some(hasClaimRestrictions))
+    await fenceOlderGateways(
+      deps,
+      cluster,
+      'restore required or refused claims',
+      'claimRestrictions',
+    );
   if (selected.some(isNamedApiKey))
     await fenceOlderGateways(deps, cluster, 'restore API keys with names', 'apiKeyNames');
   if (selected.some(usesRegions))

@@ -3,6 +3,7 @@ import { usesDiscovery, type IdentityProvider } from '../../config/identity-prov
 import type { Claims } from '../../rules/rule.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Log } from '../../runtime/log.ts';
+import { checkClaims } from '../claims.ts';
 import { SignatureVerifier, type VerifiedSignature } from '../signature-verifier.ts';
 import type { TenantRecord } from '../tenant-record.ts';
 
@@ -14,7 +15,7 @@ const clockToleranceSeconds = 5;
 const staleMs = 360 * 60_000;
 const maxVerifiers = 10_000;
 
-/** Verifies the signatures of tenants' identity providers. Providers with the same key source share its cache. */
+/** Verifies the tokens of tenants' identity providers. Providers with the same key source share its cache. */
 export class ProviderTokens {
   readonly #deps: { readonly clock: Clock; readonly log: Log };
   readonly #verifiers = new LRUCache<string, SignatureVerifier>({
@@ -27,7 +28,11 @@ export class ProviderTokens {
   }
 
   /** `claims` are the unverified claims that selected the provider. Throws UNAUTHENTICATED or OVERLOADED. */
-  verify(token: string, claims: Claims, provider: IdentityProvider): Promise<VerifiedSignature> {
+  async verify(
+    token: string,
+    claims: Claims,
+    provider: IdentityProvider,
+  ): Promise<VerifiedSignature> {
     const { issuer, jwksUrl, keys, secret } = provider;
     const isDiscovered = usesDiscovery(provider);
     const hasPublicKeys = isDiscovered || jwksUrl !== undefined || keys !== undefined;
@@ -39,11 +44,13 @@ export class ProviderTokens {
       verifier = new SignatureVerifier({ ...this.#deps, ...source, staleMs, name });
       this.#verifiers.set(id, verifier);
     }
-    return verifier.verify(token, {
+    const verified = await verifier.verify(token, {
       issuer: String(claims['iss']),
       algorithms: [...(hasPublicKeys ? publicKeyAlgorithms : []), ...(secret ? ['HS256'] : [])],
       clockToleranceSeconds,
     });
+    checkClaims(verified.claims, provider);
+    return verified;
   }
 }
 

@@ -355,7 +355,7 @@ test('rejects a truncated, invalid or newer backup by name', async () => {
   writeFileSync(join(folder, 'text'), 'hello');
   await expect(read('text')).rejects.toThrow(/text cannot be read as a backup/);
   const later = async function* () {
-    yield { backup: { format: 8, begunAt: '' } };
+    yield { backup: { format: 1_000, begunAt: '' } };
   };
   await writeRecords(join(folder, 'later'), later());
   await expect(read('later')).rejects.toThrow('newer version');
