@@ -67,7 +67,8 @@ function formatType(schema: JsonSchema): string {
   if (schema.enum) return schema.enum.map((value) => `\`${String(value)}\``).join(', ');
   if (items) return `list (${formatType(items as JsonSchema)})`;
   if (schema.properties) return 'object';
-  if (values) return (values as JsonSchema).anyOf ? 'map' : `map (${formatType(values as JsonSchema)})`;
+  if (values)
+    return (values as JsonSchema).anyOf ? 'map' : `map (${formatType(values as JsonSchema)})`;
   if (maximum === undefined) return String(type);
   if (minimum !== undefined) return `${String(type)}, ${minimum} to ${maximum}`;
   return `${String(type)}, above ${String(exclusiveMinimum)} and at most ${maximum}`;

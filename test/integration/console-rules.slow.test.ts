@@ -423,11 +423,12 @@ browserTest('a tenant shows its identity providers, per-user limits and USER key
     input: {
       name: 'shop',
       quota: { userSubscriptions: 7 },
-      identityProviders: [{ ...provider, keys }],
+      identityProviders: [{ ...provider, keys, refusedClaims: { sts: 'pending' } }],
     },
   });
   const page = await open('tenants/shop', null);
-  await page.getByRole('row', { name: `${provider.issuer} shop-app 1 stored key` }).waitFor();
+  const name = `${provider.issuer} shop-app 1 stored key refuses {"sts":"pending"}`;
+  await page.getByRole('row', { name }).waitFor();
   await click(page, 'Edit limits');
   await page.getByLabel('Requests per user per second').fill('25');
   await click(page, 'Save limits');

@@ -1032,14 +1032,14 @@ export type RevokeKeyMutation = { readonly revokeApiKey: boolean };
 export type OwnProvidersQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type OwnProvidersQuery = { readonly tenant: { readonly identityProviders: ReadonlyArray<{ readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly isConfigured: boolean }> } };
+export type OwnProvidersQuery = { readonly tenant: { readonly identityProviders: ReadonlyArray<{ readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly requiredClaims: string | null, readonly refusedClaims: string | null, readonly isConfigured: boolean }> } };
 
 export type AllProvidersQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type AllProvidersQuery = { readonly tenants: ReadonlyArray<{ readonly name: string, readonly identityProviders: ReadonlyArray<{ readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly isConfigured: boolean }> }> };
+export type AllProvidersQuery = { readonly tenants: ReadonlyArray<{ readonly name: string, readonly identityProviders: ReadonlyArray<{ readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly requiredClaims: string | null, readonly refusedClaims: string | null, readonly isConfigured: boolean }> }> };
 
-export type ProviderFragment = { readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly isConfigured: boolean };
+export type ProviderFragment = { readonly issuer: string, readonly audience: string | null, readonly jwksUrl: string | null, readonly keyCount: number, readonly hasSecret: boolean, readonly requiredClaims: string | null, readonly refusedClaims: string | null, readonly isConfigured: boolean };
 
 export type TopologyStateQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -1390,6 +1390,8 @@ export const ProviderFragmentDoc = new TypedDocumentString(`
   jwksUrl
   keyCount
   hasSecret
+  requiredClaims
+  refusedClaims
   isConfigured
 }
     `, {"fragmentName":"Provider"}) as unknown as TypedDocumentString<ProviderFragment, unknown>;
@@ -2742,6 +2744,8 @@ export const OwnProvidersDocument = new TypedDocumentString(`
   jwksUrl
   keyCount
   hasSecret
+  requiredClaims
+  refusedClaims
   isConfigured
 }`) as unknown as TypedDocumentString<OwnProvidersQuery, OwnProvidersQueryVariables>;
 export const AllProvidersDocument = new TypedDocumentString(`
@@ -2759,6 +2763,8 @@ export const AllProvidersDocument = new TypedDocumentString(`
   jwksUrl
   keyCount
   hasSecret
+  requiredClaims
+  refusedClaims
   isConfigured
 }`) as unknown as TypedDocumentString<AllProvidersQuery, AllProvidersQueryVariables>;
 export const TopologyStateDocument = new TypedDocumentString(`

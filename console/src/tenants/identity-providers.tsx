@@ -54,6 +54,7 @@ const columns: readonly Column<ProviderFragment>[] = [
     cell: ({ audience }) => (audience === null ? 'none' : <UserText>{audience}</UserText>),
   },
   { title: 'Signing keys', cell: renderKeys },
+  { title: 'Claims', cell: renderClaims },
   { title: 'Set by', cell: ({ isConfigured }) => (isConfigured ? 'configuration file' : 'API') },
 ];
 
@@ -64,4 +65,13 @@ function renderKeys({ jwksUrl, keyCount, hasSecret }: ProviderFragment) {
     hasSecret && 'shared secret',
   ];
   return <UserText>{sources.filter(Boolean).join(', ') || 'OpenID Connect discovery'}</UserText>;
+}
+
+/** These fields arrive parsed, because they are not aliased to `json`. */
+function renderClaims({ requiredClaims, refusedClaims }: ProviderFragment) {
+  const parts = [
+    requiredClaims && `requires ${JSON.stringify(requiredClaims)}`,
+    refusedClaims && `refuses ${JSON.stringify(refusedClaims)}`,
+  ];
+  return <UserText>{parts.filter(Boolean).join(', ') || 'any'}</UserText>;
 }

@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import { claimValuesSchema, type ClaimValues } from '../../config/claim-restrictions.ts';
 import { plural } from '../../runtime/plural.ts';
 import { type Flags, stringFlag } from '../args.ts';
+import { newField } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
 import { printable } from '../output/printable.ts';
 import { formatTable } from '../output/table.ts';
@@ -13,9 +15,12 @@ export interface ProviderData {
   readonly keyCount: number;
   readonly hasSecret: boolean;
   readonly isConfigured: boolean;
+  /** Absent if the gateway is older. */
+  readonly requiredClaims?: ClaimValues | null;
+  readonly refusedClaims?: ClaimValues | null;
 }
 
-export const providerFields = 'issuer audience jwksUrl keyCount hasSecret isConfigured';
+export const providerFields = `issuer audience jwksUrl keyCount hasSecret isConfigured ${newField('requiredClaims')} ${newField('refusedClaims')}`;
 
 /** The shape of `IdentityProviderInput`. The gateway validates the values. */
 export const providerSchema = z.strictObject({
@@ -24,6 +29,8 @@ export const providerSchema = z.strictObject({
   jwksUrl: z.string().optional(),
   keys: z.array(z.looseObject({})).optional(),
   secret: z.string().optional(),
+  requiredClaims: claimValuesSchema.optional(),
+  refusedClaims: claimValuesSchema.optional(),
 });
 
 /** Reads the file named by `--identity-providers`. Returns undefined without that option. */
@@ -36,9 +43,8 @@ export async function readProviders(flags: Flags, ctx: CliContext): Promise<unkn
 export function formatProviders(providers: readonly ProviderData[]): string {
   if (providers.length === 0) return 'Identity providers: none\n';
   const rows = providers.map((provider) => {
-    const { issuer, audience, isConfigured } = provider;
-    const note = isConfigured ? 'from the configuration' : '';
-    return [issuer, audience ?? 'none', describeKeys(provider), note].map(printable);
+    const { issuer, audience } = provider;
+    return [issuer, audience ?? 'none', describeKeys(provider), notesOn(provider)].map(printable);
   });
   return `Identity providers:\n${formatTable(['ISSUER', 'AUDIENCE', 'KEYS', ''], rows)}`;
 }
@@ -46,4 +52,13 @@ export function formatProviders(providers: readonly ProviderData[]): string {
 function describeKeys({ jwksUrl, keyCount, hasSecret }: ProviderData): string {
   const sources = [jwksUrl, keyCount > 0 && plural(keyCount, 'static key'), hasSecret && 'secret'];
   return sources.filter(Boolean).join(', ') || 'OIDC discovery';
+}
+
+function notesOn({ requiredClaims, refusedClaims, isConfigured }: ProviderData): string {
+  const notes = [
+    requiredClaims && `requires ${JSON.stringify(requiredClaims)}`,
+    refusedClaims && `refuses ${JSON.stringify(refusedClaims)}`,
+    isConfigured && 'from the configuration',
+  ];
+  return notes.filter(Boolean).join(', ');
 }

@@ -1,7 +1,9 @@
+import type { ClaimValues } from '../../config/claim-restrictions.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
 import { coversAll } from '../../tenancy/keyspace-patterns.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import type { Quota as StoredQuota } from '../../tenancy/tenant-record.ts';
+import { RawJson } from '../execution/raw-json.ts';
 import { orUndefined } from './arguments.ts';
 import { tenantId } from './global-id.ts';
 import type {
@@ -35,6 +37,8 @@ export const tenantResolvers: Pick<
     jwksUrl: ({ provider }) => provider.jwksUrl?.split(/[?#]/)[0] ?? null,
     keyCount: ({ provider }) => provider.keys?.length ?? 0,
     hasSecret: ({ provider }) => provider.secret !== undefined,
+    requiredClaims: ({ provider }) => claimsView(provider.requiredClaims),
+    refusedClaims: ({ provider }) => claimsView(provider.refusedClaims),
   },
   Usage: {
     countedAt: ({ countedAtMs }) => formatOptionalTime(countedAtMs),
@@ -88,10 +92,17 @@ export const tenantMutations: Required<Pick<MutationResolvers, TenantMutationNam
 };
 
 function providersOf({ identityProviders }: UpdateTenantInput): readonly unknown[] | undefined {
-  return identityProviders?.map(({ keys, ...provider }) => ({
+  const parse = ({ text }: RawJson): unknown => JSON.parse(text);
+  return identityProviders?.map(({ keys, requiredClaims, refusedClaims, ...provider }) => ({
     ...provider,
-    keys: keys?.map(({ text }): unknown => JSON.parse(text)),
+    keys: keys?.map(parse),
+    requiredClaims: requiredClaims && parse(requiredClaims),
+    refusedClaims: refusedClaims && parse(refusedClaims),
   }));
+}
+
+function claimsView(claims: ClaimValues = {}): RawJson | null {
+  return Object.keys(claims).length === 0 ? null : new RawJson(JSON.stringify(claims));
 }
 
 function quotaView(quota: StoredQuota): Quota {

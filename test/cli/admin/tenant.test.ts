@@ -53,6 +53,17 @@ test('a providers file takes every field of IdentityProviderInput', async () => 
   expect(Object.keys(providerSchema.shape).toSorted()).toEqual(names.toSorted());
 });
 
+test('stores and shows the claims that a provider requires or refuses', async () => {
+  const claims = { requiredClaims: { 'a.b': [1, true] }, refusedClaims: { sts: 'pending' } };
+  const input = JSON.stringify([{ issuer: 'clerk', secret: 's'.repeat(40), ...claims }]);
+  await runAt(edge, ['tenant', 'create', 'strict', '--identity-providers', '-'], { input });
+  expect((await run('show strict'))[1]).toContain(
+    'requires {"a.b":[1,true]}, refuses {"sts":"pending"}',
+  );
+  const { tenant } = JSON.parse((await run('show strict --json'))[1]);
+  expect(tenant.identityProviders).toMatchObject([claims]);
+});
+
 test('the command that `create` suggests works as printed', async () => {
   const [, output] = await run('create advised');
   const [, suggested = ''] = /^ +quorate tenant (.*)$/m.exec(output) ?? [];
