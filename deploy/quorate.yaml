@@ -101,6 +101,8 @@ auth:
   #     # Keys are discovered from the issuer, unless you set one of these:
   #     jwksUrl: https://login.example.net/keys # or keys: [{ kty: EC, … }]
   #     secret: ${JWT_SECRET} # for HS256
+  #     requiredClaims: { email_verified: true } # a value, or a list of alternatives
+  #     refusedClaims: { sts: pending }
   # Accepts JWTs from one issuer, with the tenant and role in their claims.
   # jwt:
   #   issuer: https://login.example.net/
@@ -110,6 +112,8 @@ auth:
   #   jwksStaleMinutes: 360 # how long cached keys stay in use while jwksUrl is failing
   #   algorithms: [RS256, ES256, EdDSA]
   #   clockToleranceSeconds: 5
+  #   requiredClaims: { email_verified: true } # a value, or a list of alternatives
+  #   refusedClaims: { sts: pending }
   #   tenant: shop # the tenant of every token, instead of tenantClaim
   #   tenantClaim: tenant # use a.b for member b of claim a
   #   roleClaim: role # the claim holds a role, or a list from which the strongest role applies

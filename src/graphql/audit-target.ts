@@ -64,12 +64,15 @@ function describeRules(rules: readonly AccessRuleInput[]): Target {
 }
 
 /** Gives only the number of keys, because they can be shared secrets. */
-function describeProvider({ issuer, audience, jwksUrl, keys }: IdentityProviderInput): string {
+function describeProvider(provider: IdentityProviderInput): string {
+  const { issuer, audience, jwksUrl, keys, requiredClaims, refusedClaims } = provider;
   const parts = [
     withoutCredentials(issuer),
     audience && `audience ${audience}`,
     jwksUrl && `jwksUrl ${withoutCredentials(jwksUrl)}`,
     keys && `keyCount ${keys.length}`,
+    requiredClaims && `requiredClaims ${requiredClaims.text}`,
+    refusedClaims && `refusedClaims ${refusedClaims.text}`,
   ];
   return parts.filter(Boolean).join(', ');
 }

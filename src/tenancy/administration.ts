@@ -1,5 +1,6 @@
 import { isRegionalLevel } from '../service/keyspaces/keyspace-regions.ts';
 import type { AuthConfig } from '../config/auth.ts';
+import { restrictsClaims } from '../config/claim-restrictions.ts';
 import type { IdentityProvider } from '../config/identity-providers.ts';
 import { StoreError } from '../errors.ts';
 import type { SchemaDirectory } from '../service/schemas/schema-directory.ts';
@@ -166,6 +167,8 @@ export class TenantAdministration {
     quota?: Quota,
   ): Promise<void> {
     await this.providers.checkAvailable(name, providers);
+    if (providers.some(restrictsClaims))
+      return this.#deps.fenceOlderGateways('require or refuse claims', 'claimRestrictions');
     if (quota?.allowedLevels?.some(isRegionalLevel))
       return this.#deps.fenceOlderGateways('allow LOCAL_QUORUM or EACH_QUORUM', 'regions');
     if (quota?.indexes !== undefined)

@@ -250,7 +250,7 @@ describe('the audit log', () => {
       'OPERATOR',
       `mutation { updateTenant(name: "demo", input: { identityProviders: [
         { issuer: "https://a.example", audience: "app", jwksUrl: "https://u:SECRET@a.example/jwks?key=SECRET" }
-        { issuer: "https://b.example", keys: [{ kty: "oct", k: "SECRET" }] }
+        { issuer: "https://b.example", keys: [{ kty: "oct", k: "SECRET" }], refusedClaims: { sts: "pending" } }
       ] }) { name } }`,
     );
     await as(
@@ -268,7 +268,7 @@ describe('the audit log', () => {
       {
         name: 'demo',
         identityProviders:
-          'https://a.example, audience app, jwksUrl https://a.example/jwks\nhttps://b.example, keyCount 1',
+          'https://a.example, audience app, jwksUrl https://a.example/jwks\nhttps://b.example, keyCount 1, refusedClaims {"sts":"pending"}',
       },
       { sub: 'ada', claims: 'sub,email', ttlSeconds: '60' },
     ]);

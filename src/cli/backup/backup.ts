@@ -25,7 +25,13 @@ import { usesRegions } from './backup-regions.ts';
 import { schemaRecords } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
 import { computeCoverage, scanCells, type Coverage } from './cell-scan.ts';
-import { createHeader, isNamedApiKey, toCellRecord, type BackupRecord } from './records.ts';
+import {
+  createHeader,
+  hasClaimRestrictions,
+  isNamedApiKey,
+  toCellRecord,
+  type BackupRecord,
+} from './records.ts';
 import { hasRules, usesUserFeatures } from './user-features.ts';
 import { BackupSummary, isIncomplete, reportCoverage, verifyCommand } from './verify.ts';
 
@@ -186,6 +192,7 @@ export async function* backupRecords(
   const withModels = new Set(keyspaces.flatMap(({ tenant, model }) => (model ? [tenant] : [])));
   records.push(...(await schemaRecords(assembled, withModels)));
   yield createHeader(startedAt, {
+    hasClaimRestrictions: records.some(hasClaimRestrictions),
     hasApiKeyNames: records.some(isNamedApiKey),
     hasRegions:
       records.some(usesRegions) ||
