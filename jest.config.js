@@ -19,6 +19,7 @@ const project = {
   },
   moduleNameMapper: { '^fast-check$': '<rootDir>/test/support/jest/seeded-fast-check.ts' },
   setupFilesAfterEnv: ['<rootDir>/test/support/jest/seed-randomness.ts'],
+  testRunner: '<rootDir>/jest.runner.js',
   testEnvironment: '<rootDir>/jest.environment.js',
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/.quorate/'],
 };

@@ -1,8 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { compileCache } from './jest/compile-cache.js';
 
 /** A script from this repository running in a child process. */
 export interface RunningProgram {
@@ -16,8 +15,6 @@ export interface RunningProgram {
 }
 
 const top = new URL('../../', import.meta.url);
-/** Shared compile cache, because a test run starts the program dozens of times. */
-const compiled = join(tmpdir(), 'quorate-test-compiled');
 
 /** Runs a script from the repository root with the caller's environment plus `env`. */
 export function runProgram(
@@ -27,7 +24,7 @@ export function runProgram(
 ): RunningProgram {
   const file = fileURLToPath(new URL(path, top));
   const child = spawn(process.execPath, [file, ...args], {
-    env: { ...withoutOurs(process.env), NODE_COMPILE_CACHE: compiled, ...env },
+    env: { ...withoutOurs(process.env), NODE_COMPILE_CACHE: compileCache, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   return watchProgram(child, path);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { compileCache } from '../../support/jest/compile-cache.js';
 import { type Example, matchOutput } from './parse.ts';
 
 const main = fileURLToPath(new URL('../../../src/main.ts', import.meta.url));
@@ -184,7 +185,7 @@ class Runner {
       HOME: process.env.HOME,
       LANG: 'C.UTF-8',
       NO_COLOR: '1',
-      NODE_COMPILE_CACHE: join(tmpdir(), 'quorate-test-compiled'),
+      NODE_COMPILE_CACHE: compileCache,
       QUORATE_URL: this.#origin,
       EXAMPLE_TERMINAL: terminalFile,
     };
