@@ -4,10 +4,13 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import process from 'node:process';
 import { URL, fileURLToPath, pathToFileURL } from 'node:url';
+import { isOutdated } from './scripts/is-outdated.js';
 
 const compiler = fileURLToPath(new URL('node_modules/typescript/bin/tsc', import.meta.url));
 const bundler = new URL('node_modules/esbuild', import.meta.url);
 const { npm_command: command, npm_lifecycle_event: event } = process.env;
+// `npx quorate` links the checkout into npm's cache, and start.js then runs its source.
+if (event === 'prepare' && command === 'exec') process.exit(0);
 // A checkout runs from source, except for the console, and may lack the compiler.
 const [target] = process.argv.slice(2);
 const isOnlyInstalled = event === 'prepare' && (command === 'ci' || !existsSync(compiler));
@@ -41,7 +44,7 @@ cpSync(
 const builtConsole = new URL('dist/console', import.meta.url);
 if (!target || !existsSync(builtConsole)) await buildConsole();
 if (target) cpSync(builtConsole, new URL('console', dist), { recursive: true });
-// npm does not make the file executable if an earlier version is already linked.
+// Programs may run this file directly.
 chmodSync(main, 0o755);
 process.exit(0);
 
@@ -59,14 +62,7 @@ function compile(/** @type {string} */ project, /** @type {string} */ folder) {
 /** Checks that the last build finished (its final step is the chmod) and no source file is newer. */
 function isUpToDate() {
   const built = statSync(main, { throwIfNoEntry: false });
-  if (!built || (built.mode & 0o100) === 0) return false;
-  const files = ['src', 'console', 'packages/client/src'].flatMap((folder) => [
-    folder,
-    ...readdirSync(new URL(folder, import.meta.url), { recursive: true }).map(
-      (file) => `${folder}/${String(file)}`,
-    ),
-  ]);
-  return files.every((file) => statSync(new URL(file, import.meta.url)).mtimeMs < built.mtimeMs);
+  return built !== undefined && (built.mode & 0o100) !== 0 && !isOutdated(main);
 }
 
 /** Imports the bundler lazily, because it may not be installed. */
