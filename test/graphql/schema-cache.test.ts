@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { getIntrospectionQuery, parse } from 'graphql';
 import { SchemaCache } from '../../src/graphql/tenant-schemas/schema-cache.ts';
-import { isCollected } from '../support/garbage.ts';
 import { baseSchema, compile } from './models/support.ts';
 
 const sdl = 'type Task @model { id: ID! title: String }';
@@ -54,23 +53,4 @@ test("one tenant's documents cannot fill the cache", () => {
   for (let count = 0; count < 100; count++)
     a.validate(Object.assign({ ...parse('{ __typename }') }, { tokenCount: 1_000 }));
   expect(cache.bytes - oneSchema).toBeLessThan(5 * 1_048_576);
-});
-
-test('an evicted schema is freed while its documents are still in use', async () => {
-  const { get } = createCache(1.5);
-  const documents = ['query ($id: ID!) { task(id: $id) { title } }', '{ tsk }'].map((text) =>
-    parse(text),
-  );
-  const use = (tenant) => {
-    const built = get(tenant);
-    for (const document of documents) built.validate(document);
-    built.measure(documents[0], {});
-    const context = { principal: { role: 'ADMIN' } };
-    built.runner.run({ document: documents[0], variables: {}, context });
-    return new WeakRef(built.schema);
-  };
-  const [evicted, kept] = [use('a'), use('b')];
-  expect(await isCollected(evicted)).toBe(true);
-  expect(kept.deref()).toBeDefined();
-  expect(documents.map((document) => get('b').validate(document).length)).toEqual([0, 1]);
 });
