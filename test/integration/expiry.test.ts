@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Edge } from '../support/edge.ts';
 import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 import { openSocket } from '../support/socket.ts';
-import { eventually, pause } from '../support/store.ts';
+import { eventually } from '../support/store.ts';
 
 /** Two gateways and three Postgres servers. Both gateways scan for expired keys, and every replica logs the expiry. */
 let edge: RealEdge;
@@ -82,50 +82,65 @@ async function follow(
   return { told, cursors, close: () => socket.close().then(() => ended) };
 }
 
-test('an expiry is delivered once, at every gateway and level, also to a subscriber that joined after the write', async () => {
-  const followers = [
-    await follow(edge, 'a'),
-    await follow(other, 'a'),
-    await follow(other, 'a', { consistency: 'ALL' }),
-  ];
-  await put('a', 8);
-  await eventually(async () => {
-    for (const { told } of followers) expect(told).toEqual(['a true']);
-  });
-  const late = await follow(other, 'a');
-  await eventually(async () => expect(late.told).toEqual(['a false']));
-  await pause(1_500);
-  expect(late.told).toEqual(['a false']);
-  for (const { told } of followers) expect(told).toEqual(['a true', 'a false']);
-  await Promise.all([...followers, late].map((one) => one.close()));
-});
+/**
+ * Writes a key that expires after `ttlSeconds`, and waits until the followers have its expiry. They then have every
+ * earlier one too. Returns their other events.
+ */
+async function eventsBefore(key: string, ttlSeconds: number, followers: { told: string[] }[]) {
+  await put(key, ttlSeconds);
+  for (const { told } of followers)
+    await eventually(async () => expect(told).toContain(`${key} false`));
+  return followers.map(({ told }) => told.filter((event) => !event.startsWith(key)));
+}
 
-test('a resumed subscription gets the expiries that it missed, and no repeats', async () => {
-  const first = await follow(edge, 'b');
-  await put('b2', 12);
-  await put('b1', 5);
-  await eventually(async () => expect(first.told).toEqual(['b2 true', 'b1 true', 'b1 false']));
-  await first.close();
-  const after = first.cursors.at(-1)!;
-  await eventually(async () => {
-    const query = `{ get(keyspace: "demo", key: "b2") { entry { current { exists } } } }`;
-    expect(await graphql(query, {})).toEqual({ get: { entry: { current: { exists: false } } } });
-  });
-  await pause(1_500);
-  const second = await follow(other, 'b', { after });
-  await eventually(async () => expect(second.told).toContain('b2 false'));
-  await pause(1_000);
-  expect(second.told).toEqual(['b2 false']);
-  await second.close();
-});
+// Each test has its own prefix, so they wait for their expiries together.
+test.concurrent(
+  'an expiry is delivered once, at every gateway and level, also to a subscriber that joined after the write',
+  async () => {
+    const followers = [
+      await follow(edge, 'a'),
+      await follow(other, 'a'),
+      await follow(other, 'a', { consistency: 'ALL' }),
+    ];
+    await put('a', 8);
+    await eventually(async () => {
+      for (const { told } of followers) expect(told).toEqual(['a true']);
+    });
+    const late = await follow(other, 'a');
+    await eventually(async () => expect(late.told).toEqual(['a false']));
+    expect(await eventsBefore('a-last', 2, [late, ...followers])).toEqual([
+      ['a false'],
+      ...followers.map(() => ['a true', 'a false']),
+    ]);
+    await Promise.all([...followers, late].map((one) => one.close()));
+  },
+);
 
-test('a key that is rewritten before it expires gets no expiry event', async () => {
+test.concurrent(
+  'a resumed subscription gets the expiries that it missed, and no repeats',
+  async () => {
+    const [first, witness] = [
+      await follow(edge, 'b'),
+      await follow(other, 'b2', { consistency: 'ALL' }),
+    ];
+    await put('b2', 12);
+    await put('b1', 5);
+    await eventually(async () => expect(first.told).toEqual(['b2 true', 'b1 true', 'b1 false']));
+    await first.close();
+    await eventually(async () => expect(witness.told).toContain('b2 false'));
+    const second = await follow(other, 'b', { after: first.cursors.at(-1)! });
+    expect(await eventsBefore('b-last', 2, [second])).toEqual([['b2 false']]);
+    await Promise.all([second.close(), witness.close()]);
+  },
+);
+
+test.concurrent('a key that is rewritten before it expires gets no expiry event', async () => {
   const follower = await follow(edge, 'c');
   await put('c', 6);
   const query = `mutation { put(keyspace: "demo", key: "c", value: 2, consistency: LINEARIZABLE) { writeId } }`;
   await graphql(query, {});
-  await pause(7_500);
-  expect(follower.told.at(-1)).toBe('c true');
-  expect(follower.told).not.toContain('c false');
+  const [events] = await eventsBefore('c-last', 7, [follower]);
+  expect(events.at(-1)).toBe('c true');
+  expect(events).not.toContain('c false');
   await follower.close();
 });

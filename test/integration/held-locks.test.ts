@@ -73,6 +73,14 @@ async function warmUp(): Promise<void> {
   await waitUntilHealthy(hasty);
   await eventually(() => putHastily('warm', '0'));
 }
+/** Waits until every statement that had started has ended, including those that waited for a lock. */
+async function statementsEnded(): Promise<void> {
+  const sql = `select from pg_stat_activity
+    where state = 'active' and backend_type = 'client backend' and query_start < $1`;
+  const now = new Date();
+  for (const { id } of cluster.replicas)
+    await eventually(async () => expect(await cluster.query(id, sql, [now])).toEqual([]));
+}
 const valuesOf = async (key: string) =>
   (await gateway.store.get(me, { keyspace, key }, { level: 'ALL' })).entry.live.map(
     ({ value }) => value,
@@ -148,7 +156,7 @@ test('a write that times out on locked rows is not applied later', async () => {
   const refused: unknown = await putHastily('anywhere', '"ghost"').catch((error: unknown) => error);
   await release();
   expect(refused).toBeInstanceOf(StoreError);
-  await pause(500);
+  await statementsEnded();
   for (const { id } of cluster.replicas) expect(await storedAt(id, 'anywhere')).toEqual(['before']);
 });
 
@@ -161,9 +169,9 @@ test('an overwritten version does not come back from a replica whose row was loc
     () => undefined,
   );
   await release();
-  await pause(1_500);
+  await statementsEnded();
   if (told) await put('somewhere', '"v2"', gateway.store.contextOf(told.entry));
-  await pause(500);
+  await statementsEnded();
   const shown = await valuesOf('somewhere');
   expect(told ? shown : shown.filter((value) => value !== '"v1"')).toEqual(
     told ? ['"v2"'] : expect.anything(),

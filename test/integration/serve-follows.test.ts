@@ -96,6 +96,9 @@ function startClient(index) {
     }
   })();
   return async () => {
+    // Some writes must follow the last change.
+    const last = value + 20;
+    await eventually(async () => expect(value).toBeGreaterThan(last));
     isDone = true;
     await running;
     return { value, failures };
@@ -128,7 +131,6 @@ test('replicas are added, replaced and removed under load without restarting a g
   for (const at of [0, 1])
     await eventually(async () => expect(await replicaIds(at)).toEqual(ids(1, 4, 5)), 20_000);
   await Promise.all(ids(2, 3).map((id) => cluster.kill(id)));
-  await pause(2_000);
   for (const stop of clients) {
     const { value, failures } = await stop();
     expect(failures).toEqual([]);
