@@ -23,11 +23,9 @@ else if (process.features.typescript) {
 
 /** Rebuilds the console if it is outdated. It is the only part that cannot run from source. */
 async function updateConsole() {
-  const { isOutdated } = await import('./scripts/is-outdated.js');
-  const page = new URL('dist/console/index.html', import.meta.url);
-  if (!has('node_modules/esbuild') || !isOutdated(page)) return;
+  if (!has('node_modules/esbuild')) return;
   try {
-    await (await import('./console/build.js')).buildConsole();
+    await (await import('./console/build.js')).updateConsole();
   } catch (error) {
     process.stderr.write(`quorate: Cannot rebuild the console, so it may be outdated. ${error}\n`);
   }

@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import process from 'node:process';
 import { URL, fileURLToPath } from 'node:url';
 import { build, context } from 'esbuild';
+import { isOutdated } from '../scripts/is-outdated.js';
 
 const consoleDir = fileURLToPath(new URL('.', import.meta.url));
 const outDir = fileURLToPath(new URL('../dist/console', import.meta.url));
@@ -94,6 +95,11 @@ export async function buildConsole() {
   mkdirSync(outDir, { recursive: true });
   await writeDocuments();
   await build(options);
+}
+
+/** Builds the console unless `dist/console` is newer than its source. */
+export async function updateConsole() {
+  if (isOutdated(join(outDir, 'index.html'))) await buildConsole();
 }
 
 /** Writes a manifest of the console's operations, for gateways that only run trusted documents. */

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import { KeyspacesDocument } from '../../console/src/api/operations.generated.ts';
 import { readTrustedDocuments } from '../../src/assembly/trusted-documents.ts';
 import { createConsoleServer } from '../../src/gateway/console.ts';
@@ -14,7 +14,7 @@ import { createHttpServer } from '../support/http-server.ts';
 
 let edge: MemoryEdge;
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startMemoryEdge();
 });
 afterAll(() => edge.close());

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import {
   axeViolations,
   browserTest,
@@ -35,7 +35,7 @@ let browser;
 let adminKey;
 let opened = [];
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   if (hasBrowser()) browser = await launchBrowser();
   await run('mutation($s: String!) { pushSchema(sdl: $s) { version } }', { s: schema });

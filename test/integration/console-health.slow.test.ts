@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import { pauseWrites } from '../../src/replica/postgres/pause.ts';
 import {
   axeViolations,
@@ -18,7 +18,7 @@ let edge: RealEdge;
 let browser: Browser | undefined;
 beforeAll(async () => {
   if (!hasBrowser()) return;
-  await buildConsole();
+  await updateConsole();
   [edge, browser] = await Promise.all([startRealEdge(), launchBrowser()]);
 });
 afterAll(async () => {

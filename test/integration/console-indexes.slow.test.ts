@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
 import pg from 'pg';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import {
   axeViolations,
   browserTest,
@@ -25,7 +25,7 @@ let otherGateway;
 let browser;
 let opened = [];
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   otherGateway = await edge.another();
   if (hasBrowser()) browser = await launchBrowser();

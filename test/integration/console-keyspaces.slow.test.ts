@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import {
   axeViolations,
   browserTest,
@@ -18,7 +18,7 @@ let browser;
 let opened = [];
 let tenants = 0;
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   if (hasBrowser()) browser = await launchBrowser();
 });

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, describe, expect } from '@jest/globals';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import {
   axeViolations,
   browserTest,
@@ -18,7 +18,7 @@ let adminKey;
 let opened = [];
 let keyspaces = 0;
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   adminKey = await createKey('ADMIN');
   if (hasBrowser()) browser = await launchBrowser();

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
 import pg from 'pg';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import { startGateway } from '../../src/assembly/gateway.ts';
 import { checkConfig } from '../../src/config/config.ts';
 import { silentLog } from '../../src/runtime/log.ts';
@@ -32,7 +32,7 @@ let edge;
 let browser;
 let opened = [];
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   cluster = await startTestCluster({ replicas: 5 });
   const input = {
     replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import { readOptions } from '../../src/feed/subscription/read-options.ts';
 import {
   axeViolations,
@@ -18,7 +18,7 @@ let edge;
 let browser;
 let opened = [];
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   if (hasBrowser()) browser = await launchBrowser();
 });

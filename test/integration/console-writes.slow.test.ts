@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import { browserTest, hasBrowser, launchBrowser, openPage } from '../support/browser.ts';
 import { send } from '../support/edge.ts';
 import { startRealEdge } from '../support/real-edge.ts';
@@ -9,7 +9,7 @@ let browser;
 let opened = [];
 let keyspaces = 0;
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   if (hasBrowser()) browser = await launchBrowser();
 });

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
-import { buildConsole } from '../../console/build.js';
+import { updateConsole } from '../../console/build.js';
 import {
   axeViolations,
   browserTest,
@@ -15,7 +15,7 @@ import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 let edge: RealEdge;
 let browser: Browser | undefined;
 beforeAll(async () => {
-  await buildConsole();
+  await updateConsole();
   edge = await startRealEdge();
   if (hasBrowser()) browser = await launchBrowser();
 });

@@ -1,6 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { delimiter, dirname } from 'node:path';
 import { promisify } from 'node:util';
+import { compileCache } from './jest/compile-cache.js';
 import { watchProgram } from './process.ts';
 
 /** Runs commands as a user would, in a project outside the checkout. */
@@ -17,6 +18,7 @@ function shell(): NodeJS.ProcessEnv {
   return {
     ...Object.fromEntries(own),
     PATH: [dirname(process.execPath), process.env['PATH']].join(delimiter),
+    NODE_COMPILE_CACHE: compileCache,
     npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
     npm_config_fund: 'false',
