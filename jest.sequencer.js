@@ -1,5 +1,5 @@
 import process from 'node:process';
-import { longFiles, slowFiles } from './jest.suites.js';
+import { longFiles, slowFiles, staticFiles } from './jest.suites.js';
 
 /** @typedef {{ readonly path: string, readonly context?: { config: { globals: object } } }} Test */
 
@@ -8,8 +8,9 @@ const isSlow = (path) =>
   path.endsWith('.slow.test.ts') || slowFiles.some((name) => isFile(path, name));
 
 const suites = {
-  fast: (test) => !suites.slow(test),
+  fast: (test) => !suites.slow(test) && !suites.static(test),
   slow: ({ path, context }) => isSlow(path) || context?.config.globals.isThroughYoga === true,
+  static: ({ path }) => staticFiles.some((name) => isFile(path, name)),
   full: () => true,
 };
 
@@ -24,7 +25,7 @@ export default class SuiteSequencer {
     const hasPaths = globalConfig.testPathPatterns.isSet();
     const suite = process.env.QUORATE_TEST_SUITE || (hasPaths ? 'full' : 'fast');
     if (!Object.hasOwn(suites, suite))
-      throw new Error(`QUORATE_TEST_SUITE must be fast, slow or full; got "${suite}".`);
+      throw new Error(`QUORATE_TEST_SUITE must be fast, slow, static or full; got "${suite}".`);
     this.#includes = suites[suite];
   }
 

@@ -127,7 +127,16 @@ export const slowFiles = [
   'tenancy/provider-registry',
   'topology/automatic-ranges',
   'coordinator/contention',
+];
+
+/** Files that only read the source and the manual. They run in `npm run check`. */
+export const staticFiles = [
+  'tidy',
   'bench-imports',
+  'console/import-cycles',
+  'docs/deploy',
+  'docs/documents',
+  'docs/reference',
 ];
 
 /** The longest files of `npm test`. They start first, in this order. */

@@ -2,7 +2,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import SuiteSequencer from '../../jest.sequencer.js';
-import { longFiles, slowFiles, throughYogaFiles } from '../../jest.suites.js';
+import { longFiles, slowFiles, staticFiles, throughYogaFiles } from '../../jest.suites.js';
 
 const all = globSync('test/**/*.test.ts').map((path) => resolve(path));
 const original = process.env['QUORATE_TEST_SUITE'] ?? '';
@@ -15,8 +15,10 @@ function filesOf(suite: string, hasPaths = false): string[] {
   return new SuiteSequencer({ globalConfig }).sort(tests).map(({ path }) => path);
 }
 
-test('"npm test" and "npm run test:slow" together run every file exactly once', () => {
-  expect([...filesOf(''), ...filesOf('slow')].toSorted()).toEqual(all.toSorted());
+test('the fast, slow and static suites together run every file exactly once', () => {
+  expect(['', 'slow', 'static'].flatMap((suite) => filesOf(suite)).toSorted()).toEqual(
+    all.toSorted(),
+  );
   expect(filesOf('full').toSorted()).toEqual(all.toSorted());
   expect(filesOf('').filter((path) => path.endsWith('.slow.test.ts'))).toEqual([]);
 });
@@ -26,11 +28,11 @@ test('a slow file runs when the command line names it', () => {
 });
 
 test('an unknown suite is rejected', () => {
-  expect(() => filesOf('quick')).toThrow('must be fast, slow or full; got "quick"');
+  expect(() => filesOf('quick')).toThrow('must be fast, slow, static or full; got "quick"');
 });
 
 test('every listed file exists', () => {
-  const listed = [...slowFiles, ...longFiles, ...throughYogaFiles];
+  const listed = [...slowFiles, ...staticFiles, ...longFiles, ...throughYogaFiles];
   expect(listed.filter((name) => !existsSync(`test/${name}.test.ts`))).toEqual([]);
 });
 
