@@ -8,6 +8,7 @@ import { parseConfig } from '../src/config/config.ts';
 import { GatewayBudget, registerBudgetMetrics } from '../src/quotas/gateway-budget.ts';
 import { createMetrics } from '../src/runtime/metrics.ts';
 import * as server from '../src/server/server.ts';
+import { compile } from './graphql/models/support.ts';
 import { startSurfaceGateway } from './surface/observed.ts';
 import { sections } from './surface/sections.ts';
 
@@ -16,7 +17,7 @@ import { sections } from './surface/sections.ts';
  * holds the first published surface, and one directory for each later commit (see surface/record.ts). A fixture never
  * loses a fact, and gains only facts that were recorded from its commit.
  */
-const commits = ['b7a170a', '759c249'];
+const commits = ['b7a170a', '759c249', '9b841c0f'];
 const directories = ['.', ...commits];
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
@@ -40,6 +41,16 @@ const leaves = (value, path = []) =>
 
 test.each(directories)('the schema has no breaking changes (%s)', (directory) => {
   expect(broken(schema, directory)).toEqual([]);
+});
+
+test('a schema file still generates the API that it did, and a renamed model is detected', () => {
+  const [base, models, api] = ['schema', 'models', 'models-api'].map((name) =>
+    offered(`9b841c0f/${name}.graphql`),
+  );
+  const breaks = (sdl) =>
+    findBreakingChanges(buildSchema(base + api), buildSchema(schema + compile(sdl).typeDefs));
+  expect(breaks(models)).toEqual([]);
+  expect(breaks(models.replaceAll('Task', 'Card'))).not.toEqual([]);
 });
 
 test('control: a removed field is detected, and an added one is allowed', () => {

@@ -1,6 +1,7 @@
 /** Records the public surface of this checkout in a new directory: `node test/surface/record.ts DIRECTORY`. */
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { compile } from '../graphql/models/support.ts';
 import { startSurfaceGateway } from './observed.ts';
 import { sections } from './sections.ts';
 
@@ -10,6 +11,9 @@ if (directory === undefined)
 mkdirSync(directory); // Fails if it exists: a recorded surface never changes.
 copyFileSync('schema.graphql', join(directory, 'schema.graphql'));
 copyFileSync('deploy/quorate.yaml', join(directory, 'quorate.yaml'));
+const models = readFileSync('examples/board/schema.graphql', 'utf8');
+writeFileSync(join(directory, 'models.graphql'), models);
+writeFileSync(join(directory, 'models-api.graphql'), compile(models).typeDefs);
 const edge = await startSurfaceGateway();
 try {
   const surface: Record<string, string[]> = {};
