@@ -46,17 +46,11 @@ export function createTenantSchemas(engine: Engine) {
   const plugin: Plugin = {
     onYogaInit: ({ yoga }) => void Object.assign(yoga, { getEnveloped: wrap(yoga.getEnveloped) }),
     onSchemaChange: ({ schema }) => void (base = schema as GraphQLSchema),
-    onParams({ paramsHandler, setParamsHandler }) {
-      // Unlike this hook, the handler does not run if a plugin has supplied the result.
-      setParamsHandler((payload) => {
-        const selecting = select(payload.context, payload.params.query ?? '');
-        if (!selecting) return paramsHandler(payload);
-        return selecting.then(
-          () => paramsHandler(payload),
-          (error: unknown) => ({ errors: [engine.publicError(error)] }),
-        );
-      });
-    },
+    // This hook also runs if a plugin has supplied the result, whose response must name the schema's version too.
+    onParams: ({ params, context, setParamsHandler }) =>
+      select(context, params.query ?? '')?.catch((error: unknown) =>
+        setParamsHandler(() => ({ errors: [engine.publicError(error)] })),
+      ),
   };
 
   return { select, plugin };

@@ -26,9 +26,12 @@ export function useResponses(deps: YogaDeps): Plugin {
     onExecutionResult(payload) {
       const { result, context } = payload;
       if (!result || Symbol.asyncIterator in result) return;
-      const { header, extension } = responseSession(
-        requestContextOf(context as object as HostContext),
-      );
+      const request = requestContextOf(context as object as HostContext);
+      const { session } = request.preferences;
+      // A result from a plugin has read nothing. A client that keeps the latest token must not lose its own.
+      if (result.data && session && !findHostedOperation(context)?.variables)
+        request.outgoing.sessions = [session];
+      const { header, extension } = responseSession(request);
       exchangeOf(context).session = header;
       payload.setResult(withSession(result, extension));
     },

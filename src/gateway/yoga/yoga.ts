@@ -5,6 +5,7 @@ import type { YogaDeps } from './deps.ts';
 import type { TenantSchemas } from './tenant-schemas.ts';
 import { useAdmission } from './use-admission.ts';
 import { useBrowserSupport } from './use-browser-support.ts';
+import { useCacheTags } from './use-cache-tags.ts';
 import { useDocuments, useExecution } from './use-engine.ts';
 import { useLastResort } from './use-last-resort.ts';
 import { useFinalParams, useParams } from './use-params.ts';
@@ -33,6 +34,7 @@ export function createQuorateYoga(
       useFinalParams(deps),
       tenantSchemas.plugin,
       useExecution(deps),
+      ...(operatorPlugins.length > 0 ? [useCacheTags()] : []),
       useResponses(deps),
     ],
     maskedErrors: { maskError: (error) => publicHttpError(error, engine) },

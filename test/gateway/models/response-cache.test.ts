@@ -1,0 +1,103 @@
+import { useResponseCache } from '@graphql-yoga/plugin-response-cache';
+import { afterEach, expect, test } from '@jest/globals';
+import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
+import { bearer } from '../../support/edge-users.ts';
+import { send } from '../../support/edge.ts';
+import { openOverMemory } from '../../support/over-memory.ts';
+import { pushedSchema, startModels } from './support.ts';
+
+const sdl = `
+  type Board @model { id: ID! name: String }
+  type Note @model { id: ID! text: String }
+  type Task @model { id: ID! title: String boardId: ID board: Board @belongsTo(field: "boardId") }`;
+
+const stores = [];
+afterEach(() => Promise.all(stores.splice(0).map((assembled) => assembled.close())));
+
+async function start(plugins = [useResponseCache({ session })]) {
+  stores.push(openOverMemory({ requestMs: 20_000 }));
+  const { store } = stores.at(-1);
+  const world = await startModels({}, { store, extensions: { plugins } });
+  for (const tenant of ['a', 'b']) {
+    world.schemas.push(tenant, sdl);
+    for (const model of pushedSchema(sdl).compiled.models)
+      await store.createKeyspace({ tenant }, model.name, keyspaceFor(model).settings);
+  }
+  const put = (keyspace, key, value) =>
+    store.put({ tenant: 'a' }, { keyspace, key, value: JSON.stringify(value) }, {});
+  await put('Board', 'b1', { name: 'old' });
+  await put('Task', 't1', { title: 'old', boardId: 'b1' });
+  return world;
+}
+
+function session(request) {
+  return request.headers.get('authorization');
+}
+
+function countingCache() {
+  const counter = { executed: 0 };
+  const counting = { onExecute: () => void (counter.executed += 1) };
+  return { counter, plugins: [useResponseCache({ session }), counting] };
+}
+
+const list = '{ tasks { nodes { title } } }';
+const update = 'updateTask(id: "t1", input: { title: "new" }) { writeId }';
+const create = 'createTask(input: { id: "t2", title: "new" }) { id }';
+
+test.each([
+  [list, update],
+  [list, create],
+  [list, 'deleteTask(id: "t1") { id }'],
+  [list, `${update} missing: updateTask(id: "none", input: { title: "x" }) { id }`],
+  [list, 'put(keyspace: "Task", key: "t3", value: { title: "new" }) { writeId }'],
+  ['{ __typename tasks { __typename nodes { __typename id title } } }', `__typename ${update}`],
+  ['{ task(id: "t2") { title } }', create],
+  ['{ notes { pageInfo { endCursor } } }', 'createNote(input: { id: "n" }) { id }'],
+  [
+    '{ ...All } fragment All on Query { task(id: "t1") { board { name } } }',
+    'updateBoard(id: "b1", input: { name: "new" }) { id }',
+  ],
+  ['{ get(keyspace: "Task", key: "t1") { entry { current { value } } } }', update],
+])('the cached %s is cleared by %s', async (query, fields) => {
+  const { ask } = await start();
+  const uncached = async () => (await ask('a:READER', `${query} # ${responses.length}`)).data;
+  const responses = [];
+  responses.push(await ask('a', query), await ask('a', query));
+  const before = await uncached();
+  expect(responses.map(({ data }) => data)).toEqual([before, before]);
+  responses.push(await ask('a', `mutation { ${fields} }`), await ask('a', query));
+  expect(responses.at(-1).data).not.toEqual(before);
+  expect(responses.at(-1).data).toEqual(await uncached());
+  for (const { text } of responses) expect(text).not.toMatch(/quorate:|__responseCache/);
+});
+
+test('a write over WebSocket clears it too, and those of other models and tenants do not', async () => {
+  const { counter, plugins } = countingCache();
+  const { ask, connect } = await start(plugins);
+  await ask('a', list);
+  await ask('b', `mutation { ${create} }`);
+  await ask('a', 'mutation { createNote(input: {}) { id } }');
+  await ask('a', list);
+  expect(counter.executed).toBe(3);
+  const { payload } = await (await connect('a')).ask(`mutation { ${create} }`);
+  expect(payload.data).toEqual({ createTask: { id: 't2' } });
+  expect((await ask('a', list)).text).toContain('new');
+});
+
+const data = { tasks: { nodes: [] } };
+
+test.each([
+  ['a cache hit', useResponseCache({ session })],
+  ['a result from onParams', { onParams: ({ setResult }) => setResult({ data }) }],
+  ['a result from onExecute', { onExecute: (hook) => hook.setResultAndStopExecution({ data }) }],
+])('%s has the headers of an executed operation', async (_name, plugin) => {
+  const { edge } = await start([plugin]);
+  const plain = await start([]);
+  const executed = Object.fromEntries((await plain.ask('a', list)).headers);
+  expect(executed['quorate-schema-version']).toBe('1');
+  await send(edge, list, { headers: bearer('a') });
+  const headers = { ...bearer('a'), 'quorate-session': executed['quorate-session'] };
+  const supplied = Object.fromEntries((await send(edge, list, { headers })).headers);
+  const varying = { date: '', 'content-length': '' };
+  expect({ ...supplied, ...varying }).toMatchObject({ ...executed, ...varying });
+});
