@@ -4,7 +4,7 @@ import { memoize } from '../runtime/memoize.ts';
 import { committedView } from '../transactions/committed-view.ts';
 import type { IndexCatalog } from './definition.ts';
 import { parseValue } from './encoding.ts';
-import { termsOf } from './terms.ts';
+import { termsOf, type TermsOf } from './terms.ts';
 
 /**
  * Returns the distinct terms under which a replica lists a cell, sorted. They depend only on the catalog and the cell,
@@ -14,29 +14,35 @@ import { termsOf } from './terms.ts';
  * that hides them may have lost, or the write may have been fenced. So is a transaction's prepared value, because
  * readers see it from the commit on, which does not change the cell.
  */
-export function termsOfCell(catalog: IndexCatalog, cell: Cell): readonly string[] {
+export function termsOfCell(
+  catalog: IndexCatalog,
+  cell: Cell,
+  compute: TermsOf = termsOf,
+): readonly string[] {
   if (catalog.indexes.length === 0) return [];
   const cached = cacheOf(cell);
   const fingerprint = fingerprintOf(catalog);
-  if (cached.fingerprint === fingerprint) return cached.terms;
+  if (cached.fingerprint === fingerprint && cached.compute === compute) return cached.terms;
   const terms = new Set<string>();
   for (const { value } of listedVersions(catalog, cell)) {
     if (value === null) continue;
     const parsed = parseValue(value);
-    for (const index of catalog.indexes) for (const term of termsOf(index, parsed)) terms.add(term);
+    for (const index of catalog.indexes) for (const term of compute(index, parsed)) terms.add(term);
   }
-  return Object.assign(cached, { fingerprint, terms: [...terms].sort() }).terms;
+  return Object.assign(cached, { fingerprint, compute, terms: [...terms].sort() }).terms;
 }
 
 /** The same cell is written to N replicas, and each has its own copy of the catalog. */
-const cacheOf = memoize<Cell, { fingerprint: string; terms: readonly string[] }>(() => ({
-  fingerprint: '',
-  terms: [],
-}));
+const cacheOf = memoize<Cell, { fingerprint: string; compute: TermsOf; terms: readonly string[] }>(
+  () => ({ fingerprint: '', compute: termsOf, terms: [] }),
+);
 
 const fingerprintOf = memoize((catalog: IndexCatalog) => JSON.stringify(catalog));
 
-function listedVersions({ merges }: IndexCatalog, cell: Cell): readonly Sibling[] {
+export function listedVersions(
+  { merges }: Pick<IndexCatalog, 'merges'>,
+  cell: Cell,
+): readonly Sibling[] {
   const committed = committedView(cell);
   if (committed === cell) return merges ? documentsOf(cell) : cell.siblings;
   return merges

@@ -26,9 +26,16 @@ export const indexLimits = {
   perKeyspace: 16,
   fields: 8,
   pathBytes: 256,
-  /** A term and a key must fit in one row of a Postgres b-tree, which holds about 2,700 bytes. */
+  /** Longer terms are cut. A term and a key must fit in one row of a Postgres b-tree, which holds about 2,700 bytes. */
   termBytes: 1_024,
+  /** The elements of a list in a unique index. In any index, a list of this length gets its entries. */
   listElements: 100,
+  /** A list with more distinct elements, or with more characters in its terms, gets one overflow entry instead. */
+  listEntries: 1_000,
+  listChars: 131_072,
+  /** The keys with an overflow entry that a query reads from one replica, and the size of their cells. */
+  overflowKeys: 5_000,
+  overflowBytes: 16_777_216,
   /** The violations that the failed build of a unique index lists. */
   violations: 20,
   /** The unique values that one write or transaction can claim. Each takes two consensus rounds. */

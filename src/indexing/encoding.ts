@@ -9,7 +9,7 @@ export class ExactNumber {
   }
 }
 
-/** The reasons why a value is left out of an index. They are stored in terms, so they never change. */
+/** The reasons why a value has no entry of its own in an index. They are stored in terms, so they never change. */
 export const skipReasons = [
   'OBJECT',
   'LIST',
@@ -47,6 +47,17 @@ export function encodeValue(value: unknown): string | Skipped {
   return value.isWellFormed() ? `${encodePrefix(value)}\u0002` : { reason: 'INVALID_STRING' };
 }
 
+/**
+ * Like `encodeValue`, but also encodes the scalars that no argument can equal. A lone surrogate sorts right after
+ * U+FFFD, and a number that is out of range sorts beyond those in range.
+ */
+export function encodeAnyScalar(value: unknown): string | Skipped {
+  if (value instanceof ExactNumber) return encodeNumber(value.text, { clamps: true });
+  if (typeof value !== 'string' || value.isWellFormed()) return encodeValue(value);
+  const escape = (char: string): string => `\ufffd\u0003${char.charCodeAt(0)}`;
+  return `${encodePrefix(value).replace(/\p{Surrogate}/gu, escape)}\u0002`;
+}
+
 /** Returns the text that starts the encoding of every string with this prefix. */
 export function encodePrefix(text: string): string {
   // eslint-disable-next-line no-control-regex
@@ -56,7 +67,7 @@ export function encodePrefix(text: string): string {
 const maxExponent = 4_999;
 
 /** Writes `0.digits * 10^exponent` as a biased exponent and the digits. A negative number has both inverted. */
-function encodeNumber(text: string): string | Skipped {
+function encodeNumber(text: string, { clamps = false } = {}): string | Skipped {
   const [, sign, whole = '', fraction = '', power = '0'] = numberPattern.exec(text) ?? [];
   const all = whole + fraction;
   let [start, end] = [0, all.length];
@@ -64,8 +75,11 @@ function encodeNumber(text: string): string | Skipped {
   if (start === end) return tags.zero;
   while (all[end - 1] === '0') end -= 1;
   const exponent = Number(power) + whole.length - start;
-  if (Math.abs(exponent) > maxExponent) return { reason: 'TOO_LONG' };
-  const magnitude = String(exponent + maxExponent).padStart(4, '0') + all.slice(start, end);
+  let magnitude = String(exponent + maxExponent).padStart(4, '0') + all.slice(start, end);
+  if (Math.abs(exponent) > maxExponent) {
+    if (!clamps) return { reason: 'TOO_LONG' };
+    magnitude = exponent > 0 ? '9999' : '0000';
+  }
   // In ASCII, "." precedes the digits and ":" follows them.
   if (sign === '') return `${tags.positive}${magnitude}.`;
   return `${tags.negative}${magnitude.replace(/\d/g, (digit) => String(9 - Number(digit)))}:`;

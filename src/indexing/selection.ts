@@ -1,7 +1,7 @@
 import { badInput } from '../errors.ts';
 import { prefixBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
-import { indexLimits, type IndexDefinition } from './definition.ts';
+import type { IndexDefinition } from './definition.ts';
 import {
   afterAllValues,
   encodePrefix,
@@ -9,7 +9,15 @@ import {
   parseValue,
   type SkipReason,
 } from './encoding.ts';
-import { isTooLong, positionOf, skippedTerm, termsOf, valuePrefix } from './terms.ts';
+import {
+  cutTerm,
+  isOverflowTerm,
+  positionOf,
+  skippedTerm,
+  strictTermsOf,
+  termPartsOf,
+  valuePrefix,
+} from './terms.ts';
 
 /** The conditions of an index query. `equal`, `from` and `to` are JSON texts; `prefix` is a plain string. */
 export interface Conditions {
@@ -27,7 +35,11 @@ export interface Selection {
   readonly index: IndexDefinition;
   readonly from: string;
   readonly to: string;
+  /** Set if the bounds had to be cut like terms, and so select too much. These apply to the uncut terms. */
+  readonly exact?: Bounds;
 }
+
+type Bounds = Pick<Selection, 'from' | 'to'>;
 
 /** Throws BAD_USER_INPUT if the conditions do not fit the index. */
 export function select(index: IndexDefinition, conditions: Conditions): Selection {
@@ -37,7 +49,7 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
   if (prefix !== undefined) {
     encodeArgument(JSON.stringify(prefix), 'prefix');
     const start = base + encodePrefix(prefix);
-    return { index, from: start, to: prefixBounds(start).to ?? base + afterAllValues };
+    return between(index, { from: start, to: prefixBounds(start).to ?? base + afterAllValues });
   }
   const lower = from === undefined ? '' : encodeArgument(from, 'from');
   const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to');
@@ -46,7 +58,15 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
       'Argument "from" sorts after "to". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".',
       'from',
     );
-  return { index, from: base + lower, to: base + upper };
+  return between(index, { from: base + lower, to: base + upper });
+}
+
+function between(index: IndexDefinition, exact: Bounds): Selection {
+  const from = cutTerm(index, exact.from);
+  // U+0002 sorts after the separator, so this bound follows every position of the cut term.
+  const cut = cutTerm(index, `${exact.to}\u0002`);
+  const to = cut.length > exact.to.length ? exact.to : `${cut}\u0002`;
+  return from === exact.from && to === exact.to ? { index, from, to } : { index, from, to, exact };
 }
 
 /** Selects the keys that have data which the index leaves out, for one reason or for any. */
@@ -55,7 +75,7 @@ export function selectSkipped(index: IndexDefinition, reason?: SkipReason): Sele
   return { index, from, to: `${from}~` };
 }
 
-export function contains({ from, to }: Pick<Selection, 'from' | 'to'>, position: string): boolean {
+export function contains({ from, to }: Bounds, position: string): boolean {
   return compareKeys(position, from) >= 0 && compareKeys(position, to) < 0;
 }
 
@@ -68,11 +88,32 @@ export function positionIn(
   key: string,
   values: readonly string[],
 ): string | undefined {
+  const { index, exact = selection } = selection;
   let lowest: string | undefined;
   for (const value of values)
-    for (const term of termsOf(selection.index, parseValue(value)))
-      if (contains(selection, term) && compareKeys(term, lowest ?? term) <= 0) lowest = term;
-  return lowest === undefined ? undefined : positionOf(lowest, key);
+    for (const term of candidateTerms(index, parseValue(value), exact))
+      if (contains(exact, term) && compareKeys(term, lowest ?? term) <= 0) lowest = term;
+  return lowest === undefined ? undefined : positionOf(cutTerm(index, lowest), key);
+}
+
+/** Returns uncut terms of a value of any size. They include the lowest one from `from` on. */
+function candidateTerms(
+  index: IndexDefinition,
+  value: unknown,
+  { from }: Bounds,
+): readonly string[] {
+  const strict = strictTermsOf(index, value);
+  if (!strict.some((term) => isOverflowTerm(index, term))) return strict;
+  const { head, elements, tail, skipped } = termPartsOf(index, value);
+  // The elements are compared on their own, because the other parts may be long.
+  const isAfterFrom = compareKeys(head, from) >= 0;
+  const rest = from.startsWith(head) ? from.slice(head.length) : afterAllValues;
+  const reachesFrom = (element: string): boolean =>
+    isAfterFrom || compareKeys(rest.startsWith(element) ? element + tail : element, rest) >= 0;
+  let lowest: string | undefined;
+  for (const element of elements)
+    if (compareKeys(element, lowest ?? element) <= 0 && reachesFrom(element)) lowest = element;
+  return [...strict, ...skipped, ...(lowest === undefined ? [] : [head + lowest + tail])];
 }
 
 function checkShape({ name, fields }: IndexDefinition, conditions: Conditions): void {
@@ -100,10 +141,8 @@ const problems: Partial<Record<SkipReason, string>> = {
 
 function encodeArgument(text: string, field: keyof Conditions): string {
   const encoded = encodeValue(parseValue(text));
-  if (typeof encoded === 'string' && !isTooLong(encoded)) return encoded;
+  if (typeof encoded === 'string') return encoded;
   const subject = field === 'equal' ? 'A value in "equal"' : `Argument "${field}"`;
-  const problem =
-    (typeof encoded === 'string' ? undefined : problems[encoded.reason]) ??
-    `is too long for an index (limit ${indexLimits.termBytes} bytes)`;
+  const problem = problems[encoded.reason] ?? 'is a number whose exponent is out of range';
   throw badInput(`${subject} ${problem}.`, field, { value: text.slice(0, 64).toWellFormed() });
 }

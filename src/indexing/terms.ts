@@ -1,7 +1,13 @@
 import { namesIn } from '../merging/pointer.ts';
 import { memoize } from '../runtime/memoize.ts';
 import { indexLimits, wildcard, type IndexDefinition } from './definition.ts';
-import { encodeValue, ExactNumber, type Skipped, type SkipReason } from './encoding.ts';
+import {
+  encodeAnyScalar,
+  encodeValue,
+  ExactNumber,
+  type Skipped,
+  type SkipReason,
+} from './encoding.ts';
 
 /** Starts the terms that hold an index's values. */
 export function valuePrefix({ id }: IndexDefinition): string {
@@ -11,6 +17,18 @@ export function valuePrefix({ id }: IndexDefinition): string {
 /** Returns the term that lists the keys left out for `reason`. Without a reason, returns the prefix of all such terms. */
 export function skippedTerm({ id }: IndexDefinition, reason: SkipReason | '' = ''): string {
   return `${id}!${reason}`;
+}
+
+/**
+ * The reasons of *overflow entries* start with one of these. Such an entry stands for values that can match a query, so
+ * every query reads its key. Earlier releases wrote them for all data beyond the limits of `strictTermsOf`.
+ */
+export const overflowPrefixes = ['INVALID_STRING', 'TOO_'] as const;
+
+export function isOverflowTerm({ id }: Pick<IndexDefinition, 'id'>, term: string): boolean {
+  return (
+    term[id.length] === '!' && overflowPrefixes.some((start) => term.startsWith(`${id}!${start}`))
+  );
 }
 
 const separator = '\u0001';
@@ -28,14 +46,88 @@ export function keyAt(position: string): string {
   return position.slice(position.indexOf(separator) + 1);
 }
 
+/** Returns the terms of a value from `parseValue`. There may be duplicates. It never throws. */
+export type TermsOf = (index: IndexDefinition, value: unknown) => readonly string[];
+
 /**
- * Returns the terms of a value from `parseValue`: one, or one per element of a list field. There may be duplicates.
- * Data that cannot be indexed yields a `skippedTerm` instead, so this never throws.
+ * Returns the terms that a replica stores: one, or one per element of a list field. A list that would take too many
+ * yields one overflow term, and an object or a misplaced list yields a `skippedTerm`.
  */
-export function termsOf(index: IndexDefinition, value: unknown): readonly string[] {
-  return combineFields(index, value, undefined).map((term) =>
+export const termsOf: TermsOf = (index, value) => expandedTerms(index, value, indexLimits);
+
+/** Like `termsOf`, for a list of any length. */
+export const allTermsOf: TermsOf = (index, value) =>
+  expandedTerms(index, value, { listEntries: Infinity, listChars: Infinity });
+
+/**
+ * Returns the terms that earlier releases store, which remain valid. They equal those of `termsOf`, unless one is an
+ * overflow term.
+ */
+export const strictTermsOf: TermsOf = (index, value) =>
+  combineFields(index, value, undefined).map((term) =>
     typeof term === 'string' ? term : skippedTerm(index, term.reason),
   );
+
+function expandedTerms(
+  index: IndexDefinition,
+  value: unknown,
+  { listEntries, listChars }: { readonly listEntries: number; readonly listChars: number },
+): readonly string[] {
+  const strict = strictTermsOf(index, value);
+  if (!strict.some((term) => isOverflowTerm(index, term))) return strict;
+  const { head, elements, tail, skipped } = termPartsOf(index, value);
+  const overflow = [skippedTerm(index, 'TOO_MANY_ELEMENTS'), ...skipped];
+  if (elements.length > listEntries) return overflow;
+  // Cut the parts first, so that a long string is not copied once per element.
+  const [start, end] = [cutTerm(index, head), cutAt(tail, indexLimits.termBytes)];
+  const terms = elements.map((element) => cutTerm(index, start + element + end));
+  const chars = terms.reduce((sum, { length }) => sum + length, 0);
+  return chars > listChars ? overflow : [...terms, ...skipped];
+}
+
+/** A value's uncut terms are `head + element + tail`, for each element. */
+export interface TermParts {
+  readonly head: string;
+  /** Distinct, and none is a prefix of another. An index without a list has one, which is empty. */
+  readonly elements: readonly string[];
+  readonly tail: string;
+  /** The `skippedTerm`s of objects and misplaced lists. */
+  readonly skipped: readonly string[];
+}
+
+export function termPartsOf(index: IndexDefinition, value: unknown): TermParts {
+  let [head, tail] = [valuePrefix(index), ''];
+  let elements: Set<string> | undefined;
+  const skipped = new Set<string>();
+  for (const path of pathsOf(index)) {
+    const values = new Set<string>();
+    for (const encoded of encodeField(path, value, anyData))
+      if (typeof encoded === 'string') values.add(encoded);
+      else skipped.add(skippedTerm(index, encoded.reason));
+    const [first] = values;
+    if (first === undefined) return { head, elements: [], tail, skipped: [...skipped] };
+    if (path.inElement) elements = values;
+    else if (elements) tail += first;
+    else head += first;
+  }
+  return { head, elements: [...(elements ?? [''])], tail, skipped: [...skipped] };
+}
+
+/** Cuts a term or a bound to the size of an entry. This keeps their order, but can make two of them equal. */
+export function cutTerm(index: IndexDefinition, term: string): string {
+  return cutAt(term, valuePrefix(index).length + indexLimits.termBytes);
+}
+
+/** Keeps the character that crosses the limit. Without it, "é" would be cut where "e" is not, and sort before it. */
+function cutAt(text: string, maxBytes: number): string {
+  if (3 * text.length <= maxBytes) return text;
+  let end = 0;
+  for (let bytes = 0; bytes < maxBytes && end < text.length; end++) {
+    const code = text.codePointAt(end) ?? 0;
+    bytes += code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
+    if (code >= 0x10000) end += 1;
+  }
+  return text.slice(0, end);
 }
 
 /**
@@ -60,7 +152,7 @@ function combineFields(
   let terms: (string | Skipped)[] = [''];
   for (const path of pathsOf(index)) {
     const longer: (string | Skipped)[] = [];
-    for (const encoded of encodeField(path, value))
+    for (const encoded of encodeField(path, value, strictData))
       if (encoded !== excluded) for (const term of terms) longer.push(append(term, encoded));
     terms = longer;
   }
@@ -70,7 +162,7 @@ function combineFields(
   });
 }
 
-export function isTooLong(encoded: string): boolean {
+function isTooLong(encoded: string): boolean {
   // A UTF-16 code unit takes at most three bytes.
   const { termBytes } = indexLimits;
   return 3 * encoded.length > termBytes && Buffer.byteLength(encoded) > termBytes;
@@ -97,14 +189,21 @@ const pathsOf = memoize(({ fields }: IndexDefinition): readonly Path[] =>
   }),
 );
 
+const strictData = { encode: encodeValue, maxElements: indexLimits.listElements as number };
+const anyData = { encode: encodeAnyScalar, maxElements: Infinity };
+
 /** A missing or empty list counts as one null, so that the key can still be found by its other fields. */
-function encodeField({ names, inElement }: Path, root: unknown): readonly (string | Skipped)[] {
+function encodeField(
+  { names, inElement }: Path,
+  root: unknown,
+  { encode, maxElements }: typeof strictData,
+): readonly (string | Skipped)[] {
   const value = memberAt(root, names);
-  if (!inElement || value === null || value === undefined) return [encodeValue(value)];
+  if (!inElement || value === null || value === undefined) return [encode(value)];
   if (!Array.isArray(value)) return [{ reason: 'NOT_A_LIST' }];
-  if (value.length > indexLimits.listElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
-  if (value.length === 0) return [encodeValue(null)];
-  return value.map((element) => encodeValue(memberAt(element, inElement)));
+  if (value.length > maxElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
+  if (value.length === 0) return [encode(null)];
+  return value.map((element) => encode(memberAt(element, inElement)));
 }
 
 function memberAt(root: unknown, names: readonly string[]): unknown {

@@ -194,6 +194,8 @@ export interface ScanPage {
   /** True if the range has no more cells. A short page does not imply this, since it may have hit the byte limit. */
   readonly exhausted: boolean;
   readonly sum?: PageDigest;
+  /** Set if the scanned index has an overflow entry, whatever the bounds. See `overflowPrefixes`. */
+  readonly hasOverflow?: true;
 }
 
 /**
@@ -205,6 +207,8 @@ export interface ScanPage {
 export interface PageDigest {
   readonly sum: string;
   readonly exhausted: boolean;
+  /** See `ScanPage.hasOverflow`. */
+  readonly hasOverflow?: true;
 }
 
 /**

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { comparePositions, createMatcher } from '../../packages/client/src/store/index-order.ts';
 import { positionIn, select } from '../../src/indexing/selection.ts';
+import { termAt } from '../../src/indexing/terms.ts';
 import { compareKeys } from '../../src/placement/key-order.ts';
 
 const strings = ['', 'a', 'ab', 'a\0', 'a\u0002', 'a\u0004', 'é', '\uffff', '😀', '10', '9'];
@@ -10,13 +11,13 @@ const scalar = fc.constantFrom(null, false, true, ...numbers, ...strings);
 const member = fc.oneof(
   { weight: 8, arbitrary: scalar },
   fc.double({ noNaN: true, noDefaultInfinity: true }),
-  fc.constantFrom({}, [], [1], { x: 1 }, '\ud800', 'x'.repeat(2_000)),
+  fc.constantFrom({}, [], [1], { x: 1 }, '\ud800', 'x'.repeat(2_000), `${'x'.repeat(1_999)}a`),
 );
 const element = fc.oneof(member, fc.record({ x: member }));
 const list = fc.oneof(
   { weight: 6, arbitrary: fc.array(element, { maxLength: 4 }) },
   member,
-  fc.constantFrom(Array(100).fill(1), Array(101).fill(1)),
+  fc.constantFrom(Array(100).fill(1), Array(101).fill(1), [...Array(1_001).keys()]),
 );
 const document = fc.oneof(
   {
@@ -92,13 +93,12 @@ test('control: the comparison notices UTF-16 order', () => {
 });
 
 test.each([null, 0, 7, -12.5, 1_200, 1.25e-30, 'é', '€', '😀', '\0\u0003\u0004'])(
-  'values that are too long together with %j are left out at the same length',
+  'values that are long together with %j are cut at the same length',
   (other) => {
     const selection = selectionOf(['/0', '/1'], { equal: [] });
     const match = createMatcher(['/0', '/1'], {});
     const documents = Array.from({ length: 30 }, (_, at) => ['x'.repeat(1_000 + at), other]);
-    const expected = documents.map((one) => positionIn(selection, 'k', [text(one)]) !== undefined);
-    expect(new Set(expected).size).toBe(2);
-    expect(documents.map((one) => match('k', [one]) !== undefined)).toEqual(expected);
+    const expected = documents.map((one) => termAt(positionIn(selection, 'k', [text(one)])));
+    expect(documents.map((one) => `i:${match('k', [one]).term}`)).toEqual(expected);
   },
 );

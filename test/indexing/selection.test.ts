@@ -62,7 +62,7 @@ describe('a selection', () => {
   test.each([
     [{ equal: ['1', '2', '3'] }, 'equal', /has 3 values, but index "by" has only 2/],
     [{ equal: ['{}'] }, 'equal', /got an object/],
-    [{ equal: [json('x'.repeat(2_000))] }, 'equal', /too long/],
+    [{ equal: ['1e5000'] }, 'equal', /out of range/],
     [{ from: '{"a":1}' }, 'from', /got an object/],
     [{ to: '[1]' }, 'to', /got a list/],
     [{ from: '"a"', to: '1' }, 'from', /sorts after/],

@@ -13,17 +13,16 @@ import {
   rangeReceipt,
   type RangeOptions,
 } from '../range/range-report.ts';
-import type { PlacedRange } from '../range/placed-range.ts';
+import type { PlacedRange, Scanner } from '../range/placed-range.ts';
 import { RangeQuorum } from '../range/range-quorum.ts';
 import { decideBatchSize, shouldEndEarly } from '../range/scan-budget.ts';
 import type { Receipt } from '../receipt.ts';
 import { retryOnStaleTopology } from '../topology-retry.ts';
 import { traced } from '../traced.ts';
 import { CandidateReader } from './candidates.ts';
+import { overflowError, withOverflow, type OverflowQuery } from './overflow.ts';
 
-export interface FindOptions extends RangeOptions {
-  /** The ID of the index. */
-  readonly index: string;
+export interface FindOptions extends RangeOptions, OverflowQuery {
   /** The half-open range of positions that the page may cover. */
   readonly bounds: { readonly from: string; readonly to: string };
   /** Returns the one position at which a key with this cell belongs, or undefined if it does not match. */
@@ -54,13 +53,16 @@ export interface FoundPage {
  * replica can neither add a row nor misplace one. As in `range`, the page grows up to the frontier that a quorum of
  * every group of primaries has passed.
  *
- * Rejects with INDEX_BUILDING, QUORUM_UNAVAILABLE, READ_TIMEOUT or OVERLOADED.
+ * Rejects with INDEX_BUILDING, QUORUM_UNAVAILABLE, READ_TIMEOUT or OVERLOADED, or with BAD_USER_INPUT if the index has too
+ * many overflow entries.
  */
 export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
-  const { plan, index, bounds } = options;
+  const { plan, selection, bounds } = options;
+  const scannerOf = (replica: Scanner): Scanner => withOverflow(replica, options);
+  const scan = { ...bounds, index: selection.index.id, scannerOf };
   return traced(deps, { name: 'find', plan }, () =>
     retryOnStaleTopology(deps.clock, { placed, plan }, (current) =>
-      new IndexMerge(deps, new RangeQuorum({ ...current, ...bounds, index }, plan), options).page(),
+      new IndexMerge(deps, new RangeQuorum({ ...current, ...scan }, plan), options).page(),
     ),
   );
 }
@@ -203,6 +205,10 @@ class IndexMerge {
   #error(verdict: 'late' | 'unreachable'): StoreError {
     const { sources } = this.#fetcher;
     this.#deps.metrics.quorums.inc({ kind: 'find', verdict });
-    return rangeError(this.#quorum, { sources, verdict });
+    const names = {
+      keyspace: this.#quorum.placed.keyspace,
+      index: this.#options.selection.index.name,
+    };
+    return overflowError(sources, names) ?? rangeError(this.#quorum, { sources, verdict });
   }
 }

@@ -1,7 +1,10 @@
 import type { Convergence } from '../../causality/convergence.ts';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import type { RegionQuorums } from '../region-quorum.ts';
+
+export type Scanner = Pick<Replica, 'scan' | 'pageDigest'>;
 
 /** A key range of one keyspace, together with its replicas. */
 export interface PlacedRange extends KeyBounds {
@@ -11,6 +14,8 @@ export interface PlacedRange extends KeyBounds {
   readonly storageName: string;
   /** The ID of the index to scan instead of the keys. The bounds are then positions. */
   readonly index?: string;
+  /** Wraps the scans of each replica. */
+  readonly scannerOf?: (replica: Scanner) => Scanner;
   readonly convergence: Convergence;
   readonly epoch: number;
   readonly replicationFactor: number;

@@ -15,6 +15,7 @@ import { keyAfter, type KeyBounds } from '../../placement/key-bounds.ts';
 import type { Target } from '../plan.ts';
 import { roundedMs, skippedOutcome } from '../attempt.ts';
 import type { ReplicaOutcome, ReplicaStatus } from '../receipt.ts';
+import type { PlacedRange, Scanner } from './placed-range.ts';
 
 /**
  * The state of one replica in a range read.
@@ -27,6 +28,8 @@ import type { ReplicaOutcome, ReplicaStatus } from '../receipt.ts';
  */
 export type SourceState = 'IDLE' | 'IN_FLIGHT' | 'DIGEST_ONLY' | 'READY' | 'FAILED';
 
+export type SummedPage = ScanPage & { readonly sum: PageDigest };
+
 export interface FetchOptions {
   readonly clock: Clock;
   readonly deadlineMs: number;
@@ -38,7 +41,7 @@ export interface FetchOptions {
   readonly summed?: boolean;
 }
 
-interface ScanBounds extends KeyBounds {
+interface ScanBounds extends KeyBounds, Pick<PlacedRange, 'scannerOf'> {
   readonly tenant: string;
   readonly storageName: string;
   readonly epoch: number;
@@ -52,6 +55,7 @@ interface ScanBounds extends KeyBounds {
 export class RangeSource {
   readonly target: Target;
   readonly #bounds: ScanBounds;
+  readonly #scanner: Scanner;
   readonly #reverse: boolean;
   readonly #shared: SharedPages;
   /** Cells by key. The latest page is added lazily, on the first lookup. */
@@ -67,7 +71,7 @@ export class RangeSource {
   /** The digest of the first page, if received. */
   sum: PageDigest | undefined;
   /** The first page, if it was fetched with its digest. */
-  firstPage: Required<ScanPage> | undefined;
+  firstPage: SummedPage | undefined;
   /** True once a full page has been requested, rather than only a digest. */
   isFetchingPage = false;
   sentMs = -Infinity;
@@ -81,6 +85,7 @@ export class RangeSource {
   constructor(target: Target, bounds: ScanBounds, args: { reverse: boolean; shared: SharedPages }) {
     this.target = target;
     this.#bounds = bounds;
+    this.#scanner = bounds.scannerOf?.(target.replica) ?? target.replica;
     this.#reverse = args.reverse;
     this.#shared = args.shared;
     const { votes, state, reason } = target.replica;
@@ -144,9 +149,8 @@ export class RangeSource {
     const position = this.#further(this.reached, args.notBefore);
     this.isFetchingPage = true;
     this.pages += 1;
-    const { replica } = this.target;
     return this.#call(args, {
-      call: (options) => replica.scan(this.#requestFrom(position, args), options),
+      call: (options) => this.#scanner.scan(this.#requestFrom(position, args), options),
       onResponse: (page) => {
         this.#byKey();
         if (position === undefined) this.#storeFirstPage(page);
@@ -157,9 +161,8 @@ export class RangeSource {
 
   /** Fetches only the digest of the first page. Never rejects. */
   fetchDigest(args: FetchOptions): Promise<void> {
-    const { replica } = this.target;
     return this.#call(args, {
-      call: (options) => replica.pageDigest(this.#requestFrom(undefined, args), options),
+      call: (options) => this.#scanner.pageDigest(this.#requestFrom(undefined, args), options),
       onResponse: (sum) => {
         this.sum = sum;
         this.state = 'DIGEST_ONLY';

@@ -21,7 +21,7 @@ import { agreedPage, frontierOf } from './range-frontier.ts';
 import { END, PageOrder, type ScanMark } from './range-order.ts';
 import { hasPreparedWrite, resolveRows, type ResolveIntent } from './resolve-intents.ts';
 import { decideBatchSize, shouldEndEarly } from './scan-budget.ts';
-import type { RangeSource } from './range-source.ts';
+import type { RangeSource, SummedPage } from './range-source.ts';
 import { RangeFetcher, type ScanPosition } from './range-fetcher.ts';
 
 export interface RangePage {
@@ -76,7 +76,7 @@ class RangeMerge {
   /** Keys that only some replicas listed. */
   readonly #unlisted: string[] = [];
   /** The first page and the replicas that hold it, if it was accepted without a per-key merge. */
-  #agreed: { returned: Required<ScanPage>; holders: readonly RangeSource[] } | undefined;
+  #agreed: { returned: SummedPage; holders: readonly RangeSource[] } | undefined;
 
   constructor(deps: Deps, quorum: RangeQuorum, args: RangeOptions) {
     this.#deps = deps;

@@ -2,6 +2,7 @@ import { join, type Cell } from '../../causality/cell.ts';
 import { termsOfCell } from '../../indexing/cell-terms.ts';
 import type { IndexCatalog, IndexDefinition } from '../../indexing/definition.ts';
 import { contains, type Selection } from '../../indexing/selection.ts';
+import { allTermsOf } from '../../indexing/terms.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { Change, ChangedKey } from '../../replica/change-source.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -142,20 +143,25 @@ class KeyspaceQueries<T> {
 
   termsOf(change: Change): readonly string[] {
     if (this.#lastRouted?.change === change) return this.#lastRouted.terms;
-    return termsOfCell(this.#catalog, withoutIntent(change.cell));
+    return this.#termsOfCell(withoutIntent(change.cell));
   }
 
   /** The result is a copy, so members may close while the caller iterates. */
   route(change: Change, cell: Cell, reports: Reports): Iterable<T> {
-    let terms = termsOfCell(this.#catalog, cell);
+    let terms = this.#termsOfCell(cell);
     // A merged document can match although no replica's copy does.
     const joined = this.#catalog.merges ? [...reports.values()].reduce(joinOnto, cell) : cell;
-    if (joined !== cell) terms = [...terms, ...termsOfCell(this.#catalog, joined)];
+    if (joined !== cell) terms = [...terms, ...this.#termsOfCell(joined)];
     this.#lastRouted = { change, terms };
     const members = new Set(this.#byKey.get(change.key));
     for (const term of terms) for (const member of this.#byTerm.find(term)) members.add(member);
     for (const member of this.#followingAll) members.add(member);
     return members;
+  }
+
+  /** Includes the terms of lists that are too long for a replica to store them. */
+  #termsOfCell(cell: Cell): readonly string[] {
+    return termsOfCell(this.#catalog, cell, allTermsOf);
   }
 
   #unfollowKeys(member: T): void {

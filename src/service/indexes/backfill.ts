@@ -29,6 +29,8 @@ export interface BackfillTask {
 export type BackfillOutcome = 'finished' | 'interrupted';
 
 const pageBytes = 1_048_576;
+/** A page of long lists ends early, so that its entries can be stored within the timeout. */
+const pageEntries = 50_000;
 const callTimeoutMs = 10_000;
 
 /** Recomputes the terms of one replica's cells, page by page. Rejects if a call fails or `signal` is aborted. */
@@ -54,8 +56,9 @@ async function fillPage(
 ): Promise<PageCost & { isStored: boolean; upTo: string | undefined }> {
   signal.throwIfAborted();
   const request = { ...keyspace, after, limit: settings.pageRows, bytes: pageBytes };
-  const page = await replica.readTerms(request, deadlineIn(clock, callTimeoutMs));
+  const read = await replica.readTerms(request, deadlineIn(clock, callTimeoutMs));
   const computeStartMs = clock.monotonicMs();
+  const page = withinEntryLimit(catalog, read);
   const rows = changedRows(catalog, page);
   const computeMs = clock.monotonicMs() - computeStartMs;
   await beforeWrite(page.rows);
@@ -78,6 +81,14 @@ async function fillPage(
     ));
   if (isStored) metrics.indexBuildKeys.inc({ replica: replica.id }, scanned);
   return { isStored, upTo, rows: scanned, computeMs };
+}
+
+function withinEntryLimit(catalog: IndexCatalog, page: TermPage): TermPage {
+  let entries = 0;
+  const last = page.rows.findIndex(
+    ({ cell }) => (entries += termsOfCell(catalog, cell).length) >= pageEntries,
+  );
+  return last < 0 ? page : { ...page, rows: page.rows.slice(0, last + 1), exhausted: false };
 }
 
 function changedRows(catalog: IndexCatalog, page: TermPage): readonly TermRow[] {

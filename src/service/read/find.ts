@@ -16,6 +16,7 @@ import { boundsBetween, IndexEdge, signPosition } from '../indexes/index-cursors
 import { checkUsable, entryPosition, findIndex, requireIndex } from '../indexes/index-lookup.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { policies } from '../policies.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { RequestScope } from '../request/request-scope.ts';
@@ -137,8 +138,8 @@ function readPage(
 ): Promise<FoundPage> {
   const size = checkPage(args.first, args.last);
   const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
-  const { index, from, to } = selection;
-  const identity = [index.id, from, to, bounds.from, bounds.to, size.limit, size.reverse];
+  const { from, to } = selection.exact ?? selection;
+  const identity = [selection.index.id, from, to, bounds.from, bounds.to, size.limit, size.reverse];
   return readPageWithin(deps.cache, { keyspace, readOptions, keys: {}, identity }, (options) =>
     readIndex(deps, { keyspace, selection }, { size, bounds, readOptions: options }),
   );
@@ -161,7 +162,8 @@ async function readIndex(
   const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
   const positionOf = (key: string, cell: Cell): string | undefined =>
     entryPosition(selection, toEntry(keyspace, key, { cell, nowMs: coordinator.clock.nowMs() }));
-  const options = { ...size, plan, index: selection.index.id, bounds, positionOf, known, resolve };
+  const { merges } = policies[keyspace.conflicts];
+  const options = { ...size, plan, selection, merges, bounds, positionOf, known, resolve };
   try {
     return await withPageErrors(
       readOptions,

@@ -162,12 +162,10 @@ describe('dropIndex', () => {
 });
 
 describe('skippedCounts', () => {
-  const unindexable = [{ a: 1 }, { b: 2 }, { c: 3 }, [1], 'x'.repeat(2_000), '\ud800'];
+  const unindexable = [{ a: 1 }, { b: 2 }, { c: 3 }, [1], [2], []];
   const counts = [
     { reason: 'OBJECT', keys: 3 },
-    { reason: 'LIST', keys: 1 },
-    { reason: 'TOO_LONG', keys: 1 },
-    { reason: 'INVALID_STRING', keys: 1 },
+    { reason: 'LIST', keys: 3 },
   ];
 
   test.each([3, 5])('counts each key once on %i replicas', async (replicas) => {

@@ -1,6 +1,6 @@
 import { digestOf, storedBytes } from '../../../src/causality/cell-codec.ts';
 import { emptyCatalog, type IndexCatalog } from '../../../src/indexing/definition.ts';
-import { positionOf } from '../../../src/indexing/terms.ts';
+import { isOverflowTerm, positionOf } from '../../../src/indexing/terms.ts';
 import { compareKeys } from '../../../src/placement/key-order.ts';
 import { refName } from '../../../src/replica/cell-ref.ts';
 import type {
@@ -10,7 +10,7 @@ import type {
   TermPage,
   TermPageRequest,
 } from '../../../src/replica/index-store.ts';
-import type { ScanRequest } from '../../../src/replica/replica.ts';
+import type { ScanPage, ScanRequest } from '../../../src/replica/replica.ts';
 import { isInBounds, rowsInRange, toPage, type MemoryRow } from './memory-rows.ts';
 
 const noIndexes: IndexState = { catalog: emptyCatalog, ready: [], backfill: undefined };
@@ -68,6 +68,20 @@ export class MemoryIndexes {
         : { catalog, ready, backfill: { ...backfill, after: upTo, scanned } },
     );
     return true;
+  }
+
+  page(request: ScanRequest & { readonly index: string }): ScanPage {
+    const { tenant, storageName, index: id } = request;
+    const page = toPage(this.entries(request), request);
+    const hasOverflow = this.#rows
+      .values()
+      .some(
+        ({ ref, terms }) =>
+          ref.tenant === tenant &&
+          ref.storageName === storageName &&
+          terms?.some((term) => isOverflowTerm({ id }, term)),
+      );
+    return hasOverflow ? { ...page, hasOverflow } : page;
   }
 
   /** Returns a row for each entry within the bounds, in order, with the entry's position as its key. */

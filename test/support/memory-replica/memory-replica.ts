@@ -379,7 +379,7 @@ export class MemoryReplica implements Replica {
     const { index } = request;
     if (index === undefined) return toPage(rowsInRange(this.#rows.values(), request), request);
     if (!this.isIndexReady(this.#indexes.stateOf(request), index)) throw new IndexNotReadyError();
-    return toPage(this.#indexes.entries(request), request);
+    return this.#indexes.page({ ...request, index });
   }
 
   #assertCurrentTerms(keyspace: StoredKeyspace, terms: { version: number } | undefined): void {

@@ -108,9 +108,13 @@ export function toPage(
 }
 
 /** Implements `CellStore.pageDigest`. */
-export function toPageDigest({ cells, exhausted }: ScanPage): PageDigest {
+export function toPageDigest({ cells, exhausted, hasOverflow }: ScanPage): PageDigest {
   const rows = cells.map(({ key, stored: { digest } }) => [key, String(digest)]);
-  return { sum: hash('sha1', JSON.stringify(rows)), exhausted };
+  return {
+    sum: hash('sha1', JSON.stringify(rows)),
+    exhausted,
+    ...(hasOverflow && { hasOverflow }),
+  };
 }
 
 export function stored(row: MemoryRow | undefined): StoredCell {

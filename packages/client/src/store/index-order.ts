@@ -13,71 +13,55 @@ export interface Conditions {
   readonly prefix?: string;
 }
 
-/** An entry's place in an index: one value for each field, and then its key. */
+/** An entry's place in an index. */
 export interface Position {
-  readonly values: readonly IndexValue[];
+  /** The entry's values in the gateway's encoding, cut to `maxTermBytes`. */
+  readonly term: string;
   readonly key: string;
 }
 
 /** Returns the lowest selected position of a key with these JSON values, or undefined if none is selected. */
 export type Matcher = (key: string, documents: readonly unknown[]) => Position | undefined;
 
-/** The gateway leaves out data beyond these limits. */
+/** The gateway sorts by this many bytes of a term, and then by key. */
 const maxTermBytes = 1_024;
-const maxListElements = 100;
 
 /** Creates a matcher for an index's `fields`, which are JSON Pointers. */
 export function createMatcher(fields: readonly string[], conditions: Conditions): Matcher {
   const paths = fields.map(parsePointer);
+  const isSelected = createFilter(conditions);
   return (key, documents) =>
     documents
       .flatMap((document) => termsOf(paths, document))
-      .filter((values) => isSelected(values, conditions))
-      .map((values) => ({ values, key }))
+      .filter(isSelected)
+      .map((values) => ({ term: cut(values.join('')), key }))
       .sort(comparePositions)[0];
 }
 
 /** Orders two positions of the same index. */
 export function comparePositions(a: Position, b: Position): number {
-  for (const [field, value] of a.values.entries()) {
-    const order = compareValues(value, b.values[field] ?? null);
-    if (order !== 0) return order;
-  }
-  return compareKeys(a.key, b.key);
+  return compareKeys(a.term, b.term) || compareKeys(a.key, b.key);
 }
 
-/** Orders null, false, true, numbers, and then strings by their UTF-8 bytes. */
-function compareValues(a: IndexValue, b: IndexValue): number {
-  if (typeof a === 'string' && typeof b === 'string') return compareKeys(a, b);
-  if (typeof a === 'number' && typeof b === 'number') return Number(a > b) - Number(a < b);
-  return rankOf(a) - rankOf(b);
+function createFilter({ equal = [], from, to, prefix }: Conditions) {
+  const fixed = equal.map(encode);
+  return (values: readonly string[]): boolean => {
+    if (fixed.some((value, field) => value !== values[field])) return false;
+    const next = values[fixed.length] ?? '';
+    if (prefix !== undefined) return next.startsWith(encode(prefix).slice(0, -1));
+    if (from !== undefined && compareKeys(next, encode(from)) < 0) return false;
+    return to === undefined || compareKeys(next, encode(to)) < 0;
+  };
 }
 
-function rankOf(value: IndexValue): number {
-  if (value === null) return 0;
-  if (typeof value === 'boolean') return value ? 2 : 1;
-  return typeof value === 'number' ? 3 : 4;
-}
-
-function isSelected(values: readonly IndexValue[], conditions: Conditions): boolean {
-  const { equal = [], from, to, prefix } = conditions;
-  if (equal.some((value, field) => value !== values[field])) return false;
-  const next = values[equal.length] ?? null;
-  if (prefix !== undefined) return typeof next === 'string' && next.startsWith(prefix);
-  if (from !== undefined && compareValues(next, from) < 0) return false;
-  return to === undefined || compareValues(next, to) < 0;
-}
-
-/** Returns a document's indexed values: one combination, or one for each element of a list field. */
-function termsOf(paths: readonly (readonly string[])[], document: unknown): IndexValue[][] {
-  let terms: IndexValue[][] = [[]];
+/** Returns a document's encoded values: one combination, or one for each element of a list field. */
+function termsOf(paths: readonly (readonly string[])[], document: unknown): string[][] {
+  let terms: string[][] = [[]];
   for (const path of paths) {
-    const values = valuesAt(document, path).filter(isIndexable);
+    const values = valuesAt(document, path).filter(isIndexable).map(encode);
     terms = terms.flatMap((term) => values.map((value) => [...term, value]));
   }
-  return terms.filter(
-    (term) => term.reduce<number>((sum, value) => sum + encodedBytes(value), 0) <= maxTermBytes,
-  );
+  return terms;
 }
 
 /** A missing field and an empty list count as null. */
@@ -85,7 +69,7 @@ function valuesAt(document: unknown, path: readonly string[]): unknown[] {
   const wildcard = path.indexOf('*');
   if (wildcard < 0) return [memberAt(document, path)];
   const list = memberAt(document, path.slice(0, wildcard)) ?? [];
-  if (!Array.isArray(list) || list.length > maxListElements) return [];
+  if (!Array.isArray(list)) return [];
   if (list.length === 0) return [null];
   return list.map((element) => memberAt(element, path.slice(wildcard + 1)));
 }
@@ -101,26 +85,44 @@ function memberAt(document: unknown, names: readonly string[]): unknown {
   return value ?? null;
 }
 
-const loneSurrogate = /\p{Surrogate}/u;
-
 function isIndexable(value: unknown): value is IndexValue {
-  if (typeof value !== 'string') return value === null || typeof value !== 'object';
-  return value.length <= maxTermBytes && !loneSurrogate.test(value);
+  return value === null || typeof value !== 'object';
 }
 
-/** Returns the size of a value in the gateway's encoding, to which `maxTermBytes` applies. */
-function encodedBytes(value: IndexValue): number {
-  if (typeof value === 'number' && value !== 0)
-    return 6 + value.toExponential().replace(/e.*|\D/g, '').length;
-  if (typeof value !== 'string') return 1;
-  let bytes = 2;
-  for (const character of value) bytes += characterBytes(character.codePointAt(0) ?? 0);
-  return bytes;
+/** Returns text whose UTF-8 bytes sort like the values: null, false, true, numbers, and then strings. */
+function encode(value: IndexValue): string {
+  if (value === null) return '1';
+  if (typeof value === 'boolean') return value ? '3' : '2';
+  if (typeof value !== 'string') return encodeNumber(value);
+  const escape = (char: string): string =>
+    `${char > '\u0003' ? '\ufffd' : ''}\u0003${char.charCodeAt(0)}`;
+  // eslint-disable-next-line no-control-regex
+  return `7${value.replace(/[\0-\u0003\p{Surrogate}]/gu, escape)}\u0002`;
+}
+
+/** Writes a biased exponent and the digits. A negative number has both inverted. */
+function encodeNumber(value: number): string {
+  if (value === 0) return '5';
+  const [digits = '', exponent] = Math.abs(value).toExponential().replace('.', '').split('e');
+  const magnitude = exponent === undefined ? '9999' : `${Number(exponent) + 5_000}${digits}`;
+  if (value > 0) return `6${magnitude}.`;
+  return `4${magnitude.replace(/\d/g, (digit) => String(9 - Number(digit)))}:`;
+}
+
+/** Keeps the character that crosses the limit. */
+function cut(term: string): string {
+  if (3 * term.length <= maxTermBytes) return term;
+  let [bytes, end] = [0, 0];
+  for (const character of term) {
+    if (bytes >= maxTermBytes) break;
+    bytes += characterBytes(character.codePointAt(0) ?? 0);
+    end += character.length;
+  }
+  return term.slice(0, end);
 }
 
 function characterBytes(codePoint: number): number {
-  // U+0000 to U+0003 are escaped.
-  if (codePoint < 0x80) return codePoint <= 3 ? 2 : 1;
+  if (codePoint < 0x80) return 1;
   if (codePoint < 0x800) return 2;
   return codePoint < 0x10000 ? 3 : 4;
 }

@@ -23,8 +23,9 @@ const unbatched = { alone: true, maxBatchSize: 1 } as const;
 /** Caps the requested byte limit, because a page is returned as a single string. */
 const maxPageBytes = 67_108_864;
 
-/** Only index scans return this column. */
+/** Only index scans return these columns. */
 const readyColumn = 5;
+const overflowColumn = 6;
 
 interface ScanVariant {
   readonly reverse: boolean;
@@ -90,7 +91,8 @@ function createPageKind(variant: ScanVariant): CallKind<ScanRequest, ScanPage> {
       ];
       const cells = parsePage(text, scan.shared);
       const exhausted = found < scan.limit && cells.length === found;
-      return { cells, exhausted, ...(scan.summed ? { sum: { sum, exhausted } } : {}) };
+      const page = { cells, exhausted, ...(scan.summed ? { sum: { sum, exhausted } } : {}) };
+      return row[overflowColumn] === true ? { ...page, hasOverflow: true } : page;
     }),
   };
 }
@@ -112,7 +114,8 @@ function createDigestKind(variant: ScanVariant): CallKind<ScanRequest, PageDiges
         boolean | null,
         string,
       ];
-      return { sum, exhausted: found < limit && !isTruncated };
+      const digest = { sum, exhausted: found < limit && !isTruncated };
+      return row[overflowColumn] === true ? { ...digest, hasOverflow: true } : digest;
     }),
   };
 }

@@ -108,7 +108,7 @@ export function createLocator({ model, index, filter }: ListSelection): Locate {
   if (!index) {
     const prefix = (filter['prefix'] ?? '') as string;
     return ({ id }) =>
-      (id as string).startsWith(prefix) ? { values: [], key: id as string } : undefined;
+      (id as string).startsWith(prefix) ? { term: '', key: id as string } : undefined;
   }
   const pointers = argumentsOf(model, index).map(({ pointer }) => pointer);
   const match = createMatcher(pointers, conditionsOf(model, index, filter));

@@ -1,0 +1,217 @@
+import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { termsOfCell } from '../../../src/indexing/cell-terms.ts';
+import { indexLimits } from '../../../src/indexing/definition.ts';
+import { strictTermsOf } from '../../../src/indexing/terms.ts';
+import { me } from '../../support/bench.ts';
+import { clusterWith, refuse } from './build-support.ts';
+
+const long = (end) => 'x'.repeat(1_021) + end;
+/** Around the length at which a term is cut, with characters of each size. */
+const strings = [
+  '',
+  'a',
+  'x',
+  ...['', 'a', 'ab', 'abc', 'aé', 'abé', 'a😀', 'b'.repeat(900)].map(long),
+];
+const filler = (count) => Array.from({ length: count }, (_, nth) => `tag ${nth}`);
+const json = (value) => JSON.stringify(value);
+const byTag = { name: 'byTag', fields: ['/tags/*'] };
+const shapes = [['tags'], ['title', 'tags'], ['tags', 'title'], ['title', 'owner']];
+
+/** Makes the gateway store the terms of earlier releases on these replicas. */
+function writeAsEarlierRelease(gateway, catalog, replicaIds) {
+  gateway.intercept = ({ method, replica, args }) => {
+    if (method !== 'swap' || !args[1].terms || !replicaIds.includes(replica.id)) return;
+    const terms = termsOfCell(catalog, args[1].next, strictTermsOf);
+    args[1] = { ...args[1], terms: { ...args[1].terms, terms } };
+  };
+}
+
+async function clusterOn(index, options) {
+  const cluster = await clusterWith(0, options);
+  await cluster.create(index);
+  return Object.assign(cluster, await cluster.stateOn(cluster.replicas[0]));
+}
+
+async function findAll(cluster, conditions, { size = 1_000, reverse = false } = {}) {
+  const keys = [];
+  for (let cursor, more = true; more;) {
+    const paging = reverse ? { last: size, before: cursor } : { first: size, after: cursor };
+    const page = await cluster.call('find', { index: 'byTag', ...conditions, ...paging });
+    const edges = reverse ? page.edges.toReversed() : page.edges;
+    keys.push(...edges.map(({ entry }) => entry.key));
+    cursor = (reverse ? page.startCursor : page.endCursor) ?? edges.at(-1)?.cursor;
+    more = reverse ? page.hasPreviousPage : page.hasNextPage;
+  }
+  return reverse ? keys.toReversed() : keys;
+}
+
+const compare = (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b));
+
+/** A plain filter, which shares no code with the index. */
+function matches(fields, { equal, prefix, from, to }, record) {
+  const valuesAt = (position) => [record[fields[position]]].flat();
+  if (!equal.every((value, position) => valuesAt(position).includes(value))) return false;
+  if (equal.length === fields.length) return true;
+  return valuesAt(equal.length).some(
+    (value) =>
+      value.startsWith(prefix ?? '') &&
+      compare(value, from ?? '') >= 0 &&
+      (to === undefined || compare(value, to) < 0),
+  );
+}
+
+const argument = fc.constantFrom(...strings, 'tag 100');
+const stored = fc.constantFrom(...strings, 'a\ud83d');
+const record = fc.record({
+  value: fc.record({
+    title: stored,
+    owner: stored,
+    tags: fc
+      .tuple(
+        fc.constantFrom(0, 0, 99, 101, 1_001),
+        fc.array(stored, { minLength: 1, maxLength: 3 }),
+      )
+      .map(([count, tags]) => [...filler(count), ...tags]),
+  }),
+  earlierOn: fc.subarray(['r1', 'r2', 'r3']),
+  missedBy: fc.constantFrom('r2', 'r3', 'none'),
+});
+const query = fc.record({
+  equal: fc.array(argument, { maxLength: 2 }),
+  bounds: fc.oneof(
+    fc.constant({}),
+    fc.record({ prefix: argument }),
+    fc.record({ from: argument }),
+    fc.tuple(argument, argument).map((pair) => {
+      const [from, to] = pair.toSorted(compare);
+      return { from, to };
+    }),
+  ),
+  size: fc.constantFrom(1, 2, 10),
+});
+
+function findsWhatAFilterFinds(prepare = () => {}) {
+  const cases = [
+    fc.constantFrom(...shapes),
+    fc.array(record, { minLength: 3, maxLength: 6 }),
+    fc.array(query, { minLength: 6, maxLength: 6 }),
+  ];
+  return fc.asyncProperty(...cases, async (fields, records, queries) => {
+    const paths = fields.map((name) => (name === 'tags' ? '/tags/*' : `/${name}`));
+    const cluster = await clusterOn({ ...byTag, fields: paths });
+    prepare(cluster);
+    for (const [nth, { value, earlierOn, missedBy }] of records.entries()) {
+      writeAsEarlierRelease(cluster.there, cluster.catalog, earlierOn);
+      const { intercept } = cluster.there;
+      cluster.there.intercept = (call) =>
+        call.method === 'swap' && call.replica.id === missedBy ? refuse() : intercept(call);
+      await cluster.put(`k${nth}`, value, { via: cluster.there });
+    }
+    for (const { size, bounds, ...rest } of queries) {
+      const equal = rest.equal.slice(0, fields.length);
+      const { prefix, from, to } = equal.length < fields.length ? bounds : {};
+      const conditions = { equal: equal.map(json), prefix, from: json(from), to: json(to) };
+      const expected = records.flatMap(({ value }, nth) =>
+        matches(fields, { equal, prefix, from, to }, value) ? `k${nth}` : [],
+      );
+      const found = await findAll(cluster, conditions, { size });
+      expect(found.toSorted()).toEqual(expected);
+      expect(await findAll(cluster, conditions, { reverse: true })).toEqual(found);
+    }
+  });
+}
+
+test('find agrees with a filter on data of any size, whichever release indexed it', () =>
+  fc.assert(findsWhatAFilterFinds(), { numRuns: 40 }));
+
+test('control: it does not if replicas conceal their overflow entries', async () => {
+  const conceal = ({ replicas }) => {
+    for (const { inner } of replicas) {
+      const scan = inner.scan.bind(inner);
+      inner.scan = async (request) => ({ ...(await scan(request)), hasOverflow: undefined });
+    }
+  };
+  const { failed } = await fc.check(findsWhatAFilterFinds(conceal), { endOnFailure: true });
+  expect(failed).toBe(true);
+});
+
+test('keys are sorted by their values, whether or not they have entries of their own', async () => {
+  const cluster = await clusterOn(byTag);
+  const lists = {
+    d: ['a'],
+    c: ['b', ...filler(1_001)],
+    b: [`c${long('...')}`],
+    a: ['d', ...filler(101)],
+  };
+  for (const [key, tags] of Object.entries(lists)) await cluster.put(key, { tags });
+  expect(await findAll(cluster, {}, { size: 1 })).toEqual(['d', 'c', 'b', 'a']);
+  expect(await cluster.call('skippedCounts', { index: 'byTag' })).toEqual([
+    { reason: 'TOO_MANY_ELEMENTS', keys: 1 },
+  ]);
+});
+
+test.each([100, indexLimits.listEntries])(
+  'a set that passes %i elements only by merging is found',
+  async (limit) => {
+    const cluster = await clusterOn(byTag, { settings: { conflicts: 'MERGE' } });
+    const add = (tags, options) => {
+      const changes = tags.map((tag) => ({ kind: 'add', path: '/tags', value: json(tag) }));
+      return cluster.call('update', { key: 'k', changes }, options);
+    };
+    await cluster.put('k', { tags: filler(limit - 1) });
+    for (const [via, id] of [
+      [cluster.here, 'r1'],
+      [cluster.there, 'r2'],
+    ]) {
+      via.intercept = ({ method, replica }) =>
+        method === 'swap' && replica.id !== id ? refuse() : undefined;
+      await add([id], { via, level: 'ONE' });
+      via.intercept = undefined;
+    }
+    await cluster.call('get', { key: 'k' }, { level: 'ALL' });
+    for (const tag of ['r1', 'r2', 'tag 7'])
+      expect(await findAll(cluster, { equal: [json(tag)] })).toEqual(['k']);
+  },
+);
+
+test('a key is found although its overflow entry is replaced during the query', async () => {
+  const cluster = await clusterOn(byTag);
+  await cluster.put('k', { tags: filler(1_001) });
+  let shortened;
+  cluster.here.intercept = ({ method, args }) => {
+    if (method !== 'scan' || !args[0].from.includes('!')) return undefined;
+    const request = { keyspace: 'tasks', key: 'k', value: '{"tags":["tag 7"]}', overwrite: true };
+    return (shortened ??= cluster.there.store.put(me, request, { level: 'ALL' }));
+  };
+  expect(await findAll(cluster, { equal: ['"tag 7"'] })).toEqual(['k']);
+  expect(shortened).toBeDefined();
+});
+
+test('too many overflow entries fail the query, until a build replaces those of an earlier release', async () => {
+  const cluster = await clusterOn(byTag);
+  writeAsEarlierRelease(cluster.there, cluster.catalog, ['r1', 'r2', 'r3']);
+  const value = { tags: ['a', 'x'.repeat(250_000)] };
+  const count = Math.ceil(indexLimits.overflowBytes / 250_000);
+  for (let nth = 0; nth < count; nth++) await cluster.put(`k${nth}`, value, { via: cluster.there });
+  await expect(findAll(cluster, { equal: ['"b"'] })).rejects.toMatchObject({
+    code: 'BAD_USER_INPUT',
+    message: expect.stringContaining('too many of its keys have oversized data'),
+  });
+  await cluster.create();
+  await cluster.untilReady();
+  expect(await findAll(cluster, { equal: [json(value.tags[1])] })).toHaveLength(count);
+});
+
+test('a build indexes stored lists, also if their entries do not fit in one page', async () => {
+  const cluster = await clusterWith(0, { indexes: { pageRows: 500 } });
+  for (let nth = 0; nth < 52; nth++) await cluster.put(`k${nth}`, { tags: filler(1_000) });
+  const sizes = [];
+  cluster.here.intercept = ({ method, args }) =>
+    void (method === 'writeTerms' && sizes.push(args[0].rows.length));
+  await cluster.create(byTag);
+  await cluster.untilReady();
+  expect(Math.max(...sizes)).toBe(50);
+  expect(await findAll(cluster, { equal: ['"tag 999"'] })).toHaveLength(52);
+});
