@@ -74,7 +74,7 @@ test('after a gap, a read at QUORUM may lower the revision', () => {
 test('eviction keeps the rows of watched lists, pending edits and recent records', () => {
   for (const id of 'abc') report('read', '1', { id });
   const list = data.list(listSpecOf(model, undefined, { first: 1 }));
-  const rows = [{ id: 'a', position: { values: [], key: 'a' } }];
+  const rows = [{ id: 'a', position: { term: '', key: 'a' } }];
   applyFirstPage(data, list, { rows, hasMore: true, startedAt: data.tick() }, true);
   data.setEdits([{ kind: 'delete', model: 'Task', id: 'b', input: {} }]);
   const demand = new Demand(data, catalog);
