@@ -332,6 +332,21 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
       expect(new Set([first, second, await digest()].map(({ sum }) => sum)).size).toBe(3);
     });
 
+    test.each(['TOO_LONG', 'TOO_MANY_ELEMENTS', 'INVALID_STRING'])(
+      'says whether its index has an overflow entry, also outside its bounds: %s',
+      async (reason) => {
+        const request = { from: '1:y', to: '1:z' };
+        const flags = async () => {
+          const digest = await replica.pageDigest(scanOf(request), inTime());
+          return [(await scan(request)).hasOverflow, digest.hasOverflow];
+        };
+        await put('c', termsAt(1, '1!NOT_A_LIST', '1!OBJECT', `12!${reason}`));
+        expect(await flags()).toEqual([undefined, undefined]);
+        await put('d', termsAt(1, `1!${reason}`));
+        expect(await flags()).toEqual([true, true]);
+      },
+    );
+
     test('of an unready index does not fail the others in its batch', async () => {
       const results = await Promise.allSettled(
         ['12', '7', '1'].map((index) => entries({ index, expected: 100, from: '12', to: '1:' })),

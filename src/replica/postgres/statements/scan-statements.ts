@@ -1,3 +1,4 @@
+import { overflowPrefixes } from '../../../indexing/terms.ts';
 import { batchInput } from './batch-input.ts';
 import { responder, type Statement } from './statements.ts';
 
@@ -27,7 +28,7 @@ export function scanCells(shape: ScanShape): Statement {
   return {
     name: `quorate_scan_${nameOf(shape)}`,
     text: `
-    select i.n, ${responder}, p.found, p.page, p.sum${readiness(shape)}
+    select i.n, ${responder}, p.found, p.page, p.sum${indexState(shape)}
     from ${input(shape, 'summed')}
     cross join lateral (
       select count(*)::int as found, ${page} as page, ${digestSql(`i.summed and (${fits})`)} as sum
@@ -44,7 +45,7 @@ export function digestCells(shape: ScanShape): Statement {
   return {
     name: `quorate_sum_${nameOf(shape)}`,
     text: `
-    select i.n, ${responder}, p.found, p.found > 1 and p.bytes > i.room, p.sum${readiness(shape)}
+    select i.n, ${responder}, p.found, p.found > 1 and p.bytes > i.room, p.sum${indexState(shape)}
     from ${input(shape)}
     cross join lateral (
       select count(*)::int as found, max(bytes) as bytes, ${digestSql(fits)} as sum
@@ -92,11 +93,19 @@ const entriesSql = `
           where e.tenant = i.tenant and e.keyspace = i.keyspace and e.position >= i.low and e.position < i.high
             and substr(e.position, length(i.index) + 1, 1) in (':', '!')`;
 
-/** Adds a last column that says whether the index is ready, in the same snapshot as its entries. */
-function readiness({ indexed }: ScanShape): string {
+/** Adds two last columns, from the same snapshot as the entries: whether the index is ready, and has overflow entries. */
+function indexState({ indexed }: ScanShape): string {
   if (!indexed) return '';
   return `,
-      coalesce((select i.index = any (k.ready) from index_catalogs k where k.tenant = i.tenant and k.keyspace = i.keyspace), false)`;
+      coalesce((select i.index = any (k.ready) from index_catalogs k where k.tenant = i.tenant and k.keyspace = i.keyspace), false),
+      coalesce(${overflowPrefixes.map(hasEntrySql).join(', ')}, false)`;
+}
+
+/** The order keeps the planner on the primary key, as in `rowsSql`. */
+function hasEntrySql(reasonPrefix: string): string {
+  const start = `i.index || '!${reasonPrefix}'`;
+  return `(select true from index_entries e where e.tenant = i.tenant and e.keyspace = i.keyspace
+        and e.position >= ${start} and e.position < ${start} || '~' order by e.position limit 1)`;
 }
 
 function rowsSql({ reverse, bounded, indexed }: ScanShape): string {
