@@ -2,7 +2,7 @@ import type { Cell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { termsOfCell } from '../../indexing/cell-terms.ts';
 import { select, selectSkipped } from '../../indexing/selection.ts';
-import { keyAt, termAt } from '../../indexing/terms.ts';
+import { keyAt, strictTermsOf, termAt } from '../../indexing/terms.ts';
 import { keyAfter } from '../../placement/key-bounds.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
@@ -36,7 +36,8 @@ interface Cursor {
 interface PageRequest extends IndexRequest {
   readonly cursor: Cursor;
   readonly limit: number;
-  readonly termsOf: (cell: Cell) => readonly string[];
+  /** Returns the terms that this release stores for a cell, and those that earlier ones do. Both are valid. */
+  readonly termsOf: (cell: Cell) => readonly (readonly string[])[];
 }
 
 interface CheckedPage {
@@ -68,7 +69,10 @@ export async function verifyPage(
       ? { phase: 0, after: '' }
       : (JSON.parse(signer.verify('cursor', binding, after, 'after')) as Cursor);
   const catalog = { ...catalogOf(keyspace), indexes: [index] };
-  const termsOf = (cell: Cell): readonly string[] => termsOfCell(catalog, cell);
+  const termsOf = (cell: Cell) => [
+    termsOfCell(catalog, cell),
+    termsOfCell(catalog, cell, strictTermsOf),
+  ];
   // Each step has its own deadline, so that a replica that hangs does not use up the time of the others.
   const nextStep = (): IndexRequest => ({
     ...request,
@@ -144,7 +148,8 @@ async function checkKeys(replica: GuardedReplica, request: PageRequest): Promise
   );
   const checked = rows.map(({ key, cell, terms }) => {
     const stored = new Set(terms);
-    return { at: key, key, isWrong: termsOf(cell).some((term) => !stored.has(term)) };
+    const isComplete = termsOf(cell).some((form) => form.every((term) => stored.has(term)));
+    return { at: key, key, isWrong: !isComplete };
   });
   return { replica, rows: checked, exhausted };
 }
@@ -161,7 +166,7 @@ async function checkEntries(replica: GuardedReplica, request: PageRequest): Prom
   const rows = cells.map(({ key: at, stored }) => ({
     at,
     key: keyAt(at),
-    isWrong: !termsOf(stored.cell).includes(termAt(at)),
+    isWrong: !termsOf(stored.cell).some((form) => form.includes(termAt(at))),
   }));
   return { replica, rows, exhausted };
 }

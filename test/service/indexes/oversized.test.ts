@@ -137,6 +137,14 @@ test('control: it does not if replicas conceal their overflow entries', async ()
   expect(failed).toBe(true);
 });
 
+test('verification accepts the entries of either release', async () => {
+  const cluster = await clusterOn(byTag);
+  writeAsEarlierRelease(cluster.there, cluster.catalog, ['r1']);
+  for (const tags of [filler(101), ['a', long('long')], ['\ud800']])
+    await cluster.put(`k${tags.length}`, { tags }, { via: cluster.there, level: 'ALL' });
+  expect((await cluster.verify({ index: 'byTag' })).differences).toEqual([]);
+});
+
 test('keys are sorted by their values, whether or not they have entries of their own', async () => {
   const cluster = await clusterOn(byTag);
   const lists = {
