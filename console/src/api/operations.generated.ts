@@ -411,9 +411,12 @@ export type Role =
   /** Can also write and delete. */
   | 'WRITER';
 
-/** Why data is left out of an index. The write itself succeeds, unless the index is unique. */
+/**
+ * Why data has no entries of its own in an index. The write succeeds, unless the index is unique.
+ * Queries omit OBJECT, LIST and NOT_A_LIST. They find the other keys by reading each of them.
+ */
 export type SkipReason =
-  /** A string contains a lone surrogate. */
+  /** An earlier release stored a string with a lone surrogate. */
   | 'INVALID_STRING'
   /** A field without `*` holds a list, or a list element is itself a list. */
   | 'LIST'
@@ -421,9 +424,9 @@ export type SkipReason =
   | 'NOT_A_LIST'
   /** A field holds an object. */
   | 'OBJECT'
-  /** The indexed values take more than 1024 bytes together, or a number's exponent exceeds 4999. */
+  /** An earlier release stored values of over 1024 bytes, or a number with an exponent over 4999. */
   | 'TOO_LONG'
-  /** A list has more than 100 elements. */
+  /** A list has over 1000 elements, or over 100 if the values are long or from an earlier release. */
   | 'TOO_MANY_ELEMENTS';
 
 /** The stage of a topology change. */

@@ -8,9 +8,9 @@ export const skipReasons: Readonly<Record<SkipReason, string>> = {
   OBJECT: 'A field holds an object. Index its members instead.',
   LIST: 'A field without "*" holds a list, or a list contains another list.',
   NOT_A_LIST: 'A field with "*" holds something other than a list.',
-  TOO_LONG: 'The indexed values exceed 1024 bytes together, or a number is out of range.',
-  TOO_MANY_ELEMENTS: 'A list has more than 100 elements.',
-  INVALID_STRING: 'A string contains a lone surrogate.',
+  TOO_LONG: 'An earlier release did not index these long values. Every query reads the key.',
+  TOO_MANY_ELEMENTS: 'A list is too long for an entry per element. Every query reads the key.',
+  INVALID_STRING: 'An earlier release did not index a lone surrogate. Every query reads the key.',
 };
 
 /** Formats fields as the arguments of `index create`, quoted for a POSIX shell where necessary. */
