@@ -48,6 +48,7 @@ export function createRuleAdministration(deps: AccessDeps): RuleAdministration {
       const { entry } = await deps.unlimitedStore.get(caller, { keyspace: name, key }, options);
       const access = {
         ...{ operation, key, claims: request.claims, nowMs: request.nowMs },
+        recordType: request.recordType,
         values: valuesOf(entry),
         newValue: question.newValue === undefined ? undefined : new JsonInput(question.newValue),
         lookup: request.lookup.bind(request),

@@ -30,3 +30,6 @@ function tryCompile(rules: readonly Rule[]): RuleSet | string {
     return String(error);
   }
 }
+
+/** Identifies the model that a keyspace's rules read their values with. The same rules can decide otherwise under another. */
+export const shapeTextOf = memoize(({ model }: Keyspace): string => JSON.stringify(model ?? null));

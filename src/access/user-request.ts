@@ -1,4 +1,6 @@
 import type { StoreError } from '../errors.ts';
+import { recordTypeOf } from '../models/record-type.ts';
+import type { Type } from '../rules/cel/static-type.ts';
 import type { RuleSet } from '../rules/compile.ts';
 import { decide, type Access, type Verdict } from '../rules/decide.ts';
 import { JsonInput } from '../rules/json-input.ts';
@@ -40,6 +42,7 @@ export class UserRequest implements Requester {
   readonly caller: Caller;
   readonly keyspace: Keyspace;
   readonly rules: RuleSet;
+  readonly recordType: Type | undefined;
   readonly claims: Claims;
   readonly lookups: Lookups;
   readonly #limit: TimeLimit | undefined;
@@ -50,6 +53,7 @@ export class UserRequest implements Requester {
     this.caller = caller;
     this.keyspace = keyspace;
     this.rules = ruleSetOf(keyspace);
+    this.recordType = keyspace.model && recordTypeOf(keyspace.model);
     this.claims = caller.claims ?? visitorClaims;
     this.lookups = new Lookups(deps.lookupCache, caller.tenant);
   }

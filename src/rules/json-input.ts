@@ -1,20 +1,50 @@
+import { parseTimestamp } from './cel/time.ts';
+import { dyn, isDateTime, type Type } from './cel/static-type.ts';
+import { DateTime, RecordMap, type Value } from './cel/values.ts';
+
 /** A JSON value that a condition may read. It is parsed on first use, because most conditions read none. */
 export class JsonInput {
   readonly text: string;
-  #parsed: unknown;
+  #parsed: Value | undefined;
+  #record: { readonly type: Type; readonly value: Value } | undefined;
 
   constructor(text: string) {
     this.text = text;
   }
 
-  get parsed(): unknown {
+  /** The value as the rules of a plain keyspace see it. */
+  get parsed(): Value {
     return (this.#parsed ??= toCelValue(JSON.parse(this.text)));
+  }
+
+  /** Returns the value as the rules of a model see it. */
+  asRecord(type: Type): Value {
+    if (this.#record?.type !== type)
+      this.#record = { type, value: toRecordValue(JSON.parse(this.text), type) };
+    return this.#record.value;
   }
 }
 
-/** Converts objects to maps. cel-js would mistake an object with a member named "constructor" for another type. */
-export function toCelValue(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(toCelValue);
-  return new Map(Object.entries(value).map(([name, member]) => [name, toCelValue(member)]));
+export function toCelValue(json: unknown): Value {
+  if (typeof json !== 'object' || json === null) return json as Value;
+  if (Array.isArray(json)) return json.map(toCelValue);
+  return new Map(Object.entries(json).map(([name, member]) => [name, toCelValue(member)]));
+}
+
+/** Drops null members at every depth, and reads DateTime fields. A value that does not fit its type stays as it is. */
+function toRecordValue(json: unknown, type: Type): Value {
+  if (typeof json === 'string' && isDateTime(type)) {
+    const ns = parseTimestamp(json);
+    return ns === undefined ? json : new DateTime(ns, json);
+  }
+  if (typeof json !== 'object' || json === null) return json as Value;
+  if (Array.isArray(json)) return json.map((item) => toRecordValue(item, type.item ?? dyn));
+  const record = new RecordMap();
+  record.fields = type.fields;
+  for (const [name, member] of Object.entries(json)) {
+    const field = type.fields?.get(name);
+    if (member !== null) record.set(name, toRecordValue(member, field ?? dyn));
+    else if (field) (record.cleared ??= []).push(name);
+  }
+  return record;
 }

@@ -1,4 +1,7 @@
 import { memoize } from '../runtime/memoize.ts';
+import { nsPerMs, Timestamp } from './cel/time.ts';
+import { dyn, type Type } from './cel/static-type.ts';
+import type { Value } from './cel/values.ts';
 import { toCelValue, type JsonInput } from './json-input.ts';
 import type { Captures } from './pattern.ts';
 import type { Claims } from './rule.ts';
@@ -6,13 +9,20 @@ import type { Claims } from './rule.ts';
 /** The state of a key that a condition looked up. */
 export type LookupResult =
   /** `value` is null if the key is absent, and undefined if it has an unresolved conflict. */
-  | { readonly exists: boolean; readonly value: JsonInput | null | undefined }
+  | {
+      readonly exists: boolean;
+      readonly value: JsonInput | null | undefined;
+      /** Set if the key belongs to a model. */
+      readonly recordType?: Type | undefined;
+    }
   | { readonly error: string };
 
 /** The inputs that all conditions of a request share. */
 export interface Requester {
   readonly claims: Claims;
   readonly nowMs: number;
+  /** Set if the rules are those of a model. */
+  readonly recordType?: Type | undefined;
   /** Returns undefined if the key has not been read yet. The caller can then read it and evaluate again. */
   readonly lookup: (keyspace: string, key: string) => LookupResult | undefined;
 }
@@ -29,8 +39,8 @@ export const maxLookups = 10;
 const maxLoopItems = 1_000;
 
 /**
- * cel-js has no evaluation budget, so this one charges for the size of each input every time it is read, which bounds
- * the work that a loop can repeat. The unit is one character of JSON.
+ * The budget charges for the size of each input every time it is read, which bounds the work that a loop can repeat.
+ * The unit is one character of JSON.
  */
 const maxCost = 16_000_000;
 const claimsCost = 4_096;
@@ -68,14 +78,19 @@ export class Scope {
     this.isIncomplete = false;
   }
 
-  variable(name: string): unknown {
-    if (name === 'value' || name === 'newValue') return this.#read(this.#variables?.[name]);
-    if (name === 'now') return new Date(this.#requester.nowMs);
+  get isModel(): boolean {
+    return this.#requester.recordType !== undefined;
+  }
+
+  variable(name: string): Value {
+    if (name === 'value' || name === 'newValue')
+      return this.#read(this.#variables?.[name], this.#requester.recordType);
+    if (name === 'now') return new Timestamp(BigInt(Math.floor(this.#requester.nowMs)) * nsPerMs);
     if (name === 'auth') {
-      this.#charge(claimsCost);
+      this.charge(claimsCost);
       return authOf(this.#requester.claims);
     }
-    this.#charge(keyCost);
+    this.charge(keyCost);
     const text = name === 'key' ? this.#variables?.key : this.#variables?.captures.get(name);
     return text ?? this.#unknown();
   }
@@ -84,21 +99,22 @@ export class Scope {
     return this.#lookup(keyspace, key).exists;
   }
 
-  get(keyspace: string, key: string): unknown {
-    const { value } = this.#lookup(keyspace, key);
+  get(keyspace: string, key: string): Value {
+    const { value, recordType } = this.#lookup(keyspace, key);
     if (value === undefined) throw new Error(`The key in keyspace "${keyspace}" is in conflict.`);
-    return this.#read(value);
+    return this.#read(value, recordType);
   }
 
   startLoop(items: number): void {
     if (items > maxLoopItems)
       throw new Error(`Cannot loop over ${items} items (limit ${maxLoopItems}).`);
-    this.#charge(items * loopItemCost);
+    this.charge(items * loopItemCost);
   }
 
-  /** A search is quadratic at worst, but each step is several times cheaper than one on JSON. */
-  startSearch(text: string, part: string): void {
-    this.#charge((text.length * part.length) / 8);
+  /** Throws once the budget is spent. */
+  charge(cost: number): void {
+    this.#cost += cost;
+    if (this.#cost > maxCost) throw new Error('The rules are too costly for a value of this size.');
   }
 
   #lookup(keyspace: string, key: string): Exclude<LookupResult, { error: string }> {
@@ -112,16 +128,11 @@ export class Scope {
     return result;
   }
 
-  #read(input: JsonInput | null | undefined): unknown {
+  #read(input: JsonInput | null | undefined, type: Type | undefined): Value {
     if (input === undefined) return this.#unknown();
     if (input === null) return null;
-    this.#charge(input.text.length * this.#amplification);
-    return input.parsed;
-  }
-
-  #charge(cost: number): void {
-    this.#cost += cost;
-    if (this.#cost > maxCost) throw new Error('The rules are too costly for a value of this size.');
+    this.charge(input.text.length * this.#amplification);
+    return this.isModel ? input.asRecord(type ?? dyn) : input.parsed;
   }
 
   #unknown(): never {

@@ -1,4 +1,5 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
+import { overloads, timeAccessors } from './cel/functions.ts';
 import { RuleError } from './rule-error.ts';
 import { maxLookups } from './scope.ts';
 
@@ -8,48 +9,36 @@ export interface Analysis {
   readonly variables: ReadonlyMap<string, number>;
   /** The keyspace of each lookup. */
   readonly lookups: readonly string[];
-  /** The position of each loop's method name. */
-  readonly loops: readonly number[];
   /** How many times loops can use, or copy, one input that was read once. */
   readonly amplification: number;
 }
 
-export const loopMethods = ['all', 'exists', 'exists_one', 'filter', 'map'];
-const lookupFunctions = ['exists', 'get'];
-const maxAmplification = 64;
-const maxDurationLength = 32;
-/** These take time proportional to the product of their arguments' lengths, so `Scope` charges for each call. */
-export const searchMethods = ['contains', 'indexOf', 'split'] as const;
-const timeMethods = [
-  ...['getFullYear', 'getMonth', 'getDate', 'getDayOfMonth', 'getDayOfWeek', 'getDayOfYear'],
-  ...['getHours', 'getMinutes', 'getSeconds', 'getMilliseconds'],
-];
+/** A call such as `items.all(variable, …)`. Its body has one expression, or a test and a result for `map`. */
+export interface Loop {
+  readonly method: (typeof loopMethods)[number];
+  readonly items: ASTNode;
+  readonly variable: string;
+  readonly body: readonly ASTNode[];
+}
 
-/**
- * The other functions that a condition may call. Each has a cost that can be bounded,
- * which rules out `matches` (a backtracking RegExp), `join`, `lastIndexOf` and `cel.bind`.
- */
-const allowedFunctions = [
-  ...['has', 'size', 'type', 'dyn', 'bool', 'int', 'double', 'string', 'timestamp', 'duration'],
-  ...['startsWith', 'endsWith', 'substring', 'trim', ...searchMethods],
-  ...['lowerAscii', 'upperAscii', ...timeMethods],
-];
+const loopMethods = ['all', 'exists', 'exists_one', 'filter', 'map'] as const;
+const maxAmplification = 64;
 
 /** Collects the facts about a condition. Throws `RuleError` if its cost cannot be bounded. */
 export function analyze(root: ASTNode): Analysis {
   const variables = new Map<string, number>();
   const lookups: string[] = [];
-  const loops: number[] = [];
   let amplification = 1;
   const visit = (node: ASTNode, loopVariable: string | undefined): void => {
     if (node.op === 'id' && node.args !== loopVariable && !variables.has(node.args))
       variables.set(node.args, node.start);
-    if (node.op === 'rcall' && loopMethods.includes(node.args[0])) {
+    const loop = loopOf(node);
+    if (loop) {
       if (loopVariable !== undefined) throw new RuleError('Loops cannot be nested.', node.start);
-      visitLoop(node);
+      visitLoop(loop, node.start);
       return;
     }
-    if (node.op === 'call' && lookupFunctions.includes(node.args[0])) {
+    if (isLookup(node)) {
       if (loopVariable !== undefined)
         throw new RuleError('A loop cannot look up keys.', node.start);
       if (lookups.push(lookupKeyspace(node)) > maxLookups)
@@ -57,25 +46,22 @@ export function analyze(root: ASTNode): Analysis {
     } else checkFunction(node);
     for (const child of childrenOf(node)) visit(child, loopVariable);
   };
-  const visitLoop = (node: ASTNode & { op: 'rcall' }): void => {
-    const [name, items, [variable = node, ...body]] = node.args;
-    loops.push(loopPosition(name, variable));
+  const visitLoop = ({ items, variable, body }: Loop, offset: number): void => {
     amplification *= Math.max(1, countUses(variable, body));
     if (amplification > maxAmplification)
       throw new RuleError(
         'The loops use their variables too often. Split the condition into several rules.',
-        node.start,
+        offset,
       );
     visit(items, undefined);
-    for (const child of body) visit(child, variable.op === 'id' ? variable.args : '');
+    for (const child of body) visit(child, variable);
   };
   visit(root, undefined);
-  return { variables, lookups, loops, amplification };
+  return { variables, lookups, amplification };
 }
 
-function countUses(variable: ASTNode, body: readonly ASTNode[]): number {
-  return body.flatMap(nodesOf).filter(({ op, args }) => op === 'id' && args === variable.args)
-    .length;
+function countUses(variable: string, body: readonly ASTNode[]): number {
+  return body.flatMap(nodesOf).filter(({ op, args }) => op === 'id' && args === variable).length;
 }
 
 /** Returns the node and all its descendants. */
@@ -83,19 +69,34 @@ export function nodesOf(node: ASTNode): readonly ASTNode[] {
   return [node, ...childrenOf(node).flatMap(nodesOf)];
 }
 
-/** The tree has no position for a method name, so this searches backward from the loop variable. */
-function loopPosition(name: string, variable: ASTNode): number {
-  const position = variable.input.slice(0, variable.start).search(`${name}\\s*\\(\\s*$`);
-  if (variable.op === 'id' && position >= 0) return position;
-  throw new RuleError(`Write this loop as "items.${name}(item, expression)".`, variable.start);
+/** Returns undefined if the node is not a loop. Throws `RuleError` if it is a malformed one. */
+export function loopOf(node: ASTNode): Loop | undefined {
+  if (node.op !== 'rcall') return undefined;
+  const [name, items, [variable, ...body]] = node.args;
+  const method = loopMethods.find((candidate) => candidate === name);
+  if (!method) return undefined;
+  if (variable?.op === 'id' && (body.length === 1 || (method === 'map' && body.length === 2)))
+    return { method, items, variable: variable.args, body };
+  const message = `Write this loop as "items.${name}(item, expression)".`;
+  throw new RuleError(message, (variable ?? node).start);
 }
 
-function lookupKeyspace(call: ASTNode & { op: 'call' }): string {
-  const [name, [keyspace, ...others]] = call.args;
-  if (keyspace?.op === 'value' && typeof keyspace.args === 'string' && others.length === 1)
-    return keyspace.args;
+/** Returns the name of a node's operator or function, as `Overload` spells it. */
+export function calleeOf(node: ASTNode): string {
+  if (node.op === 'rcall') return `.${node.args[0]}`;
+  return node.op === 'call' ? node.args[0] : node.op;
+}
+
+export function isLookup(node: ASTNode): boolean {
+  return node.op === 'call' && (node.args[0] === 'get' || node.args[0] === 'exists');
+}
+
+function lookupKeyspace(call: ASTNode): string {
+  const [first, ...others] = childrenOf(call);
+  const keyspace = stringOf(first);
+  if (keyspace !== undefined && others.length === 1) return keyspace;
   throw new RuleError(
-    `Write this lookup as "${name}('keyspace', key)", with the keyspace name in quotes.`,
+    `Write this lookup as "${calleeOf(call)}('keyspace', key)", with the keyspace name in quotes.`,
     call.start,
   );
 }
@@ -103,28 +104,17 @@ function lookupKeyspace(call: ASTNode & { op: 'call' }): string {
 function checkFunction(node: ASTNode): void {
   if (node.op !== 'call' && node.op !== 'rcall') return;
   const [name] = node.args;
-  if (!allowedFunctions.includes(name)) {
+  if (name !== 'has' && !overloads.has(name) && !overloads.has(`.${name}`)) {
     const advice = name === 'matches' ? ' Use startsWith, endsWith or contains.' : '';
     throw new RuleError(`The function "${name}" is not available in rules.${advice}`, node.start);
   }
-  // Parsing a duration takes cubic time.
-  if (node.op === 'call' && name === 'duration' && !isShortLiteral(node.args[1][0]))
-    throw new RuleError(`Call "duration" with a short text in quotes, such as '24h'.`, node.start);
-  if (
-    node.op === 'rcall' &&
-    searchMethods.some((method) => method === name) &&
-    node.args[2].length !== 1
-  )
+  if (node.op === 'call') return;
+  const count = node.args[2].length;
+  if (['contains', 'indexOf', 'split'].includes(name) && count !== 1)
     throw new RuleError(`Call "${name}" with one argument.`, node.start);
   // Converting to a time zone costs a hundred times as much as any other call.
-  if (node.op === 'rcall' && timeMethods.includes(name) && node.args[2].length > 0)
+  if (name in timeAccessors && count > 0)
     throw new RuleError(`Call "${name}" without a time zone; rules use UTC.`, node.start);
-}
-
-function isShortLiteral(node: ASTNode | undefined): boolean {
-  return (
-    node?.op === 'value' && typeof node.args === 'string' && node.args.length <= maxDurationLength
-  );
 }
 
 /** Returns the text of a string literal, or undefined for any other node. */

@@ -7,7 +7,7 @@ import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Entry } from '../../service/store.ts';
 import type { Lookup } from '../lookups/lookup-cache.ts';
 import { byId } from '../lookups/lookups.ts';
-import { ruleSetOf } from '../rule-sets.ts';
+import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
 import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
 import { randomScale } from '../store/index-scan-limit.ts';
 import type { UserRequest } from '../user-request.ts';
@@ -151,6 +151,7 @@ export class View {
     const { request } = this;
     const isSame =
       ruleSetOf(keyspace) === request.rules &&
+      shapeTextOf(keyspace) === shapeTextOf(request.keyspace) &&
       (reads.size === 0 || request.lookups.confirm(reads)) &&
       (!this.#readsTime || this.#hasSamePlan());
     if (!isSame) this.#isOutdated = true;

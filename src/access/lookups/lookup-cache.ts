@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import { StoreError } from '../../errors.ts';
+import { recordTypeOf } from '../../models/record-type.ts';
 import { JsonInput } from '../../rules/json-input.ts';
 import type { LookupResult } from '../../rules/scope.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -140,10 +141,12 @@ function toLookup(entry: Entry, readMs: number): Lookup {
   const { keyspace, key, live } = entry;
   const text = currentVersion(entry)?.value ?? undefined;
   const value = text === undefined ? undefined : new JsonInput(text);
+  const recordType = keyspace.model && recordTypeOf(keyspace.model);
   return {
     keyspace: keyspace.name,
     key,
-    result: live.length === 0 ? { exists: false, value: null } : { exists: true, value },
+    result:
+      live.length === 0 ? { exists: false, value: null } : { exists: true, value, recordType },
     readMs,
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };

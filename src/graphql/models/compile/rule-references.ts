@@ -1,6 +1,12 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
 import type { FieldType } from '../../../models/model.ts';
-import { childrenOf, loopMethods, stringOf } from '../../../rules/syntax.ts';
+import {
+  childrenOf,
+  isLookup,
+  loopOf,
+  stringOf,
+  type Loop as LoopCall,
+} from '../../../rules/syntax.ts';
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { suggest } from './problems.ts';
 import { isRelation } from './stored-fields.ts';
@@ -37,12 +43,12 @@ class ReferenceChecker {
       const [parent, name] = node.args;
       return this.#member(this.visit(parent, loop), name, node.end - name.length);
     }
-    if (node.op === 'rcall' && loopMethods.includes(node.args[0])) return this.#loop(node);
+    const call = loopOf(node);
+    if (call) return this.#loop(call);
     const children = childrenOf(node);
     const types = children.map((child) => this.visit(child, loop));
     if (node.op === '[]') return this.#element(types[0], node.args[1]);
-    if (node.op === 'call' && ['get', 'exists'].includes(node.args[0]))
-      return this.#lookup(children[0] ?? node);
+    if (isLookup(node)) return this.#lookup(children[0] ?? node);
     if (node.op === '==' || node.op === '!=') {
       this.#compare(types[0], node.args[1]);
       this.#compare(types[1], node.args[0]);
@@ -65,10 +71,8 @@ class ReferenceChecker {
     return isRecord ? { kind: 'object', name: this.#deps.model.name } : undefined;
   }
 
-  #loop(node: ASTNode & { op: 'rcall' }): FieldType | undefined {
-    const [method, items, [variable, ...body]] = node.args;
+  #loop({ method, items, variable: name, body }: LoopCall): FieldType | undefined {
     const list = this.visit(items, undefined);
-    const name = variable?.op === 'id' ? variable.args : '';
     const type = list?.kind === 'list' ? list.item : undefined;
     for (const child of body) this.visit(child, { name, type });
     return method === 'filter' && type ? list : undefined;
