@@ -1,7 +1,7 @@
 import { plural } from '../../runtime/plural.ts';
 import type { PushChange, PushResult } from '../../service/schemas/push-api.ts';
 import { printable } from '../output/printable.ts';
-import type { FileProblem, PushRefusal } from './push-client.ts';
+import type { FileProblem, PushRefusal, PushResponse } from './push-client.ts';
 
 export interface SchemaSource {
   readonly file: string;
@@ -17,6 +17,12 @@ export function formatResult(file: string, result: PushResult): string {
   if (applied) return `${formatPlan(changes)}Pushed ${file} as version ${version}.\n`;
   const advice = changes.some(({ breaking }) => breaking) ? ' The push needs --force.' : '';
   return `${formatPlan(changes)}Nothing was changed, because this is a dry run.${advice}\n`;
+}
+
+export function formatWarnings(source: SchemaSource, { warnings = [] }: PushResponse): string {
+  return warnings
+    .map((warning) => formatProblem(source, { ...warning, message: `Warning: ${warning.message}` }))
+    .join('');
 }
 
 export function formatRefusal(source: SchemaSource, refusal: PushRefusal): string {

@@ -2,7 +2,12 @@ import { readFileSync } from 'node:fs';
 import { decodeText, findInvalidUtf8, normalizeSpaces } from '../../config/text-file.ts';
 import type { SchemaProblem } from '../../models/model.ts';
 import type { ModelProblem, PushChange, PushResult } from '../../service/schemas/push-api.ts';
-import { queryGateway, RejectedError, type GatewayAddress } from '../client/graphql-client.ts';
+import {
+  newField,
+  queryGateway,
+  RejectedError,
+  type GatewayAddress,
+} from '../client/graphql-client.ts';
 import { withRetries } from '../client/retry.ts';
 import type { CliContext } from '../context.ts';
 import { checkInputFile } from '../file-paths.ts';
@@ -15,6 +20,9 @@ export interface PushVariables {
 }
 
 export type FileProblem = SchemaProblem & Pick<ModelProblem, 'ids' | 'hasMore'>;
+
+/** An older gateway returns no `warnings`. */
+export type PushResponse = PushResult & { readonly warnings?: readonly SchemaProblem[] };
 
 /** `changes` is the plan of a push that was refused because it needs `force`. */
 export type PushRefusal =
@@ -32,6 +40,7 @@ export function readSchemaFile(file: string): string {
 const mutation = `mutation ($sdl: String!, $dryRun: Boolean, $force: Boolean, $expectedVersion: Int) {
   pushSchema(sdl: $sdl, dryRun: $dryRun, force: $force, expectedVersion: $expectedVersion) {
     version applied changes { description breaking } building { keyspace name }
+    ${newField('warnings', 'message hint line column')}
   }
 }`;
 
@@ -40,8 +49,9 @@ export async function sendPush(
   address: GatewayAddress,
   variables: PushVariables,
   { random }: Pick<CliContext, 'random'>,
-): Promise<{ readonly pushSchema: PushResult } | { readonly refused: PushRefusal }> {
-  const send = () => queryGateway<{ pushSchema: PushResult }>(address, mutation, { ...variables });
+): Promise<{ readonly pushSchema: PushResponse } | { readonly refused: PushRefusal }> {
+  const send = () =>
+    queryGateway<{ pushSchema: PushResponse }>(address, mutation, { ...variables });
   try {
     return await withRetries(send, { ...address, random, advice: 'Push again to complete it.' });
   } catch (error) {

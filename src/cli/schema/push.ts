@@ -8,7 +8,7 @@ import { formatFailure } from '../indexes/format.ts';
 import { createReader, readFailure, requireLatest } from '../indexes/index-client.ts';
 import { stopOnInterrupt } from '../interrupt.ts';
 import { pushTimeoutMs } from '../specs/schema-commands.ts';
-import { formatRefusal, formatResult } from './format.ts';
+import { formatRefusal, formatResult, formatWarnings } from './format.ts';
 import { readSchemaFile, sendPush } from './push-client.ts';
 
 export async function pushCommand(
@@ -29,7 +29,7 @@ export async function pushCommand(
     return 1;
   }
   const result = response.pushSchema;
-  if (!isJson) ctx.print(formatResult(file, result));
+  if (!isJson) ctx.print(formatWarnings({ file, sdl }, result) + formatResult(file, result));
   const mustWait = !dryRun && flags['no-wait'] !== true;
   const { building, exitCode } = mustWait
     ? await waitForIndexes(result.building, flags, ctx)

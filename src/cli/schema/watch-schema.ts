@@ -3,7 +3,7 @@ import { isEmptySchema } from '../../models/empty-schema.ts';
 import { RejectedError, type GatewayAddress } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
 import { pushTimeoutMs } from '../specs/schema-commands.ts';
-import { formatRefusal, formatResult } from './format.ts';
+import { formatRefusal, formatResult, formatWarnings } from './format.ts';
 import { readSchemaFile, sendPush } from './push-client.ts';
 import { formatBuilding } from './push.ts';
 
@@ -76,7 +76,8 @@ async function push(
       return true;
     }
     const result = response.pushSchema;
-    ctx.print(formatResult(file, result) + result.building.map(formatBuilding).join(''));
+    const report = formatWarnings({ file, sdl }, result) + formatResult(file, result);
+    ctx.print(report + result.building.map(formatBuilding).join(''));
     return true;
   } catch (error) {
     const isFinal = error instanceof RejectedError && !error.isRetryable;

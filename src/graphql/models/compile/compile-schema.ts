@@ -14,6 +14,7 @@ import { Problems, TooManyProblems } from './problems.ts';
 import { withQueriedDefaults } from './queried-defaults.ts';
 import { isInheritedName, readDeclarations } from './read-declarations.ts';
 import { readRelations } from './relations.ts';
+import { findRuleWarnings } from './rule-warnings.ts';
 import { readRules } from './rules.ts';
 import { readSettings } from './settings.ts';
 import { checkNesting, shapeOf } from './shapes.ts';
@@ -21,7 +22,8 @@ import { checkCompiledSize, checkSize } from './size.ts';
 import { readStoredFields } from './stored-fields.ts';
 
 export type CompileResult =
-  { readonly compiled: CompiledSchema } | { readonly problems: SchemaProblem[] };
+  | { readonly compiled: CompiledSchema; readonly warnings: readonly SchemaProblem[] }
+  | { readonly problems: SchemaProblem[] };
 
 /**
  * Compiles a tenant's schema file, or returns its problems in the order of the file. `baseSchema` is the API that the
@@ -35,7 +37,7 @@ export function compileSchema(
   const source = withoutBom(sdl);
   const problems = new Problems(source);
   if (!checkText(source, problems, { allowsEmpty })) return { problems: problems.list() };
-  if (isEmptySchema(source)) return { compiled: noModels };
+  if (isEmptySchema(source)) return { compiled: noModels, warnings: [] };
   try {
     const document = parseSource(source, problems);
     if (document && checkSize(document, problems)) {
@@ -45,7 +47,8 @@ export function compileSchema(
       if (problems.count === 0) {
         const models = withQueriedDefaults(declared.map(({ model }) => model));
         const compiled = { models, typeDefs: printApi(declared, declarations) };
-        if (checkCompiledSize(compiled, problems)) return { compiled };
+        if (checkCompiledSize(compiled, problems))
+          return { compiled, warnings: findRuleWarnings(declared, source) };
       }
     }
   } catch (error) {
