@@ -1335,6 +1335,15 @@ export type SchemaPushPayload = {
   readonly building: ReadonlyArray<SchemaPushIndex>;
   readonly changes: ReadonlyArray<SchemaPushChange>;
   readonly version: Scalars['Int']['output'];
+  readonly warnings: ReadonlyArray<SchemaPushWarning>;
+};
+
+export type SchemaPushWarning = {
+  readonly __typename?: 'SchemaPushWarning';
+  readonly column: Scalars['Int']['output'];
+  readonly hint: Scalars['String']['output'];
+  readonly line: Scalars['Int']['output'];
+  readonly message: Scalars['String']['output'];
 };
 
 export type SeenEvents = {
@@ -1765,6 +1774,7 @@ export type ResolversTypes = {
   SchemaPushChange: ResolverTypeWrapper<SchemaPushChange>;
   SchemaPushIndex: ResolverTypeWrapper<SchemaPushIndex>;
   SchemaPushPayload: ResolverTypeWrapper<SchemaPushPayload>;
+  SchemaPushWarning: ResolverTypeWrapper<SchemaPushWarning>;
   SeenEvents: ResolverTypeWrapper<SeenEvents>;
   SessionToken: ResolverTypeWrapper<Scalars['SessionToken']['output']>;
   Sibling: ResolverTypeWrapper<StoreSibling>;
@@ -1882,6 +1892,7 @@ export type ResolversParentTypes = {
   SchemaPushChange: SchemaPushChange;
   SchemaPushIndex: SchemaPushIndex;
   SchemaPushPayload: SchemaPushPayload;
+  SchemaPushWarning: SchemaPushWarning;
   SeenEvents: SeenEvents;
   SessionToken: Scalars['SessionToken']['output'];
   Sibling: StoreSibling;
@@ -2514,6 +2525,14 @@ export type SchemaPushPayloadResolvers<ContextType = RequestContext, ParentType 
   building?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushIndex']>, ParentType, ContextType>;
   changes?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushChange']>, ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  warnings?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushWarning']>, ParentType, ContextType>;
+};
+
+export type SchemaPushWarningResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SchemaPushWarning'] = ResolversParentTypes['SchemaPushWarning']> = {
+  column?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  hint?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  line?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  message?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
 export type SeenEventsResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SeenEvents'] = ResolversParentTypes['SeenEvents']> = {
@@ -2711,6 +2730,7 @@ export type Resolvers<ContextType = RequestContext> = {
   SchemaPushChange?: SchemaPushChangeResolvers<ContextType>;
   SchemaPushIndex?: SchemaPushIndexResolvers<ContextType>;
   SchemaPushPayload?: SchemaPushPayloadResolvers<ContextType>;
+  SchemaPushWarning?: SchemaPushWarningResolvers<ContextType>;
   SeenEvents?: SeenEventsResolvers<ContextType>;
   SessionToken?: GraphQLScalarType;
   Sibling?: SiblingResolvers<ContextType>;

@@ -12,17 +12,18 @@ export function pushMutations(
   baseSchema: () => GraphQLSchema,
 ): Pick<MutationResolvers, 'pushSchema'> {
   return {
-    pushSchema: (_root, { sdl, expectedVersion, dryRun, force }, { schemas, principal }) => {
+    pushSchema: async (_root, { sdl, expectedVersion, dryRun, force }, { schemas, principal }) => {
       const result = compileSchema(sdl, baseSchema(), { allowsEmpty: force });
       if ('problems' in result) throw schemaRefused(result.problems);
-      const { compiled } = result;
-      return schemas.push(principal, {
+      const { compiled, warnings } = result;
+      const pushed = await schemas.push(principal, {
         ...{ sdl, compiled, expectedVersion: orUndefined(expectedVersion) },
         ...{ dryRun, force },
         review: (previous) => reviewSchema(previous, compiled),
         authorize: (keyspace) => authorizeKeyspace(principal, keyspace),
         locate: (model) => locateModel(sdl, model),
       });
+      return { ...pushed, warnings };
     },
   };
 }
