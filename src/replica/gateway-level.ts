@@ -30,6 +30,8 @@ export const featureLevels = {
   // Features of the same release share a level.
   /** Required and refused claims of identity providers. An older gateway would accept the tokens that they reject. */
   claimRestrictions: 8,
+  /** Conditions such as `has(get(…).open)`. An older gateway could not compile them, and would fail every USER's request. */
+  conditions: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

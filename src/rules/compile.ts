@@ -34,6 +34,16 @@ export function lookupKeyspaces(rules: RuleSet): ReadonlySet<string> {
   return new Set(rules.flatMap(({ condition }) => condition?.lookups ?? []));
 }
 
+/** Returns whether an earlier release could not compile the rules. Invalid rules are refused elsewhere. */
+export function usesNewerConditions(rules: readonly Rule[] = []): boolean {
+  try {
+    return compileRules(rules, { isLww: false }).some(({ condition }) => condition?.isNewer);
+  } catch (error) {
+    if (error instanceof StoreError) return false;
+    throw error;
+  }
+}
+
 function compileRule(rule: Rule, index: number, options: CompileOptions): CompiledRule {
   const { keys, allow, when } = rule;
   const inPart = <T>(part: keyof Rule, compile: () => T): T => {

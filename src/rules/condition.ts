@@ -1,14 +1,16 @@
-import { Environment, ParseError, type ASTNode, type ParseResult } from '@marcbachmann/cel-js';
+import { Environment, ParseError, type ASTNode } from '@marcbachmann/cel-js';
 import { checkTypes, claims } from './cel/check.ts';
 import { toProgram, type Program } from './cel/evaluate.ts';
 import { dyn, type Type } from './cel/static-type.ts';
 import { RuleError } from './rule-error.ts';
 import type { Scope } from './scope.ts';
-import { analyze, pinnedCaptures, type Analysis } from './syntax.ts';
+import { analyze, nodesOf, pinnedCaptures, stringOf, type Analysis } from './syntax.ts';
 
 /** A compiled `when` expression. cel-js parses it, and `cel/` evaluates it. */
 export interface Condition extends Analysis {
   readonly pinnedCaptures: ReadonlyMap<string, readonly string[]>;
+  /** True if releases below the gateway level of `conditions` refuse the condition. */
+  readonly isNewer: boolean;
   /** Returns the result, or the message of the error that prevented one. */
   evaluate(scope: Scope): boolean | string;
 }
@@ -67,10 +69,14 @@ export function compileCondition(text: string, captures: readonly string[]): Con
   try {
     const parsed = environment.parse(text);
     const analysis = analyze(parsed.ast);
-    checkType(parsed, captures);
+    const { type } = parsed.check();
+    // cel-js refuses some valid CEL. Stored rules have passed its check, so whatever it accepts must still compile.
+    const passesCelJs = type === 'bool' || type === 'dyn';
+    if (!passesCelJs) checkType(parsed.ast, captures);
     const program = toProgram(parsed.ast);
     return {
       ...analysis,
+      isNewer: !passesCelJs || nodesOf(parsed.ast).some(isNewerCall),
       pinnedCaptures: pinnedCaptures(parsed.ast),
       evaluate: (scope) => run(program, scope),
     };
@@ -84,14 +90,15 @@ export function parseCondition(text: string): ASTNode {
   return base.parse(text).ast;
 }
 
-/**
- * Refuses a condition only if both type checkers do. That of cel-js refuses some valid CEL, but stored rules have
- * passed it, so whatever it accepts must still compile.
- */
-function checkType(parsed: ParseResult, captures: readonly string[]): void {
-  const { type } = parsed.check();
-  if (type === 'bool' || type === 'dyn') return;
-  const [problem] = checkTypes(parsed.ast, {
+function isNewerCall(node: ASTNode): boolean {
+  if (node.op !== 'call') return false;
+  const [name, [argument]] = node.args;
+  if (name === 'duration') return (stringOf(argument)?.length ?? Infinity) > 32;
+  return name === 'uint' || name === 'bytes';
+}
+
+function checkType(root: ASTNode, captures: readonly string[]): void {
+  const [problem] = checkTypes(root, {
     variables: variableTypes(captures),
     suggest: (_name, candidates) => `Use one of: ${[...candidates].join(', ')}.`,
   });

@@ -246,6 +246,18 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
+  {
+    name: 'conditions that earlier releases refuse',
+    level: 8,
+    enable: update(`rules: [{ keys: "a", allow: [READ], when: "has(get('items', key).color)" }]`),
+    proof: [
+      [
+        '{ checkAccess(keyspace: "items", key: "a", operation: READ, claims: { sub: "ada" }) { allowed } }',
+        { allowed: true },
+      ],
+    ],
+    isInBackup: true,
+  },
 ];
 
 /** Sorted by level. */

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { compileRules } from '../../src/rules/compile.ts';
+import { compileRules, usesNewerConditions } from '../../src/rules/compile.ts';
 
 const valid = { keys: 'posts/{id}', allow: ['READ', 'CREATE', 'UPDATE'] };
 
@@ -61,6 +61,17 @@ test('a LAST_WRITE_WINS keyspace refuses write rules that depend on the stored s
     ]);
   for (const rule of [{ when: 'newValue.a' }, { allow: ['READ'], when: 'value.a' }])
     expect(errorOf(rule, true)).toBeUndefined();
+});
+
+test.each([
+  ["has(value.a) && timestamp(value.at) + duration('1h') < now", false],
+  ['invalid ==', false],
+  ["has(get('m', id).a)", true],
+  ['int(now) > 0', true],
+  ['uint(value.n) > 0u', true],
+  ["duration(value.ttl) > duration('1h')", true],
+])('whether %s locks out earlier releases is %s', (when, expected) => {
+  expect(usesNewerConditions([valid, { ...valid, when }])).toBe(expected);
 });
 
 test('there are at most 100 rules', () => {

@@ -1,3 +1,4 @@
+import { usesNewerConditions } from '../../rules/compile.ts';
 import { fenceOlderGateways } from '../../service/keyspaces/older-gateways.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { isSelected, type Deployment, type Selection } from './backup.ts';
@@ -52,6 +53,17 @@ export async function prepareCluster(
       cluster,
       'restore required or refused claims',
       'claimRestrictions',
+    );
+  if (
+    selected.some(
+      (record) => 'keyspace' in record && usesNewerConditions(record.keyspace.settings.rules),
+    )
+  )
+    await fenceOlderGateways(
+      deps,
+      cluster,
+      'restore a condition that earlier releases refuse',
+      'conditions',
     );
   if (selected.some(isNamedApiKey))
     await fenceOlderGateways(deps, cluster, 'restore API keys with names', 'apiKeyNames');

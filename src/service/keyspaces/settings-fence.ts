@@ -1,5 +1,6 @@
 import type { Deps } from '../../coordinator/deps.ts';
 import type { Feature } from '../../replica/gateway-level.ts';
+import { usesNewerConditions } from '../../rules/compile.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { policies } from '../policies.ts';
 import { usesRegionFeatures } from './keyspace-regions.ts';
@@ -14,6 +15,12 @@ interface NewerSetting {
   readonly isUsed: (settings: Partial<KeyspaceSettings>) => boolean;
 }
 
+const conditions: NewerSetting = {
+  feature: 'conditions',
+  action: 'store a condition that earlier releases refuse',
+  isUsed: ({ rules }) => usesNewerConditions(rules),
+};
+
 const regions: NewerSetting = {
   feature: 'regions',
   action: 'store regions, LOCAL_QUORUM, EACH_QUORUM or a default staleness bound',
@@ -22,6 +29,7 @@ const regions: NewerSetting = {
 
 /** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
 const newerSettings: readonly NewerSetting[] = [
+  conditions,
   regions,
   { feature: 'users', action: 'store access rules', isUsed: ({ rules }) => Boolean(rules?.length) },
   {
@@ -62,12 +70,12 @@ export async function fenceForSettings(
   await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }
 
-/** Locks out the gateways that predate regions if any of these valid settings needs that. */
-export async function fenceForRegions(
+/** Locks out the gateways that predate the conditions or the regions in these valid settings of models. */
+export async function fenceForModels(
   deps: Pick<Deps, 'clock'>,
   cluster: Pick<Cluster, 'members'>,
   settings: readonly Partial<KeyspaceSettings>[],
 ): Promise<void> {
-  if (settings.some(regions.isUsed))
-    await fenceOlderGateways(deps, cluster, regions.action, regions.feature);
+  const newest = [conditions, regions].find(({ isUsed }) => settings.some(isUsed));
+  if (newest) await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { checkOpen } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { fenceOlderGateways } from '../keyspaces/older-gateways.ts';
-import { fenceForRegions } from '../keyspaces/settings-fence.ts';
+import { fenceForModels } from '../keyspaces/settings-fence.ts';
 import type { Caller } from '../store.ts';
 import { applyTargets, type ApplyDeps } from './apply-push.ts';
 import { lookupsOf } from './interim-rules.ts';
@@ -43,7 +43,7 @@ export async function pushSchema(
       return { version, applied: false, changes, building };
     }
     const settings = targets.map((target) => target.settings);
-    await fenceForRegions(deps.coordinator, deps.cluster, settings);
+    await fenceForModels(deps.coordinator, deps.cluster, settings);
     await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
     try {
       await applyTargets(deps, lease, targets);
