@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { writeRecords } from '../../../src/cli/backup/backup-file.ts';
 import { writeBackup } from '../../../src/cli/backup/backup.ts';
 import { verifyCommand } from '../../../src/cli/backup/verify.ts';
+import { featureLevels } from '../../../src/replica/gateway-level.ts';
 import { ProviderRegistry } from '../../../src/tenancy/providers/registry.ts';
 import { TenantDirectory } from '../../../src/tenancy/tenant-directory.ts';
 import { openSite, recorder, restore } from './cluster.ts';
@@ -14,6 +15,7 @@ const folder = mkdtempSync(join(tmpdir(), 'quorate-user-backup-'));
 const good = join(folder, 'good');
 const rules = [{ keys: '{team}/**', allow: ['READ'], when: "exists('members', team + auth.sub)" }];
 const provider = { issuer: 'https://login.example', audience: 'shop', secret: 's'.repeat(40) };
+const restricted = { ...provider, requiredClaims: { a: [1, 'b'] }, refusedClaims: { c: true } };
 const quota = { userRequestsPerSecond: 7, userSubscriptions: 3 };
 const blank = { generation: 1, version: 1, createdAtMs: 5, isDropped: false, left: [] };
 const userKey = { hash: 'h', tenant: 'shop', generation: 1, role: 'USER', createdAtMs: 6 };
@@ -77,6 +79,7 @@ test.each([
   ['rules', 2, (site) => site.create('tasks', { rules })],
   ['a USER key', 2, (site) => site.apiKeys.change('qk_1', () => userKey)],
   ['a provider', 2, (site) => site.addTenant('shop', { identityProviders: [provider] })],
+  ['claim restrictions', 8, (site) => site.addTenant('shop', { identityProviders: [restricted] })],
   ['a per-user quota', 2, (site) => site.addTenant('shop', { quota: { userSubscriptions: 0 } })],
 ])('a backup with %s has format %d', async (_, format, prepare) => {
   const site = newSite();
@@ -149,6 +152,24 @@ test('a connected older gateway stops --replace before it drops anything', async
 });
 
 describe('identity providers', () => {
+  test('their claim restrictions are restored, but not while a gateway would ignore them', async () => {
+    const [source, site, file] = [newSite(), newSite(), join(folder, 'restricted')];
+    await source.addTenant('shop', { identityProviders: [restricted] });
+    await source.create('tasks');
+    await backUp(file, source);
+    let level = featureLevels.claimRestrictions - 1;
+    for (const { identityStore } of site.assembled.cluster.members)
+      Object.assign(identityStore, {
+        connectedLevels: async () => [level],
+        excludeLegacyGateways: async () => undefined,
+      });
+    await expect(restore(file, site)).rejects.toThrow('restore required or refused claims');
+    expect(await site.tenants.find('shop')).toBeUndefined();
+    level += 1;
+    await restore(file, site);
+    expect((await site.tenants.find('shop')).identityProviders).toEqual([restricted]);
+  });
+
   test('one that another tenant has stops the restore until it is removed there', async () => {
     const site = newSite();
     await site.addTenant('renamed');
