@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { booleanSpellings, parseBoolean } from './booleans.ts';
 import { applyOtelEnvironment } from './otel-environment.ts';
+import { parsePostgresUrl } from './parse-postgres-url.ts';
 import { configSchema } from './schema.ts';
 import { formatProblem, validate } from './validate.ts';
 import {
@@ -73,8 +74,8 @@ export function checkConfig(
 }
 
 export function withoutPassword(url: string): string {
-  if (!URL.canParse(url)) return '(not a URL)';
-  const parsed = new URL(url);
+  const parsed = parsePostgresUrl(url);
+  if (!parsed) return '(not a URL)';
   if (parsed.password !== '') parsed.password = '***';
   for (const secret of ['password', 'sslpassword'])
     if (parsed.searchParams.has(secret)) parsed.searchParams.set(secret, '***');

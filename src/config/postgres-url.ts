@@ -5,6 +5,8 @@
  * Source: PostgreSQL documentation, libpq, "Parameter Key Words".
  */
 
+import { parsePostgresUrl } from './parse-postgres-url.ts';
+
 /** The values of `require_auth`. */
 const authMethods = ['password', 'md5', 'gss', 'sspi', 'scram-sha-256', 'oauth', 'none'];
 
@@ -66,9 +68,9 @@ const checks: Readonly<Record<string, Check>> = {
 /** Returns why `text` cannot be used as the URL of a replica, or undefined if it can. */
 export function postgresUrlProblem(text: string): string | undefined {
   if (!/^\s*postgres(ql)?:/i.test(text)) return 'must be a postgres:// URL';
-  if (!URL.canParse(text) || new URL(text).hostname.includes(','))
+  const url = parsePostgresUrl(text);
+  if (!url || url.hostname.includes(','))
     return 'must be a postgres:// URL with one host; percent-encode "/", "?" and "#" in the password, or take it from a ${VARIABLE}';
-  const url = new URL(text);
   for (const [name, value] of url.searchParams) {
     const problem = value === '' ? undefined : getCheck(name)(value, url);
     if (problem !== undefined) return `parameter "${name}" ${problem}`;
@@ -76,8 +78,8 @@ export function postgresUrlProblem(text: string): string | undefined {
   return undefined;
 }
 
-export function ignoredParameters(url: URL): readonly string[] {
-  return [...new Set(url.searchParams.keys())].filter(
+export function ignoredParameters(url: URL | undefined): readonly string[] {
+  return [...new Set(url?.searchParams.keys())].filter(
     (name) => name === 'hostaddr' || !Object.hasOwn(checks, name),
   );
 }
@@ -88,8 +90,9 @@ export function ignoredParameters(url: URL): readonly string[] {
  * each database.
  */
 export function destinationOf(text: string): string {
-  if (!URL.canParse(text)) return text;
-  const { hostname, port, username, pathname, searchParams } = new URL(text);
+  const url = parsePostgresUrl(text);
+  if (!url) return text;
+  const { hostname, port, username, pathname, searchParams } = url;
   return JSON.stringify([
     searchParams.get('host') ?? hostname.toLowerCase(),
     searchParams.get('port') ?? (port || '5432'),

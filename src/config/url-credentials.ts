@@ -6,6 +6,8 @@
  * rejects the first.
  */
 
+import { parsePostgresUrl, tryDecode } from './parse-postgres-url.ts';
+
 const fragment = '#alternate-password=';
 
 /** The interpretation of an ambiguous value. */
@@ -32,15 +34,18 @@ export function encodeIfCredential(
 
 /** Adds the password of `alternate` to a Postgres URL, if the two passwords differ. */
 export function withAlternatePassword(url: string, alternate: string): string {
-  if (!/^postgres(ql)?:/i.test(url) || !URL.canParse(url) || !URL.canParse(alternate)) return url;
-  const password = passwordOf(new URL(alternate));
-  if (password === undefined || password === passwordOf(new URL(url))) return url;
+  if (!/^postgres(ql)?:/i.test(url)) return url;
+  const [likely, other] = [url, alternate].map(parsePostgresUrl);
+  if (!likely || !other) return url;
+  const password = passwordOf(other);
+  if (password === undefined || password === passwordOf(likely)) return url;
   return url + fragment + encodeURIComponent(password);
 }
 
-/** Returns the URL once for each password to try, the likelier one first. */
+/** Returns the URL once for each password to try, the likelier one first. An invalid URL has none. */
 export function passwordCandidates(url: string): readonly URL[] {
-  const likely = new URL(url);
+  const likely = parsePostgresUrl(url);
+  if (!likely) return [];
   const { hash } = likely;
   likely.hash = '';
   const password = hash.startsWith(fragment) ? tryDecode(hash.slice(fragment.length)) : undefined;
@@ -52,12 +57,4 @@ export function passwordCandidates(url: string): readonly URL[] {
 
 function passwordOf(url: URL): string | undefined {
   return url.searchParams.get('password') ?? tryDecode(url.password);
-}
-
-function tryDecode(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return undefined;
-  }
 }

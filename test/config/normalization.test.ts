@@ -112,6 +112,8 @@ describe('the URL of a replica', () => {
     ['postgres://postgres.one@pooler/postgres', 'postgres://postgres.two@pooler/postgres'],
     ['postgres://u@proxy/d?options=endpoint%3Da', 'postgres://u@proxy/d?options=endpoint%3Db'],
     ['postgres:///d?host=/run/pg&port=5432', 'postgres:///d?host=/run/pg&port=5433'],
+    ['postgres://a@/d?host=/run/pg', 'postgres://b@/d?host=/run/pg'],
+    ['postgres://u@:5432/d?host=/run/pg', 'postgres://u@:5433/d?host=/run/pg'],
   ])('%s and %s may be different databases', (...urls) => {
     expect(withUrls(urls).replicas).toHaveLength(2);
   });
@@ -132,6 +134,35 @@ describe('the URL of a replica', () => {
   ])('is rejected with %s', (query) => {
     const expected = `replicas[0].url: parameter "${query.split('=')[0]}"`;
     expect(() => withUrls([`postgres://u@h/d?${query}`])).toThrow(expected);
+  });
+
+  test.each([
+    ['postgres://u@/d?host=/pg', { user: 'u' }],
+    ['postgresql://u:p%40s+@:5433/d?host=/pg', { user: 'u', password: 'p@s+', port: '5433' }],
+    ['postgres://:5433/d?host=/pg', { port: '5433' }],
+    ['postgres://u@/d?host=/pg&user=a@b', { user: 'a@b' }],
+    ['postgres://u:100%@/d?host=/pg', { user: 'u', password: '100%' }],
+  ])('may have no host, as in %s', (text, parameters) => {
+    const config = withUrls([text]);
+    const [{ pathname, searchParams }] = passwordCandidates(config.replicas[0].url);
+    expect(pathname).toBe('/d');
+    expect(Object.fromEntries(searchParams)).toEqual({ host: '/pg', ...parameters });
+    expect(configWarnings(config, {})).toEqual([]);
+  });
+
+  test('without a host is compared, checked and masked like any other', () => {
+    const url = 'postgres://u:${PASSWORD}@/d?host=/pg';
+    const env = { PASSWORD: 'secret%40' };
+    const [replica] = withUrls([url], env).replicas;
+    const passwords = passwordCandidates(replica.url).map((one) =>
+      one.searchParams.get('password'),
+    );
+    expect(passwords).toEqual(['secret@', 'secret%40']);
+    expect(withoutPassword(replica.url)).toBe('postgres:///d?host=%2Fpg&user=u&password=***');
+    expect(() => withUrls([url, 'postgres:///d?host=/pg&user=u'], env)).toThrow('same database');
+    expect(() => withUrls([`${url}&service=a`], env)).toThrow('parameter "service"');
+    expect(configWarnings(withUrls([`${url}&other=1`], env), {})).toHaveLength(1);
+    expect(() => withUrls(['postgres://u:p@/secret@h/d'])).toThrow('percent-encode');
   });
 
   test('gets a warning for each parameter that has no effect', () => {
