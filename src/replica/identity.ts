@@ -39,6 +39,8 @@ export interface ReplicaIdentity {
   readonly epoch: number;
   /** Gateways below this level are locked out (see `featureLevels`). Absent for in-memory replicas. */
   readonly minGatewayLevel?: number;
+  /** Settings of the database that are unsafe or slow, each with its fix. Absent for in-memory replicas. */
+  readonly warnings?: readonly string[];
   /** Changes whenever the server restarts. */
   readonly boot: string;
   /** The server that the database is on now. `recordedLocation` is the one stored at the last status change. */

@@ -83,13 +83,14 @@ test('a service that hides its system identifier and timeline still works', asyn
   await queryOnce(url, `create function pg_control_system(out system_identifier int8) ${raise}`);
   await queryOnce(url, `create function pg_walfile_name(pg_lsn) returns text ${raise}`);
   await queryOnce(url, 'alter database managed set search_path = public, pg_catalog');
-  const warnings: unknown[] = [];
+  const warnings: string[] = [];
   const warn = (_: object, said: string) => warnings.push(said);
   const log = Object.assign(Object.create(silentLog), { warn });
   const replica = openReplica({ id, zone: undefined, url }, { log });
   const { location } = await replica.ping(soon());
   expect(location).toEqual({ server: '', timeline: 0 });
-  expect(warnings).toEqual([expect.stringContaining('does not expose its system identifier')]);
+  await replica.ping(soon());
+  expect(warnings.filter((text) => /does not expose its system id/.test(text))).toHaveLength(1);
   await replica.close();
 });
 

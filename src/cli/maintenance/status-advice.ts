@@ -9,6 +9,9 @@ export function getAdvice(report: StatusReport): readonly string[] {
     ...spares.map((spare) => `${spare.id}: ${spareAdvice(spare, members)}`),
     ...outageAdvice(members),
     ...clockWarnings(report),
+    ...report.replicas.flatMap(({ id, warnings }) =>
+      (warnings ?? []).map((text) => `${id}: ${text}`),
+    ),
   ];
 }
 

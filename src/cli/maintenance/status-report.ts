@@ -29,6 +29,7 @@ export interface ReplicaStatus {
   readonly clockSkewMs: number | null;
   /** Whether a replica that is not a member still holds keys; null for members. */
   readonly holdsStrayKeys: boolean | null;
+  readonly warnings: readonly string[] | null;
 }
 
 export interface StatusReport {
@@ -71,15 +72,17 @@ const statusQuery = `query status { cluster { epoch partitions replicas {
 /** Fetches the cluster status from a gateway. Throws `RejectedError` or `ConnectionError`. */
 export async function fetchGatewayStatus(gateway: GatewayAddress): Promise<StatusReport> {
   type Response = { readonly cluster: Pick<StatusReport, 'epoch' | 'partitions' | 'replicas'> };
-  const [{ cluster }, ranges, change, clocks, misplaced, regions, verdict] = await Promise.all([
-    queryGateway<Response>(gateway, statusQuery, {}),
-    fetchRanges(gateway),
-    fetchChange(gateway),
-    fetchOptionalFields(gateway, 'clockSkewMs replicas { id clockSkewMs }'),
-    fetchOptionalFields(gateway, 'replicas { id strayKeys }'),
-    fetchOptionalFields(gateway, 'replicas { id region }'),
-    fetchOptionalFields(gateway, healthFields),
-  ]);
+  const [{ cluster }, ranges, change, clocks, misplaced, regions, settings, verdict] =
+    await Promise.all([
+      queryGateway<Response>(gateway, statusQuery, {}),
+      fetchRanges(gateway),
+      fetchChange(gateway),
+      fetchOptionalFields(gateway, 'clockSkewMs replicas { id clockSkewMs }'),
+      fetchOptionalFields(gateway, 'replicas { id strayKeys }'),
+      fetchOptionalFields(gateway, 'replicas { id region }'),
+      fetchOptionalFields(gateway, 'replicas { id warnings }'),
+      fetchOptionalFields(gateway, healthFields),
+    ]);
   const replicas = cluster.replicas.map((replica) => {
     const isSame = ({ id }: { id: string }): boolean => id === replica.id;
     const strayKeys = misplaced?.replicas.find(isSame)?.strayKeys ?? null;
@@ -89,6 +92,7 @@ export async function fetchGatewayStatus(gateway: GatewayAddress): Promise<Statu
       ...(region && { region }),
       clockSkewMs: clocks?.replicas.find(isSame)?.clockSkewMs ?? null,
       holdsStrayKeys: strayKeys === null ? null : strayKeys > 0,
+      warnings: settings?.replicas.find(isSame)?.warnings ?? null,
     };
   });
   const clockSkewMs = clocks?.clockSkewMs ?? null;
@@ -104,6 +108,7 @@ interface OptionalFields {
     readonly clockSkewMs?: number | null;
     readonly region?: string | null;
     readonly strayKeys?: number | null;
+    readonly warnings?: readonly string[];
   }[];
 }
 
@@ -187,12 +192,13 @@ export async function inspectReplicas(
 function measurementsOf(
   report: ReplicaReport | undefined,
   isMember: boolean,
-): Pick<ReplicaStatus, 'readLatencyP50Ms' | 'readLatencyP99Ms' | 'holdsStrayKeys'> {
+): Pick<ReplicaStatus, 'readLatencyP50Ms' | 'readLatencyP99Ms' | 'holdsStrayKeys' | 'warnings'> {
   const reachable = report?.state === 'DOWN' ? undefined : report;
   return {
     readLatencyP50Ms: reachable?.p50Ms ?? null,
     readLatencyP99Ms: reachable?.p99Ms ?? null,
     holdsStrayKeys: isMember ? null : (reachable?.holdsKeys ?? null),
+    warnings: reachable?.warnings ?? null,
   };
 }
 

@@ -2,6 +2,7 @@ import { gatewayLevel } from '../gateway-level.ts';
 import type { ReplicaIdentity, RepairCause, MemberStatus, Observation } from '../identity.ts';
 import { ReplicaError } from '../replica.ts';
 import type { Row } from './connection/prepared.ts';
+import { parseWarnings } from './server-warnings.ts';
 
 /**
  * Parses the result of `identify`. `nowMs` is the gateway's wall time when it was read. Throws if this version is
@@ -16,7 +17,7 @@ export function parseIdentity(row: Row | undefined, nowMs: number): ReplicaIdent
     );
   const [incarnation, serverMs, status, statusAgeMs, cause, cluster, name, ...rest] = row;
   const [heartbeat, nextXid, boot, server, timeline, recordedServer, recordedTimeline] = rest;
-  const [paused, isRenumbered, epoch, minGatewayLevel] = rest.slice(7);
+  const [paused, isRenumbered, epoch, minGatewayLevel, warnings] = rest.slice(7);
   if (Number(minGatewayLevel) > gatewayLevel)
     throw new ReplicaError(
       'DOWN',
@@ -37,6 +38,7 @@ export function parseIdentity(row: Row | undefined, nowMs: number): ReplicaIdent
     isRenumbered: isRenumbered === true,
     epoch: Number(epoch),
     minGatewayLevel: Number(minGatewayLevel),
+    warnings: parseWarnings(warnings),
     boot: `${String(server)} ${String(boot)}`,
     location: { server: String(server), timeline: Number(timeline) },
     recordedLocation: { server: String(recordedServer), timeline: Number(recordedTimeline) },

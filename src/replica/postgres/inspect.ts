@@ -1,6 +1,7 @@
 import type pg from 'pg';
 import type { OffsetBounds } from '../../runtime/clock-median.ts';
 import { openSession } from './connection/session.ts';
+import { parseWarnings, warningsSql } from './server-warnings.ts';
 
 /** The status of one replica, read directly from its database. */
 export type ReplicaReport =
@@ -10,6 +11,7 @@ export type ReplicaReport =
       readonly reason?: string;
       /** True if no gateway has used the database yet. */
       readonly isNew: boolean;
+      readonly warnings: readonly string[];
       /** The hints that it holds for other replicas. */
       readonly hints: readonly HintBacklog[];
       /** Each stored version of the topology record, as JSON. */
@@ -48,9 +50,11 @@ export async function inspect(url: string, options: InspectOptions): Promise<Rep
   let client: pg.Client | undefined;
   try {
     client = await openSession(session, (next) => next.on('error', () => undefined));
-    const { rows } = await client.query<{ incarnation: string; state: string | null }>(
-      identityQuery,
-    );
+    const { rows } = await client.query<{
+      incarnation: string;
+      state: string | null;
+      warnings: unknown;
+    }>(identityQuery);
     const [identity] = rows;
     if (identity === undefined)
       return { state: 'DOWN', reason: 'not migrated: no replica identity' };
@@ -65,6 +69,7 @@ export async function inspect(url: string, options: InspectOptions): Promise<Rep
         : { state: 'UP' }),
       isNew: identity.state === 'new',
       incarnation: identity.incarnation,
+      warnings: parseWarnings(identity.warnings),
       hints: hints.rows.map(({ age, ...backlog }) => ({ ...backlog, oldestMs: age })),
       ...(await measure(client, options)),
     };
@@ -76,7 +81,7 @@ export async function inspect(url: string, options: InspectOptions): Promise<Rep
 }
 
 /** Uses `to_jsonb`, so that it also works on older schemas without a `state` column. */
-const identityQuery = `select incarnation, to_jsonb(replica) ->> 'state' as state from replica`;
+const identityQuery = `select incarnation, to_jsonb(replica) ->> 'state' as state, ${warningsSql} as warnings from replica`;
 
 const topologyQuery = `
   select version ->> 'value' as record from cells, json_array_elements(siblings::json) as version

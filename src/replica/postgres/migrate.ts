@@ -228,9 +228,12 @@ async function withRowSecurity(client: pg.Client, work: () => Promise<unknown>):
   for (const table of await listTables(client)) {
     if (before.includes(table)) continue;
     await client.query(`alter table ${table} enable row level security`);
-    await client.query(
-      `create policy quorate_sessions on ${table} using (session_user = current_user)`,
+    // Migration 0027 creates the function, and switches the earlier tables to it.
+    const { rowCount } = await client.query(
+      `select where to_regproc('quorate_is_own_session') is null`,
     );
+    const check = rowCount === 0 ? 'quorate_is_own_session()' : 'session_user = current_user';
+    await client.query(`create policy quorate_sessions on ${table} using (${check})`);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '../../runtime/clock.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { Metrics } from '../../runtime/metrics.ts';
 import type {
   BootstrapPromise,
@@ -21,6 +22,7 @@ export interface PostgresIdentityOptions {
   readonly id: string;
   readonly url: string;
   readonly clock: Clock;
+  readonly log: Log;
   readonly metrics: Metrics;
   readonly connectMs: number;
   readonly prepare: (force: boolean) => Promise<void>;
@@ -224,9 +226,24 @@ export class PostgresIdentity implements IdentityStore {
   }
 
   #recordIdentity(identity: ReplicaIdentity): void {
+    this.#logNewWarnings(identity);
     this.#latest = identity;
     const { server, timeline } = identity.location;
     this.#locationQuery = { server: server !== '', timeline: timeline !== 0 };
+  }
+
+  /** Logs each problem when it first appears, instead of for every connection. */
+  #logNewWarnings(identity: ReplicaIdentity): void {
+    const { id: replica, log } = this.#options;
+    for (const warning of identity.warnings ?? [])
+      if (!this.#latest?.warnings?.includes(warning)) log.warn({ replica }, warning);
+    const { server, timeline } = identity.location;
+    const wasLocated = this.#locationQuery.server && this.#locationQuery.timeline;
+    if (wasLocated && (server === '' || timeline === 0))
+      log.warn(
+        { replica, server: server !== '', timeline: timeline !== 0 },
+        'database does not expose its system identifier or timeline; a restored copy can only be detected by its heartbeat and transaction IDs',
+      );
   }
 
   run(

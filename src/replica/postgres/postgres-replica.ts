@@ -27,7 +27,7 @@ import {
   type SwapRequest,
   type SwapResult,
 } from '../replica.ts';
-import type { ServerLocation, ReplicaIdentity } from '../identity.ts';
+import type { ReplicaIdentity } from '../identity.ts';
 import { acceptKind, isPlainAccept } from './calls/accept-calls.ts';
 import { Batcher } from './batching/batcher.ts';
 import { alone } from './batching/call-kind.ts';
@@ -84,7 +84,6 @@ export class PostgresReplica implements Replica {
   readonly #migration: MigrationGate;
   /** The incarnation seen by the most recent data path connection. */
   #incarnation: string | undefined;
-  #hasWarnedOfLocation = false;
   readonly #notifier: ChangeNotifier;
 
   constructor(options: PostgresReplicaOptions) {
@@ -336,19 +335,8 @@ export class PostgresReplica implements Replica {
     return { deadlineMs, clock: this.#options.clock, identityStore: this.identityStore };
   }
 
-  /** Warns only once, because every connection to such a managed service would trigger it. */
-  #warnIfLocationUnknown({ server, timeline }: ServerLocation): void {
-    if (this.#hasWarnedOfLocation || (server !== '' && timeline !== 0)) return;
-    this.#hasWarnedOfLocation = true;
-    this.#options.log.warn(
-      { replica: this.id, server: server !== '', timeline: timeline !== 0 },
-      'database does not expose its system identifier or timeline; a restored copy can only be detected by its heartbeat and transaction IDs',
-    );
-  }
-
   async #onConnected(connection: Connection): Promise<void> {
-    const { incarnation: now, location } = await this.identityStore.verifyConnection(connection);
-    this.#warnIfLocationUnknown(location);
+    const { incarnation: now } = await this.identityStore.verifyConnection(connection);
     const before = this.#incarnation;
     this.#incarnation = now;
     if (before === undefined || before === now) return;

@@ -40,4 +40,6 @@ export interface ReplicaView {
    * How far this replica's clock is ahead of the median of the replicas' clocks; undefined without a recent reading.
    */
   readonly clockSkewMs?: number | undefined;
+  /** Settings of the database that are unsafe or slow, each with its fix. */
+  readonly warnings: readonly string[];
 }

@@ -42,6 +42,7 @@ export function buildClusterView(
       readLatencyMs: replica.latencyMs,
       ...latenciesOf(replica, atMs),
       clockSkewMs: skews?.replicas.get(replica.id),
+      warnings: replica.identityStore.latest?.warnings ?? [],
     })),
   };
 }

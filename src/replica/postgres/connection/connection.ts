@@ -37,8 +37,6 @@ export interface ConnectOptions {
   readonly onLost: (reason: string) => void;
 }
 
-/** Overrides the server's default, because an acknowledgement must mean that the write is durable. */
-const durable = { synchronous_commit: 'on' };
 /**
  * Overrides the server's default. Writes must recheck concurrently updated rows, and must not use a fence read before
  * they took their locks (see `currentWriters`).
@@ -59,7 +57,6 @@ const settings = {
   read: { ...plannerSettings, enable_sort: 'off', statement_timeout: 30_000 },
   write: {
     ...{
-      ...durable,
       ...readCommitted,
       ...plannerSettings,
       statement_timeout: 30_000,
@@ -70,7 +67,7 @@ const settings = {
     work_mem: '64MB',
   },
   // No statement timeout, because `getMaxBallot` scans the whole table. The caller's deadline bounds it.
-  control: { ...durable, statement_timeout: 0, lock_timeout: 5_000, jit: 'off' },
+  control: { statement_timeout: 0, lock_timeout: 5_000, jit: 'off' },
 } as const;
 
 /**

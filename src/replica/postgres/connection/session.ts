@@ -21,6 +21,9 @@ export interface SessionOptions {
   readonly settings: Settings;
 }
 
+/** Overrides the server's default, because an acknowledgement must mean that the write is durable. */
+const durable = { synchronous_commit: 'on' };
+
 /** Load balancers silently drop connections that are idle for 4 to 6 minutes. */
 const keepAliveMs = 60_000;
 
@@ -186,7 +189,7 @@ async function configureSession(
   const { settings, connectMs } = options;
   // Without a pooler, the PID announced at startup is that of the backend.
   const announcedPid = (client as unknown as { processID: number | null }).processID ?? 0;
-  const assignments = Object.entries(settings).map(
+  const assignments = Object.entries({ ...settings, ...durable }).map(
     ([name, value]) => `set_config('${name}', '${value}', false)`,
   );
   const configure = `select ${assignments.join(', ')}`;

@@ -15,6 +15,12 @@ const [first, second, third] = leafFactors;
  */
 const inKeyspace = `(c.tenant || '/' || c.keyspace) = ($1::text || '/' || $2::text) and (c.tenant = $1 and c.keyspace = $2) is true`;
 
+/**
+ * The first column of `cells_by_place` and `cells_listed`. Start an `order by` with it, although a statement has only
+ * one value for it: under row security, Postgres does not infer that, and sorts the whole range before the limit.
+ */
+export const keyspaceColumn = `tenant || '/' || keyspace`;
+
 const byPrimaryKey = 'c.tenant = $1 and c.keyspace = $2';
 
 /** A key range is read by primary key only if a pass has at most this many token ranges, since each rereads it. */
@@ -116,7 +122,7 @@ export function keyDigests(scope: DigestScope, hasCursor: boolean): Statement {
     cross join lateral (
       select c.token, c.key, c.digest from cells c
       where ${where.sql} and c.token >= r.low and c.token < r.high ${after}
-      order by c.token, c.key limit $${param + 2}
+      order by ${keyspaceColumn}, c.token, c.key limit $${param + 2}
     ) as found
     order by found.token, found.key limit $${param + 2}`,
   };

@@ -1,3 +1,4 @@
+import { warningsSql } from '../server-warnings.ts';
 import type { Statement } from './statements.ts';
 
 /** The parts of the server's location to query. Some managed services raise an error for either. */
@@ -28,7 +29,8 @@ export function identify({ server, timeline }: LocationQuery): Statement {
       pg_snapshot_xmax(pg_current_snapshot())::text, extract(epoch from pg_postmaster_start_time())::text,
       ${server ? `s.system_identifier || '/' || ${oid}` : `''`},
       ${timeline ? `('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int` : '0'},
-      r.server, r.timeline, r.paused::text, ${isRenumbered}, r.epoch, r.min_gateway_level, 'cells_with_intent'::regclass
+      r.server, r.timeline, r.paused::text, ${isRenumbered}, r.epoch, r.min_gateway_level,
+      ${warningsSql}, 'cells_with_intent'::regclass
     from replica r ${server ? 'cross join pg_control_system() s' : ''}`,
   };
 }

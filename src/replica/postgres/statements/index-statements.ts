@@ -1,5 +1,6 @@
 import { fullRing } from '../../buckets.ts';
 import { batchInput, type Columns } from './batch-input.ts';
+import { keyspaceColumn } from './digest-statements.ts';
 import { responder, type Statement } from './statements.ts';
 
 const thisKeyspace = 'tenant = $1 and keyspace = $2';
@@ -35,10 +36,10 @@ export const estimateKeys: Statement = {
           select count(*) as found, count(*) filter (where ${isListed}) as listed, max(token) as last
           from (
             select token, digest, gone_at, retired_at from cells
-            where ${byExpression} and token >= low and token < low + ${arcTokens} order by token limit ${sample.rowsPerArc}
+            where ${byExpression} and token >= low and token < low + ${arcTokens} order by ${keyspaceColumn}, token limit ${sample.rowsPerArc}
           ) as sampled
         ) as arc)) end
-      from (select from cells where ${byExpression} and ${isListed} order by key limit ${maxCountedKeys}) as counted`,
+      from (select from cells where ${byExpression} and ${isListed} order by ${keyspaceColumn}, key limit ${maxCountedKeys}) as counted`,
 };
 
 export const installCatalog: Statement = {
@@ -68,7 +69,7 @@ export const readTerms: Statement = {
         from (
           select key, digest, terms, siblings, context, outcomes,
             octet_length(siblings) + octet_length(context) + octet_length(outcomes) + coalesce(octet_length(terms), 0) as own
-          from cells where ${byExpression} and ${isListed} and key > $3::text order by key limit $4::int
+          from cells where ${byExpression} and ${isListed} and key > $3::text order by ${keyspaceColumn}, key limit $4::int
         ) s window so_far as (order by key rows unbounded preceding)
       ) s where nth = 1 or bytes <= $5::int8
     ) p on true`,

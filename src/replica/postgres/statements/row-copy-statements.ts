@@ -1,5 +1,5 @@
 import type { DigestScope } from '../../digest-source.ts';
-import { scopeConditions } from './digest-statements.ts';
+import { keyspaceColumn, scopeConditions } from './digest-statements.ts';
 import { negatedFence, unlessFenced, type Statement } from './statements.ts';
 import { catalogVersion } from './term-clauses.ts';
 
@@ -21,7 +21,7 @@ export function exportRows(scope: DigestScope, hasCursor: boolean): Statement {
       from (
         select * from cells c
         where ${where.sql} and c.token >= $${param}::int8 and c.token < $${param + 1}::int8 ${after}
-        order by c.token, c.key limit $${param + 2}
+        order by ${keyspaceColumn}, c.token, c.key limit $${param + 2}
       ) as rows
     ) as page
     where bytes = own or bytes <= $${param + 3}::int8

@@ -1,5 +1,6 @@
 import { overflowPrefixes } from '../../../indexing/terms.ts';
 import { batchInput } from './batch-input.ts';
+import { keyspaceColumn } from './digest-statements.ts';
 import { responder, type Statement } from './statements.ts';
 
 /** Separates the rows of a page. See `scanCells`. */
@@ -112,11 +113,12 @@ function rowsSql({ reverse, bounded, indexed }: ScanShape): string {
   const order = orderOf({ reverse });
   const keysSql = `
           select key, ${cellColumns}
-          from cells where ${listed} and key >= i.low ${bounded ? 'and key < i.high' : ''} and digest <> 0`;
+          from cells where ${listed} and key >= i.low ${bounded ? 'and key < i.high' : ''} and digest <> 0
+          order by ${keyspaceColumn} ${reverse ? 'desc' : 'asc'}, ${order}`;
   return `(
         select s.*, sum(own) over (order by ${order} rows unbounded preceding) as bytes
-        from (${indexed ? entriesSql : keysSql}
-          order by ${order} limit i.most
+        from (${indexed ? `${entriesSql} order by ${order}` : keysSql}
+          limit i.most
         ) s
       ) s`;
 }
