@@ -1237,6 +1237,7 @@ export type ReplicaInfo = {
   readonly slow: Scalars['Boolean']['output'];
   readonly state: ReplicaState;
   readonly strayKeys?: Maybe<Scalars['Float']['output']>;
+  readonly warnings: ReadonlyArray<Scalars['String']['output']>;
   readonly zone?: Maybe<Scalars['String']['output']>;
 };
 
@@ -2474,6 +2475,7 @@ export type ReplicaInfoResolvers<ContextType = RequestContext, ParentType extend
   slow?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   state?: Resolver<ResolversTypes['ReplicaState'], ParentType, ContextType>;
   strayKeys?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  warnings?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   zone?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
 };
 
