@@ -10,6 +10,10 @@ export interface TransactionRules {
   readonly readTwice: boolean;
   /** A reader that finds no commit reads the key again, because the record may have been removed in the meantime. */
   readonly confirmIntent: boolean;
+  /** An attempt evaluates every expiry at one time. */
+  readonly oneTime: boolean;
+  /** The claim of an expired key still counts for a while, because other gateways' clocks may be behind. */
+  readonly keepExpiredClaims: boolean;
 }
 
 export const transactionRules: TransactionRules = {
@@ -18,4 +22,6 @@ export const transactionRules: TransactionRules = {
   recordAborts: true,
   readTwice: true,
   confirmIntent: true,
+  oneTime: true,
+  keepExpiredClaims: true,
 };

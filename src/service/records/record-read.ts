@@ -15,10 +15,9 @@ import { claimsKey, type RecordWrite } from './record-write.ts';
 export async function confirmExistence(
   deps: Deps,
   { keyspace, key, plan, guard, change }: PreparedWrite,
-  { record, found }: { record: RecordWrite; found: Cell },
+  { record, found, nowMs }: { record: RecordWrite; found: Cell; nowMs: number },
 ): Promise<Cell> {
-  const entryOf = (cell: Cell) =>
-    toEntry(keyspace, key.ref.key, { cell, nowMs: deps.clock.nowMs() });
+  const entryOf = (cell: Cell) => toEntry(keyspace, key.ref.key, { cell, nowMs });
   const majorityFor = claimsKey(record) ? globalMajority : nearestMajority;
   const isUnconfirmed = !isGlobal(key, plan) && entryOf(found).live.length === 0;
   const cell = isUnconfirmed

@@ -2,6 +2,7 @@ import type { Cell } from '../../causality/cell.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
+import { nextExpiryMs } from '../cache/sizes.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
 import { untilGuardDecides } from '../write/write-guard.ts';
 import type { Attempt } from './attempt.ts';
@@ -12,9 +13,10 @@ import type { TransactionDeps } from './transaction-deps.ts';
 
 /**
  * Returns the further keys that a transaction needs, given all that it has locked so far. It is called until it returns
- * none. If one of them fails its check, the transaction starts again.
+ * none. If one of them fails its check, the transaction starts again. It must evaluate expiry at `nowMs`, which is the
+ * same in all calls of one attempt.
  */
-export type Dependents = (locked: readonly LockedKey[]) => readonly Participant[];
+export type Dependents = (locked: readonly LockedKey[], nowMs: number) => readonly Participant[];
 
 type Evaluated = readonly (LockedKey | undefined)[];
 
@@ -24,21 +26,31 @@ export type Prepared =
   | { readonly kind: 'failed'; readonly keys: Evaluated }
   | { readonly kind: 'aborted' };
 
-/** Prepares the participants, and then their dependents. Throws the most definite error of any key. */
+/**
+ * Prepares the participants, and then their dependents. Throws the most definite error of any key.
+ *
+ * The attempt's time is the moment at which it holds all participants. Each of them was evaluated a little earlier, so
+ * the attempt is aborted if one has expired since it started.
+ */
 export async function prepareWaves(
+  { coordinator: { clock }, rules }: TransactionDeps,
   attempt: Attempt,
   request: { participants: readonly Participant[]; dependents?: Dependents | undefined },
 ): Promise<Prepared> {
+  const startedMs = clock.nowMs();
+  let keys = valuesOf(await attempt.prepareAll(request.participants));
+  if (keys.some((key) => key?.result.applied === false)) return { kind: 'failed', keys };
+  const nowMs = clock.nowMs();
+  if (rules.oneTime && keys.some((key) => key && nextExpiryMs(key.before, startedMs) <= nowMs))
+    return { kind: 'aborted' };
   const locked: LockedKey[] = [];
-  for (let wave = request.participants; wave.length > 0;) {
-    const keys = valuesOf(await attempt.prepareAll(wave));
-    const hasFailed = keys.some((key) => key?.result.applied === false);
-    if (hasFailed && locked.length === 0) return { kind: 'failed', keys };
-    if (attempt.local.state !== 'preparing') return { kind: 'aborted' };
+  while (attempt.local.state === 'preparing') {
     locked.push(...keys.filter((key) => key !== undefined));
-    wave = request.dependents?.(locked) ?? [];
+    const wave = request.dependents?.(locked, rules.oneTime ? nowMs : clock.nowMs()) ?? [];
+    if (wave.length === 0) return { kind: 'locked', keys: locked };
+    keys = valuesOf(await attempt.prepareAll(wave));
   }
-  return { kind: 'locked', keys: locked };
+  return { kind: 'aborted' };
 }
 
 /** Evaluates the participants that a failed attempt did not reach, without locking or waiting. */

@@ -150,7 +150,7 @@ class Transaction {
     const { participants, plan } = this.#request;
     let evaluated: readonly LockedKey[];
     try {
-      const prepared = await prepareWaves(attempt, this.#request);
+      const prepared = await prepareWaves(this.#deps, attempt, this.#request);
       if (prepared.kind === 'locked' && attempt.local.startCommit()) evaluated = prepared.keys;
       else if (prepared.kind !== 'failed') return undefined;
       else {

@@ -8,6 +8,7 @@ import { afterUnlistedReads } from '../request/request-scope.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
 import type { Entry, GetManyResult, KeyRef, Store } from '../store.ts';
+import type { Dependents } from './prepare.ts';
 import { runTransaction } from './run-transaction.ts';
 import type { TransactDeps } from './transact.ts';
 import { checkKeyCount, nameOf } from './transaction-keys.ts';
@@ -62,7 +63,7 @@ async function readAtOneMoment(
     if (haveSameVersions(previous, pass)) return { pass, nowMs };
     previous = pass;
   }
-  return { pass: await readLocked(deps, scope, keys), nowMs: clock.nowMs() };
+  return readLocked(deps, scope, keys);
 }
 
 async function readPass(
@@ -99,18 +100,23 @@ async function readLocked(
   deps: SnapshotDeps,
   scope: TransactionScope,
   keys: readonly KeyRef[],
-): Promise<Pass> {
+): Promise<{ pass: Pass; nowMs: number }> {
   await deps.intents.enable();
   const participants = keys.map(({ keyspace, key }) =>
     prepareStep(deps, scope.of(keyspace), { keyspace, key }),
   );
-  const result = await runTransaction(deps.intents, { participants, plan: scope.resolved.plan });
-  return new Map(
+  let nowMs = 0;
+  // By the time that the commit is acknowledged, a key may have been renewed.
+  const dependents: Dependents = (_locked, lockedAtMs) => ((nowMs = lockedAtMs), []);
+  const { plan } = scope.resolved;
+  const result = await runTransaction(deps.intents, { participants, dependents, plan });
+  const pass = new Map(
     keys.flatMap((ref, position) => {
       const state = result.keys[position];
       return state ? [[nameOf(ref, 'keys'), state] as const] : [];
     }),
   );
+  return { pass, nowMs };
 }
 
 function sessionAfter(

@@ -134,21 +134,28 @@ export class ClaimBuilder {
     key: string,
     copies: ReadonlyMap<string, StoredCell>,
   ): Promise<boolean> {
-    const { coordinator, cluster } = this.#deps;
+    const { coordinator, cluster, claims } = this.#deps;
     const cell = await this.#settle(cluster.placeKey(keyspace, key), copies);
     const nowMs = coordinator.clock.nowMs();
     const { terms, skipped } = heldTerms({ keyspace, indexes: [index] }, cell, nowMs);
     if (skipped) return false;
-    for (const held of terms.values())
-      if (held.expiresAtMs > nowMs && !(await this.#claimTerm(keyspace, key, held))) return false;
+    const horizonMs = claims.horizonAt(nowMs);
+    for (const held of terms.values()) {
+      if (held.expiresAtMs <= horizonMs) continue;
+      if (!(await this.#claimTerm(claimKey(keyspace, held), { key, held, horizonMs })))
+        return false;
+    }
     return true;
   }
 
-  #claimTerm(keyspace: Keyspace, key: string, held: HeldTerm): Promise<boolean> {
-    const { claims, coordinator } = this.#deps;
+  #claimTerm(
+    name: string,
+    { key, held, horizonMs }: { key: string; held: HeldTerm; horizonMs: number },
+  ): Promise<boolean> {
+    const { claims } = this.#deps;
     const { expiresAtMs } = held;
-    return claims.run(claimKey(keyspace, held), (state) => {
-      const claim = claimIn(state, coordinator.clock.nowMs());
+    return claims.run(name, (state) => {
+      const claim = claimIn(state, horizonMs);
       if (!claim) return claims.write(true, key, expiresAtMs);
       return { kind: 'answer', result: claim.owner === key && claim.expiresAtMs === expiresAtMs };
     });

@@ -28,8 +28,8 @@ export interface ClaimChanges {
 const maxReleases = 2_000;
 
 /** Returns false if the write keeps every unique term and its expiry, and so needs no transaction. */
-export function changesClaims(change: KeyChange, nowMs: number): boolean {
-  const { gained, lost, skipped } = compareTerms(change, nowMs);
+export function changesClaims(change: KeyChange, horizonMs: number): boolean {
+  const { gained, lost, skipped } = compareTerms(change, horizonMs);
   return gained.length > 0 || lost.length > 0 || skipped !== undefined;
 }
 
@@ -37,12 +37,12 @@ export function changesClaims(change: KeyChange, nowMs: number): boolean {
  * Returns the claims that these writes need together. Throws UNIQUE_VIOLATION if two of them gain the same term, and
  * BAD_USER_INPUT if a value cannot be indexed or there are too many claims.
  */
-export function claimChangesOf(changes: readonly KeyChange[], nowMs: number): ClaimChanges {
+export function claimChangesOf(changes: readonly KeyChange[], horizonMs: number): ClaimChanges {
   const claimed = new Map<string, NewClaim>();
   const released = new Map<string, string>();
   for (const change of changes) {
     const { keyspace, key } = change;
-    const { gained, lost, skipped } = compareTerms(change, nowMs);
+    const { gained, lost, skipped } = compareTerms(change, horizonMs);
     const subject = { keyspace: keyspace.name, key };
     if (skipped) throw unindexableValue({ ...subject, ...skipped, index: skipped.index.name });
     for (const held of gained) {
@@ -70,15 +70,16 @@ export function checkNotHeld(
     throw uniqueViolation(keyspace, index, { key: owner, existingKey });
 }
 
-/** A term whose expiry changes counts as gained. An expired term is ignored, because its claim has expired too. */
-function compareTerms(change: KeyChange, nowMs: number) {
-  const before = heldTerms(change, change.before, nowMs).terms;
-  const { terms: after, skipped } = heldTerms(change, change.after, nowMs);
+/** A term whose expiry changes counts as gained. One that expired by `horizonMs` is ignored, like its claim. */
+function compareTerms(change: KeyChange, horizonMs: number) {
+  const before = heldTerms(change, change.before, horizonMs).terms;
+  const { terms: after, skipped } = heldTerms(change, change.after, horizonMs);
   const gained = [...after.values()].filter(
-    ({ term, expiresAtMs }) => before.get(term)?.expiresAtMs !== expiresAtMs && expiresAtMs > nowMs,
+    ({ term, expiresAtMs }) =>
+      before.get(term)?.expiresAtMs !== expiresAtMs && expiresAtMs > horizonMs,
   );
   const lost = [...before.values()].filter(
-    ({ term, expiresAtMs }) => !after.has(term) && expiresAtMs > nowMs,
+    ({ term, expiresAtMs }) => !after.has(term) && expiresAtMs > horizonMs,
   );
   return { gained, lost, skipped };
 }

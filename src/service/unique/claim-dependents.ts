@@ -3,8 +3,10 @@ import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Decision } from '../../paxos/proposer.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { Evaluation } from '../../transactions/operations.ts';
+import { toEntry } from '../entry.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { LockedKey, Participant } from '../transactions/participant.ts';
-import { checkNotHeld, claimChangesOf, type KeyChange, type NewClaim } from './claim-changes.ts';
+import { checkNotHeld, type ClaimChanges, type NewClaim } from './claim-changes.ts';
 import { claimIn, type Claims, type ClaimsDeps } from './claims.ts';
 
 export interface DependentsDeps extends Pick<ClaimsDeps, 'coordinator' | 'cluster'> {
@@ -14,22 +16,21 @@ export interface DependentsDeps extends Pick<ClaimsDeps, 'coordinator' | 'cluste
 type FindLocked = (key: PlacedKey) => LockedKey | undefined;
 
 const applied = { applied: true } as const;
-export const lockOnly: Decision<Evaluation> = { kind: 'answer', result: applied };
+const lockOnly: Decision<Evaluation> = { kind: 'answer', result: applied };
 
 /**
  * Returns the next keys that a transaction must lock for these changes: first the claims, and then the keys that had
- * claimed the same terms. Throws UNIQUE_VIOLATION, and the errors of `claimChangesOf`.
+ * claimed the same terms. Throws UNIQUE_VIOLATION.
  */
 export function claimDependents(
   deps: DependentsDeps,
-  changes: readonly KeyChange[],
-  locked: readonly LockedKey[],
+  { claimed, released }: ClaimChanges,
+  { locked, nowMs }: { readonly locked: readonly LockedKey[]; readonly nowMs: number },
 ): readonly Participant[] {
-  if (changes.length === 0) return [];
-  const { claims, coordinator } = deps;
+  if (claimed.size + released.size === 0) return [];
+  const { claims } = deps;
   const byName = new Map(locked.map((one) => [refName(one.participant.key.ref), one]));
   const findLocked: FindLocked = ({ ref }) => byName.get(refName(ref));
-  const { claimed, released } = claimChangesOf(changes, coordinator.clock.nowMs());
   const writes = [
     ...[...claimed].map(([name, { owner, expiresAtMs }]) =>
       participantOf(claims.place(name), () => claims.write(applied, owner, expiresAtMs)),
@@ -41,23 +42,23 @@ export function claimDependents(
     ),
   ];
   const unlocked = writes.filter(({ key }) => !findLocked(key));
-  return unlocked.length > 0 ? unlocked : checkOwners(deps, claimed, findLocked);
+  return unlocked.length > 0 ? unlocked : checkOwners(deps, claimed, { findLocked, nowMs });
 }
 
 /** Checks the earlier owners that are locked, by their state after the transaction, and returns the others. */
 function checkOwners(
-  { claims, cluster, coordinator: { clock } }: DependentsDeps,
+  { claims, cluster }: DependentsDeps,
   claimed: ReadonlyMap<string, NewClaim>,
-  findLocked: FindLocked,
+  { findLocked, nowMs }: { readonly findLocked: FindLocked; readonly nowMs: number },
 ): readonly Participant[] {
   const unlocked = new Map<string, Participant>();
   for (const [name, claim] of claimed) {
     const before = findLocked(claims.place(name))?.before;
-    const existingKey = before && claimIn(before, clock.nowMs())?.owner;
+    const existingKey = before && claimIn(before, claims.horizonAt(nowMs))?.owner;
     if (existingKey === undefined || existingKey === claim.owner) continue;
     const check = (cell: Cell): Decision<Evaluation> => {
-      checkNotHeld(claim, { existingKey, cell, nowMs: clock.nowMs() });
-      return lockOnly;
+      checkNotHeld(claim, { existingKey, cell, nowMs });
+      return deleteIfExpired(claims, claim.keyspace, { cell, nowMs });
     };
     const key = cluster.placeKey(claim.keyspace, existingKey);
     const owner = findLocked(key);
@@ -66,6 +67,20 @@ function checkOwners(
     else unlocked.set(refName(key.ref), participantOf(key, check));
   }
   return [...unlocked.values()];
+}
+
+/**
+ * Deletes a key that has expired, and only locks any other. A gateway whose clock is behind would otherwise show it
+ * beside the key that takes its term.
+ */
+export function deleteIfExpired(
+  claims: Claims,
+  keyspace: Keyspace,
+  { cell, nowMs }: { readonly cell: Cell; readonly nowMs: number },
+): Decision<Evaluation> {
+  const isLiveAt = (atMs: number): boolean =>
+    toEntry(keyspace, '', { cell, nowMs: atMs }).live.length > 0;
+  return isLiveAt(0) && !isLiveAt(nowMs) ? claims.write(applied, undefined) : lockOnly;
 }
 
 function participantOf(key: PlacedKey, decide: Participant['operation']['decide']): Participant {

@@ -5,6 +5,7 @@ import type { Consensus } from '../../coordinator/agreement.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Decision, Operation } from '../../paxos/proposer.ts';
+import type { TransactionRules } from '../../transactions/rules.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { registerSystemKeyspace, systemPlan } from '../system/system-keyspace.ts';
@@ -14,7 +15,7 @@ export interface ClaimsDeps {
   readonly coordinator: Deps;
   readonly cluster: Cluster;
   /** Its `consensus` waits for intents. */
-  readonly intents: { readonly consensus: Consensus };
+  readonly intents: { readonly consensus: Consensus; readonly rules: TransactionRules };
 }
 
 /** The statement that the key `owner` holds a term until `expiresAtMs`, which may be Infinity. */
@@ -29,6 +30,9 @@ export interface ClaimScope {
   readonly storageName: string;
   readonly indexId: string;
 }
+
+/** Far more than two gateways' cluster times differ by. */
+const clockMarginMs = 10_000;
 
 /**
  * The system keyspace of claims. A claim's key is `tenant/storageName/indexId/hash`, and its value is the key that
@@ -45,6 +49,11 @@ export class Claims {
 
   place(key: string): PlacedKey {
     return this.#deps.cluster.placeKey(this.keyspace, key);
+  }
+
+  /** Returns the time after which an expiry is too recent to rely on, because another gateway may not have reached it. */
+  horizonAt(nowMs: number): number {
+    return this.#deps.intents.rules.keepExpiredClaims ? nowMs - clockMarginMs : nowMs;
   }
 
   /** Runs one consensus operation on a key of this keyspace, outside any transaction. */

@@ -11,8 +11,8 @@ import type { Intents } from '../transactions/intents.ts';
 import type { Participant } from '../transactions/participant.ts';
 import type { Dependents } from '../transactions/prepare.ts';
 import { runTransaction } from '../transactions/run-transaction.ts';
-import { changesClaims } from './claim-changes.ts';
-import { claimDependents, lockOnly, type DependentsDeps } from './claim-dependents.ts';
+import { changesClaims, claimChangesOf } from './claim-changes.ts';
+import { claimDependents, deleteIfExpired, type DependentsDeps } from './claim-dependents.ts';
 import { KnownCatalog } from './known-catalog.ts';
 
 export interface UniqueDeps extends DependentsDeps {
@@ -41,14 +41,15 @@ export async function writeWithClaims<Result extends Evaluation>(
   { keyspace, key }: ClientKey,
   request: ConsensusRequest<Result>,
 ): Promise<Omit<ConsensusResult<Result>, 'acceptedCells'>> {
-  const { intents, coordinator } = deps;
+  const { intents, coordinator, claims } = deps;
   const { operation, plan, writeId } = request;
   const known = new KnownCatalog(keyspace, key);
   const decide = (state: Cell, ballot?: number): Decision<Result> => {
     const decision = known.mark(operation.decide(state, ballot));
     if (decision.kind !== 'write' || !known.hasUniqueIndex) return decision;
+    const horizonMs = claims.horizonAt(coordinator.clock.nowMs());
     const change = known.changeOf(state, cellOf(decision.draft));
-    if (changesClaims(change, coordinator.clock.nowMs())) throw new ClaimsRequired();
+    if (changesClaims(change, horizonMs)) throw new ClaimsRequired();
     return decision;
   };
   for (;;) {
@@ -76,12 +77,13 @@ export function withClaims(
     catalogs.push(known);
     return { ...step, operation: { decide: (state) => known.mark(step.operation.decide(state)) } };
   });
-  const dependents: Dependents = (locked) => {
+  const dependents: Dependents = (locked, nowMs) => {
     const changes = locked.flatMap(({ before, after }, position) => {
       const known = catalogs[position];
       return known?.hasUniqueIndex && after !== before ? [known.changeOf(before, after)] : [];
     });
-    return claimDependents(deps, changes, locked);
+    const horizonMs = deps.claims.horizonAt(nowMs);
+    return claimDependents(deps, claimChangesOf(changes, horizonMs), { locked, nowMs });
   };
   return { participants, dependents };
 }
@@ -92,14 +94,14 @@ export async function claimExistingKey(
   request: { keyspace: Keyspace; index: Index; key: string; plan: Plan },
 ): Promise<IndexViolation | undefined> {
   const { keyspace, index, key, plan } = request;
-  const participant = {
-    key: deps.cluster.placeKey(keyspace, key),
-    operation: { decide: () => lockOnly },
-  };
-  const dependents: Dependents = (locked) => {
+  const { claims, cluster, coordinator } = deps;
+  const decide = (cell: Cell) =>
+    deleteIfExpired(claims, keyspace, { cell, nowMs: coordinator.clock.nowMs() });
+  const participant = { key: cluster.placeKey(keyspace, key), operation: { decide } };
+  const dependents: Dependents = (locked, nowMs) => {
     const after = locked[0]?.after ?? emptyCell;
     const change = { keyspace, indexes: [index], key, before: emptyCell, after };
-    return claimDependents(deps, [change], locked);
+    return claimDependents(deps, claimChangesOf([change], nowMs), { locked, nowMs });
   };
   try {
     await runTransaction(deps.intents, { participants: [participant], dependents, plan });

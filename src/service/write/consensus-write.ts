@@ -91,7 +91,7 @@ export function createOperation(
     const nowMs = deps.clock.nowMs();
     const first = retryable && firstOutcome(state, retryable, nowMs);
     if (first) return repeatOutcome(prepared, state, first);
-    const isMet = matches?.(state) ?? true;
+    const isMet = !expect || meetsExpectation(prepared, state, expect, nowMs);
     const round = { state, nowMs, expect, isMet };
     const write = applyToRecord(prepared, round);
     const isUnrecorded = guard !== undefined && !authorize(deps, { ...write, guard }, round);
@@ -115,6 +115,7 @@ export function createOperation(
 
 interface Round {
   readonly state: Cell;
+  /** The only time that a decision may use. Otherwise a key could pass a check, and then be written as expired. */
   readonly nowMs: number;
   readonly expect: VerifiedExpectation | undefined;
   /** False if the state fails the expectation. */
@@ -194,14 +195,14 @@ function hasEdits({ merging }: Change): boolean {
   return Array.isArray(merging?.edits);
 }
 
-function createDraft(deps: Deps, prepared: PreparedWrite, { state, expect }: Round): Draft {
+function createDraft(deps: Deps, prepared: PreparedWrite, { state, expect, nowMs }: Round): Draft {
   const { keyspace, guard, isStrict, replacesCurrent } = prepared;
   const change = guard ? limitToState(prepared.change, state) : prepared.change;
   if (mergesDocuments(change)) {
     const isWhole = isRaised(prepared) ? replacesCurrent : expect !== undefined || !isStrict;
-    return createDocumentDraft(deps, state, { change, isWhole });
+    return createDocumentDraft(deps, state, { change, isWhole, nowMs });
   }
-  const withExpiry = applyKeepExpiry(change, { keyspace, cell: state, nowMs: deps.clock.nowMs() });
+  const withExpiry = applyKeepExpiry(change, { keyspace, cell: state, nowMs });
   return { version: contentOf(withExpiry, deps.hybridClock.tick()), seen: change.seen };
 }
 

@@ -110,19 +110,20 @@ function extendMerging(
  * document.
  */
 export function createDocumentDraft(
-  { hybridClock, clock }: Deps,
+  { hybridClock }: Deps,
   state: Cell,
-  { change, isWhole }: { change: Change & { readonly merging: MergingChange }; isWhole: boolean },
+  options: {
+    change: Change & { readonly merging: MergingChange };
+    isWhole: boolean;
+    nowMs: number;
+  },
 ): Pick<Draft, 'version' | 'seen'> {
+  const { change, isWhole, nowMs } = options;
   const nowUs = hybridClock.tick();
   const lastRound = seenOf(state).context.get(CONSENSUS_ACTOR) ?? 0;
   const dot = { actor: CONSENSUS_ACTOR, counter: Math.max(nowUs, lastRound + 1) };
   const merging = isWhole ? { ...change.merging, isWhole, basis: undefined } : change.merging;
-  const version = documentVersion(
-    state,
-    { ...change, merging },
-    { dot, nowUs, nowMs: clock.nowMs() },
-  );
+  const version = documentVersion(state, { ...change, merging }, { dot, nowUs, nowMs });
   const seen: Seen = {
     ...change.seen,
     context: merge(change.seen.context, new Map([[dot.actor, dot.counter]])),

@@ -127,8 +127,9 @@ async function writeOrdinary(deps: WriterDeps, prepared: PreparedWrite): Promise
   const found = (nearby ?? before)?.cell;
   if (found && key.regions) checkCapacity(deps, prepared, found);
   const majorityCell = nearby?.isLookUpOnly ? undefined : found;
-  const current = await readAndCheck(deps, prepared, majorityCell);
-  return storeOrdinary(deps, prepared, { current, majorityCell, found });
+  const nowMs = deps.clock.nowMs();
+  const current = await readAndCheck(deps, prepared, { majorityCell, nowMs });
+  return storeOrdinary(deps, prepared, { current, majorityCell, found, nowMs });
 }
 
 /** The states of a key that were read before a write. */
@@ -139,12 +140,14 @@ interface PriorStates {
   readonly majorityCell: Cell | undefined;
   /** The state that the replicas probably hold. */
   readonly found: Cell | undefined;
+  /** The one time at which they are evaluated. A record that is found alive must not lose its expiry. */
+  readonly nowMs: number;
 }
 
 async function storeOrdinary(
   deps: Deps,
   prepared: PreparedWrite,
-  { current, majorityCell, found }: PriorStates,
+  { current, majorityCell, found, nowMs }: PriorStates,
 ): Promise<AppliedWrite> {
   const { key, keyspace, retryable } = prepared;
   const plan = planOf(prepared);
@@ -157,8 +160,7 @@ async function storeOrdinary(
     return writeDocument(deps, { key, plan, change, current: known, replaced });
   }
   if (replaced) change = extendToReplace(change, replaced);
-  if (current)
-    change = applyKeepExpiry(change, { keyspace, cell: current, nowMs: deps.clock.nowMs() });
+  if (current) change = applyKeepExpiry(change, { keyspace, cell: current, nowMs });
   if (mintsDots) return write(deps, key, { plan, change });
   // Only a global majority's look-up is certain to find an attempt that a read has returned.
   if (change.isRegional && (plan.scope || !isGlobal(key, prepared.plan)))
@@ -238,7 +240,7 @@ function extendToReplace(change: Change, cell: Cell): Change {
 async function readAndCheck(
   deps: Deps,
   prepared: PreparedWrite,
-  majorityCell: Cell | undefined,
+  { majorityCell, nowMs }: Pick<PriorStates, 'majorityCell' | 'nowMs'>,
 ): Promise<Cell | undefined> {
   const { keyspace, record } = prepared;
   // Such a write comes here only to repeat an earlier attempt, whose idempotency record has just expired.
@@ -246,7 +248,7 @@ async function readAndCheck(
     throw new StoreError('CONTENDED', 'The record changed during the write. Retry it.');
   const found = await readIfNeeded(deps, prepared, majorityCell);
   if (!record || !found || policies[keyspace.conflicts].merges) return found;
-  return confirmExistence(deps, prepared, { record, found });
+  return confirmExistence(deps, prepared, { record, found, nowMs });
 }
 
 /** Returns the key's current state if the write depends on it. `majorityCell` comes from an earlier majority read. */
