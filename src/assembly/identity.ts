@@ -51,25 +51,28 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
       return cluster.replicas;
     },
   });
-  const rebuildFromReachable = async ({
-    id,
-  }: GuardedReplica): Promise<ReadonlyMap<string, string>> => {
+  const rebuildFromReachable = async (
+    replica: GuardedReplica,
+  ): Promise<ReadonlyMap<string, string>> => {
     const missing = new Map<string, string>();
     // If every replica has lost its data, the first one admitted becomes the baseline for the others.
     const hasAdmittedReplica = cluster.replicas.some(
       ({ identityStore }) => identityStore.latest?.status === 'admitted',
     );
     if (!hasAdmittedReplica) return missing;
-    const options = passOptions(id, identity);
+    const options = passOptions(replica.id, identity);
+    const fromOne = { need: 1, writeBack: false };
+    await repair.installCatalogs(replica, fromOne);
     // Do not purge old versions here: the replicas that could prove a deletion have lost their data too.
-    for (const keyspace of await repair.keyspaces({ need: 1, writeBack: false })) {
+    for (const keyspace of await repair.keyspaces(fromOne)) {
       const { errors } = await repair.antiEntropy.pass(keyspace, options);
-      for (const [replica, reason] of errors) missing.set(replica, reason);
+      for (const [id, reason] of errors) missing.set(id, reason);
     }
     return missing;
   };
   const admission = new Readmission({
     ...{ clock, log, owner, rebuildFromReachable },
+    installCatalogs: (replica) => repair.installCatalogs(replica),
     rebuild: (replica, current) => rebuild(deps, replica, current),
     get replicas() {
       return cluster.replicas;

@@ -5,7 +5,6 @@ import {
 } from '../service/indexes/index-builder.ts';
 import { IndexManager, type IndexManagerDeps } from '../service/indexes/index-manager.ts';
 import { PageScheduler } from '../service/indexes/page-scheduler.ts';
-import type { Intents } from '../service/transactions/intents.ts';
 import { ClaimBuilder } from '../service/unique/claim-builder.ts';
 import { ClaimCleaner } from '../service/unique/claim-cleaner.ts';
 import { Claims } from '../service/unique/claims.ts';
@@ -13,9 +12,7 @@ import { MoveThrottle } from '../topology/move-throttle.ts';
 
 /** Creates the index API and starts the builder. */
 export function assembleIndexes(
-  deps: Omit<IndexManagerDeps, 'builder' | 'settings' | 'claimBuilder' | 'claimCleaner'> & {
-    readonly intents: Intents;
-  },
+  deps: Omit<IndexManagerDeps, 'builder' | 'settings' | 'claimBuilder' | 'claimCleaner' | 'claims'>,
   overrides: Partial<IndexBuildSettings>,
 ): {
   readonly indexes: IndexManager;
@@ -34,7 +31,7 @@ export function assembleIndexes(
   const claimBuilder = new ClaimBuilder({ ...deps, claims, settings });
   const claimCleaner = new ClaimCleaner({ ...deps, claims });
   deps.directory.onUniqueDropped = claimCleaner.wake;
-  const shared = { ...deps, settings, claimBuilder, claimCleaner };
+  const shared = { ...deps, settings, claims, claimBuilder, claimCleaner };
   const builder = new IndexBuilder({ ...shared, scheduler });
   builder.start();
   return { indexes: new IndexManager({ ...shared, builder }), indexBuilder: builder, claims };

@@ -6,12 +6,14 @@ import type { Directory } from '../service/keyspaces/directory.ts';
 import { mirroredKeyspaces } from '../service/keyspaces/mirrored-keyspaces.ts';
 import type { PlanOverrides } from '../service/system/system-records.ts';
 import { RecordGuard } from '../service/transactions/sweeper/record-guard.ts';
+import { installCatalogs } from '../service/unique/install-catalogs.ts';
 import { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import { RepairLoop } from '../repair/anti-entropy/repair-loop.ts';
 import { TombstoneReaper } from '../repair/anti-entropy/tombstone-reaper.ts';
 import type { ReadRepair } from '../repair/read-repair.ts';
 import { Retirer } from '../repair/retirement/retirer.ts';
+import type { GuardedReplica } from '../replica/guard/guarded-replica.ts';
 import type { CallOptions, CellRef } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { deadlineIn } from '../runtime/deadline.ts';
@@ -55,6 +57,7 @@ export interface AssembledRepair {
   readonly loop: RepairLoop;
   readonly retirer: Retirer;
   keyspaces(overrides?: PlanOverrides): Promise<readonly RepairKeyspace[]>;
+  installCatalogs(replica: GuardedReplica, overrides?: PlanOverrides): Promise<void>;
 }
 
 const hintCheckTimeoutMs = 5_000;
@@ -109,7 +112,9 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     owner,
     everyMs,
   });
-  return { antiEntropy, reaper, loop, retirer, keyspaces };
+  const install: AssembledRepair['installCatalogs'] = async (replica, overrides) =>
+    installCatalogs(clock, replica, await directory.all(overrides));
+  return { antiEntropy, reaper, loop, retirer, keyspaces, installCatalogs: install };
 }
 
 /** Returns true if any member holds a hint for the key or cannot be reached. */

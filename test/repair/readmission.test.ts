@@ -37,6 +37,7 @@ async function opened(repairing: readonly string[]) {
   const open = (work: () => Promise<unknown>) =>
     new Readmission({
       ...{ clock, log: silentLog, replicas, owner: 'us', isMember: () => true },
+      installCatalogs: async () => undefined,
       rebuild: async () => {
         await work();
         return true;

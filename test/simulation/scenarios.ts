@@ -43,6 +43,7 @@ import { staleness } from './workloads/staleness.ts';
 import { stallsMoving } from './workloads/stalls.ts';
 import { bank } from './workloads/transactions/bank.ts';
 import { listAppend } from './workloads/transactions/list-append.ts';
+import { uniqueBuild } from './workloads/transactions/unique-build.ts';
 import { uniqueNames } from './workloads/transactions/unique-names.ts';
 
 export const scenarios: readonly Scenario[] = [
@@ -117,4 +118,5 @@ export const scenarios: readonly Scenario[] = [
   bank,
   listAppend,
   uniqueNames,
+  uniqueBuild,
 ];

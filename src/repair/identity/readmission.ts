@@ -14,6 +14,8 @@ export interface ReadmissionDeps {
   readonly replicas: readonly GuardedReplica[];
   readonly isMember: (replica: GuardedReplica) => boolean;
   readonly owner: string;
+  /** Installs the catalogs of all unique indexes on a replica. Rejects if the directory has no quorum. */
+  readonly installCatalogs: (replica: GuardedReplica) => Promise<void>;
   /** Repairs a replica from the others. Returns false if any shared data could not be compared. */
   readonly rebuild: (replica: GuardedReplica, identity: ReplicaIdentity) => Promise<boolean>;
   /** Repairs a replica from all reachable replicas, voting or not. Returns an error for each unreachable one. */
@@ -94,7 +96,10 @@ export class Readmission {
       (other) => other !== replica && isMember(replica) && isMember(other),
     );
     // A replica that may have lost data itself cannot vouch for this one.
-    if (!others.every(({ votes }) => votes)) return;
+    const canVouch = others.every(({ votes }) => votes);
+    const installing = this.#installCatalogs(replica, identity);
+    if (!canVouch) return installing.catch(() => undefined);
+    await installing;
     const lease = readmissionLease(replica, this.#deps);
     if (!(await lease.acquire())) return;
     await runAndRelease(lease, async () => {
@@ -115,6 +120,16 @@ export class Readmission {
       for (const other of others) await this.#copyProposerNumbers(replica, other);
       await this.#admit(replica, { identity, ballots });
     });
+  }
+
+  /**
+   * Every gateway does this before it mints on the replica or readmits it. Once is enough, because the build of a later
+   * index waits for every member. A non-member gets its catalogs when it joins.
+   */
+  async #installCatalogs(replica: GuardedReplica, { incarnation }: ReplicaIdentity): Promise<void> {
+    if (!this.#deps.isMember(replica) || replica.catalogsInstalledIn === incarnation) return;
+    await this.#deps.installCatalogs(replica);
+    replica.catalogsInstalledIn = incarnation;
   }
 
   /**

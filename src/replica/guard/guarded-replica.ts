@@ -55,11 +55,13 @@ export interface GuardOptions {
  * replica that freezes under load cannot exhaust the gateway's memory.
  */
 export class GuardedReplica extends MaintenanceCalls implements Replica {
+  /** The last incarnation under repair that this gateway has given the catalogs of all unique indexes. */
+  catalogsInstalledIn: string | undefined;
   readonly #indexer: CellIndexer;
   readonly #options: GuardOptions;
   #health: ReplicaHealth = initialHealth;
   #status: MemberStatus = 'admitted';
-  #mayMint = true;
+  #isCopy = false;
   #acceptsWrites = true;
   #lastReason = '';
   #lastResponseMs = -Infinity;
@@ -109,9 +111,13 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   get acceptsWrites(): boolean {
     return this.#acceptsWrites;
   }
-  /** False for a restored copy that is under repair. */
+  /**
+   * False for a restored copy that is under repair: it may hold versions that have since been deleted and purged, and
+   * minting would spread them. Also false for a wiped replica until it can enforce unique indexes.
+   */
   get mayMint(): boolean {
-    return this.#mayMint;
+    if (this.#status === 'admitted') return true;
+    return !this.#isCopy && this.catalogsInstalledIn === this.incarnation;
   }
   /** Checks whether a read-only replica accepts writes again. */
   async probeWrites(options: CallOptions): Promise<void> {
@@ -123,8 +129,7 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   /** Records the result of verifying the database's identity. */
   setStatus({ status, cause }: Pick<ReplicaIdentity, 'status' | 'cause'>): void {
     this.#status = status;
-    // A restored copy may hold versions that have since been deleted and purged. Minting on it would spread them.
-    this.#mayMint = status === 'admitted' || cause === 'empty';
+    this.#isCopy = cause !== 'empty';
   }
   /** Moving average over successful calls. Undefined before the first one. */
   get latencyMs(): number | undefined {
@@ -174,7 +179,9 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
     return this.#requireVote(options, () => this.#measure(call, readLoad(refs), send));
   };
   swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {
-    if (request.mintedBy !== undefined && !this.#mayMint)
+    // Only the incarnation that an accept names is known to have its catalogs. Any other gets the write as a hint.
+    const isUnchecked = request.decidedFor !== undefined && request.acceptedBy === undefined;
+    if ((request.mintedBy !== undefined && !this.mayMint) || (isUnchecked && this.state !== 'DOWN'))
       return Promise.reject(new ReplicaError('REFUSED', repairingReason, false));
     const send = () => this.#indexer.swap(ref, request, options);
     return this.#measure('swap', writeLoad(ref, request.next), send);

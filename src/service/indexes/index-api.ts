@@ -63,7 +63,19 @@ export interface IndexDifference {
   readonly problem: 'MISSING' | 'EXTRA';
 }
 
-export interface IndexVerification {
+export interface VerifyArguments extends IndexRef, Pick<PageArguments, 'after'> {
+  /** Checks only the claims of a unique index, and writes those that are missing. */
+  readonly repairClaims?: boolean | undefined;
+}
+
+export interface ClaimFindings {
+  readonly violations: readonly IndexViolation[];
+  /** Keys that lack a claim, so that another key could take their values. Those in `violations` are left out. */
+  readonly unclaimedKeys: readonly string[];
+  readonly repairedKeys: readonly string[];
+}
+
+export interface IndexVerification extends ClaimFindings {
   /** The number of keys and entries that this call checked, summed over the replicas. */
   readonly checked: number;
   readonly differences: readonly IndexDifference[];

@@ -130,9 +130,14 @@ export class IndexManager implements IndexAdministration {
     countSkipped(this.#deps, await this.#resolve(caller, args));
 
   verifyIndex: IndexAdministration['verifyIndex'] = async (caller, args) => {
-    const request = await this.#resolve(caller, args);
-    checkOpen(request.keyspace);
-    return verifyPage(this.#deps, request, args.after);
+    let request = await this.#resolve(caller, args);
+    if (!request.index.unique || request.index.isReady) checkOpen(request.keyspace);
+    else {
+      // The build may have finished since the record was cached, and only a ready index has claims to check.
+      const keyspace = await this.#reload(caller.tenant, args.keyspace);
+      request = { ...request, keyspace, index: requireIndex(keyspace, args.index) };
+    }
+    return verifyPage(this.#deps, request, args);
   };
 
   async #reload(tenant: string, name: string): Promise<Keyspace> {

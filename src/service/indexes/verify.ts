@@ -1,5 +1,5 @@
 import type { Cell } from '../../causality/cell.ts';
-import type { Deps } from '../../coordinator/deps.ts';
+import { badInput, StoreError } from '../../errors.ts';
 import { termsOfCell } from '../../indexing/cell-terms.ts';
 import { select, selectSkipped } from '../../indexing/selection.ts';
 import { keyAt, strictTermsOf, termAt } from '../../indexing/terms.ts';
@@ -7,16 +7,15 @@ import { keyAfter } from '../../placement/key-bounds.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
-import type { Cluster } from '../cluster/cluster.ts';
 import type { TimeoutRules } from '../request/request-plan.ts';
 import type { Signer } from '../signing/signer.ts';
-import type { IndexDifference, IndexVerification } from './index-api.ts';
+import { checkClaims, type ClaimPage } from '../unique/claim-check.ts';
+import type { UniqueDeps } from '../unique/unique-writes.ts';
+import type { IndexDifference, IndexVerification, VerifyArguments } from './index-api.ts';
 import { catalogOf } from './index-lookup.ts';
 import { callReachable, readState, type IndexRequest } from './index-status.ts';
 
-export interface VerifyDeps {
-  readonly coordinator: Deps;
-  readonly cluster: Cluster;
+export interface VerifyDeps extends UniqueDeps {
   readonly signer: Signer;
   readonly timeouts: TimeoutRules;
   readonly settings: { readonly pageRows: number };
@@ -25,9 +24,12 @@ export interface VerifyDeps {
 /** The keys reveal missing entries. The two ranges of entries reveal extra ones. */
 const phases = ['keys', 'skipped', 'values'] as const;
 
+/** Follows the others for a unique index. It reads from quorums instead of each member. */
+const claimsPhase = phases.length;
+
 /** All replicas share one position, so the cursor does not grow with the cluster. */
 interface Cursor {
-  /** An index into `phases`. */
+  /** An index into `phases`, or `claimsPhase`. */
   readonly phase: number;
   /** The last key or entry position checked, or '' at the start of the phase. */
   readonly after: string;
@@ -52,22 +54,59 @@ interface CheckedPage {
 
 const pageBytes = 1_048_576;
 
-/**
- * Checks at most one page of each phase on every member. Each comparison is between a cell and entries that one
- * statement read together, so concurrent writes cannot cause a difference.
- */
+const noClaims: ClaimPage = {
+  ...{ checked: 0, upTo: undefined },
+  ...{ violations: [], unclaimedKeys: [], repairedKeys: [] },
+};
+
+/** Checks at most one page of each phase. */
 export async function verifyPage(
   deps: VerifyDeps,
   request: IndexRequest,
-  after: string | undefined,
+  { after, repairClaims: repair = false }: VerifyArguments,
 ): Promise<IndexVerification> {
-  const { coordinator, cluster, signer, settings, timeouts } = deps;
+  const { signer, settings } = deps;
   const { keyspace, index } = request;
-  const binding = [keyspace.tenant, keyspace.storageName, 'verify', index.id];
-  let cursor: Cursor =
+  const hasClaims = index.unique === true && index.isReady;
+  if (repair && !hasClaims) {
+    const message = `Cannot repair the claims of index "${index.name}": only a unique index that is READY has them.`;
+    throw badInput(message, 'index', { value: index.name });
+  }
+  const binding = [keyspace.tenant, keyspace.storageName, repair ? 'repair' : 'verify', index.id];
+  const start: Cursor =
     after === undefined
-      ? { phase: 0, after: '' }
+      ? { phase: repair ? claimsPhase : 0, after: '' }
       : (JSON.parse(signer.verify('cursor', binding, after, 'after')) as Cursor);
+  const { cursor, ...compared } = await compareEntries(deps, request, start);
+  const isDue = hasClaims && cursor.phase === claimsPhase;
+  const page = { keyspace, index, after: cursor.after, limit: settings.pageRows, repair };
+  const { upTo, ...claims } = !isDue
+    ? noClaims
+    : await checkClaims(deps, page).catch((error: unknown) => {
+        // The result already says that it is incomplete.
+        if (!repair && error instanceof StoreError && compared.uncheckedReplicas.length > 0)
+          return noClaims;
+        throw error;
+      });
+  const next = upTo === undefined ? cursor : { phase: claimsPhase, after: upTo };
+  const hasNextPage = cursor.phase < claimsPhase || upTo !== undefined;
+  return {
+    ...compared,
+    ...claims,
+    checked: compared.checked + claims.checked,
+    hasNextPage,
+    endCursor: hasNextPage ? signer.sign('cursor', binding, JSON.stringify(next)) : undefined,
+  };
+}
+
+/**
+ * Compares cells with their entries on every member. One statement reads both, so concurrent writes cannot cause a
+ * difference.
+ */
+async function compareEntries(deps: VerifyDeps, request: IndexRequest, start: Cursor) {
+  const { coordinator, cluster, settings, timeouts } = deps;
+  const { keyspace, index } = request;
+  let cursor = start;
   const catalog = { ...catalogOf(keyspace), indexes: [index] };
   const termsOf = (cell: Cell) => [
     termsOfCell(catalog, cell),
@@ -82,7 +121,7 @@ export async function verifyPage(
   let replicas = await readyAmong(members, nextStep());
   const differences: IndexDifference[] = [];
   let checked = 0;
-  do {
+  while (cursor.phase < claimsPhase) {
     const page = { ...nextStep(), cursor, termsOf, limit: settings.pageRows };
     const pages = await callReachable(replicas, (replica) => checkPage(replica, page));
     const result = combine(pages, cursor);
@@ -90,19 +129,18 @@ export async function verifyPage(
     checked += result.checked;
     cursor = result.next;
     replicas = pages.map(({ replica }) => replica);
-  } while (cursor.after === '' && cursor.phase < phases.length);
+    if (cursor.after !== '') break;
+  }
   // An index that was dropped meanwhile loses its entries, which is not a difference.
   if (differences.length > 0) replicas = await readyAmong(replicas, nextStep());
   const isChecked = (id: string): boolean => replicas.some((replica) => replica.id === id);
-  const hasNextPage = cursor.phase < phases.length;
   return {
+    cursor,
     checked,
     differences: differences.filter(({ replica }) => isChecked(replica)),
     uncheckedReplicas: [...members.map(({ id }) => id), ...unconfigured].filter(
       (id) => !isChecked(id),
     ),
-    hasNextPage,
-    endCursor: hasNextPage ? signer.sign('cursor', binding, JSON.stringify(cursor)) : undefined,
   };
 }
 

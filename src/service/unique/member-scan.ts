@@ -2,9 +2,11 @@ import { ordinaryPart } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { keyAfter } from '../../placement/key-bounds.ts';
 import { compareKeys } from '../../placement/key-order.ts';
+import { untilDelivered } from '../../repair/hints/hint-settings.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { ScanPage, StoredCell } from '../../replica/replica.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 
@@ -30,6 +32,7 @@ export interface MemberPage {
 
 const pageBytes = 1_048_576;
 const callTimeoutMs = 10_000;
+const maxConcurrentHints = 16;
 
 /**
  * Reads a page of keys from every member, each of which must have built the index. A quorum is not enough: a write that
@@ -41,6 +44,7 @@ export async function scanMembers(deps: MemberScanDeps, scan: MemberScan): Promi
   if (move) throw new Error('a unique index is built after the topology change has finished');
   const [missing] = cluster.unconfigured;
   if (missing) throw new Error(`replica "${missing}" is not in this gateway's configuration`);
+  await checkHintsDelivered(deps);
   const page = await readPage(deps, scan, epoch);
   if (cluster.members.length <= scan.keyspace.replicationFactor) return page;
   // A fallback may hand a sloppy write to a primary between their scans, so the primaries are read again afterward.
@@ -82,22 +86,47 @@ function limitTo(page: MemberPage, upTo: string | undefined): MemberPage {
   return { keys: new Map([...page.keys].filter(([key]) => compareKeys(key, upTo) <= 0)), upTo };
 }
 
-/** Throws if a fallback holds a sloppy write that a hint has yet to deliver. */
+/**
+ * Throws if a fallback holds a sloppy write. Its gateway may have died before it stored the hint, so this stores one
+ * instead of waiting for anti-entropy. The hint's delivery empties the row.
+ */
 async function checkHandedOver(
   { coordinator, cluster }: MemberScanDeps,
   keyspace: Keyspace,
   { keys }: MemberPage,
 ): Promise<void> {
-  for (const [key, copies] of keys) {
-    const { ref, fallbacks } = cluster.placeKey(keyspace, key);
-    const isOnFallback = fallbacks.some(({ replica }) => {
-      const copy = copies.get(replica.id);
-      return copy !== undefined && ordinaryPart(copy.cell).siblings.length > 0;
+  const rows = [...keys].flatMap(([key, copies]) => {
+    const placed = cluster.placeKey(keyspace, key);
+    return cluster.members.flatMap((holder) => {
+      const cell = copies.get(holder.id)?.cell;
+      if (!cell || placed.targets.some(({ replica }) => replica.id === holder.id)) return [];
+      return ordinaryPart(cell).siblings.length > 0 ? [{ placed, holder, cell }] : [];
     });
-    if (!isOnFallback) continue;
+  });
+  if (rows.length === 0) return;
+  await forEachLimited(rows, maxConcurrentHints, async ({ placed, holder, cell }) => {
+    const { ref, epoch, convergence, targets } = placed;
+    const target = targets[0]?.replica.id;
     const options = deadlineIn(coordinator.clock, callTimeoutMs);
-    const hints = await Promise.all(cluster.members.map((one) => one.hasHintFor(ref, options)));
-    if (hints.includes(true))
-      throw new Error('a unique index is built after earlier sloppy writes have been delivered');
-  }
+    if (target === undefined || (await holder.hasHintFor(ref, options))) return;
+    const stamp = convergence.stampOf(cell);
+    await holder.putHint({ target, ref, cell, stamp, epoch, ttlMs: untilDelivered }, options);
+  });
+  throw new Error('a unique index is built after earlier sloppy writes have been delivered');
+}
+
+/** Throws if a hint is older than a member's admission. It may be the only copy of a write that the member has lost. */
+async function checkHintsDelivered({ coordinator, cluster }: MemberScanDeps): Promise<void> {
+  const options = deadlineIn(coordinator.clock, callTimeoutMs);
+  const { members } = cluster;
+  // The admissions are read first, so that the time between the two reads cannot make a hint look younger.
+  const identities = await Promise.all(
+    members.map(({ identityStore }) => identityStore.readIdentity(options)),
+  );
+  const admittedMs = Math.min(...identities.map(({ statusAgeMs }) => statusAgeMs));
+  const counts = await Promise.all(members.map((member) => member.countHints(options)));
+  if (counts.flat().some(({ oldestMs }) => oldestMs > admittedMs))
+    throw new Error(
+      'a unique index is built after the hints from before a repair have been delivered',
+    );
 }

@@ -10,6 +10,7 @@ import {
   linearizable,
   outcomeOf,
   putOf,
+  putUnclaimed,
   transact,
   tryPut,
   uniqueCluster,
@@ -105,6 +106,20 @@ test('the build covers every partition, and waits for a sloppy write to be hande
   });
   for (const gateway of cluster.gateways) gateway.intercept = undefined;
   expect(pairOf(await untilBuilt(cluster))).toEqual([keyOf(24), 'zoe']);
+});
+
+test('the build hands over a sloppy write whose hint was never stored', async () => {
+  const cluster = await clusterWith(5, { replicas: 4, hints: { enabled: true } });
+  const { targets } = cluster.here.cluster.placeKey(await cluster.record(), 'zoe');
+  const isPrimary = ({ id }) => targets.some(({ replica }) => replica.id === id);
+  cluster.there.intercept = ({ method, replica }) =>
+    method === 'putHint' || (method === 'swap' && isPrimary(replica)) ? refuse() : undefined;
+  const sloppy = { level: 'ONE', args: { sloppy: true }, via: cluster.there };
+  await outcomeOf(cluster.put('zoe', { nth: 4 }, sloppy));
+  await cluster.run(cluster.here.store.updateKeyspace(me, 'tasks', linearizable));
+  cluster.there.intercept = ({ method }) => (method === 'putHint' ? refuse() : undefined);
+  await cluster.create(byNth);
+  expect(pairOf(await untilBuilt(cluster))).toEqual([keyOf(4), 'zoe']);
 });
 
 describe('a gateway that has not heard of the index', () => {
@@ -238,16 +253,10 @@ test('hints still reach a replica that missed a write', async () => {
 
 test('rebuildUnique claims keys that were written without claims, and reports duplicates', async () => {
   const cluster = await uniqueCluster();
-  const { indexes, intents, claims, cluster: placement } = cluster.here;
   const restore = async (key, email) => {
     const keyspace = await cluster.record();
-    const startMs = cluster.clock.monotonicMs();
-    const plan = { need: 2, writeBack: true, startMs, deadlineMs: startMs + 2_000 };
-    const operation = { decide: () => claims.write(true, { email }) };
-    await cluster.run(
-      intents.consensus.run(placement.placeKey(keyspace, key), { plan, operation }),
-    );
-    return cluster.run(indexes.rebuildUnique(keyspace));
+    await cluster.run(putUnclaimed(cluster.here, keyspace, key, { email }));
+    return cluster.run(cluster.here.indexes.rebuildUnique(keyspace));
   };
   expect(await restore('ada', 'a')).toMatchObject([{ isReady: true }]);
   expect(await tryPut(cluster, 'eve', 'a')).toBe('UNIQUE_VIOLATION');

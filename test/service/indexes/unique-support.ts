@@ -39,6 +39,13 @@ export function transact(cluster, writes, { via = cluster.here, checks = [] } = 
   return cluster.run(via.store.transact(me, { checks, writes }, {}));
 }
 
+/** Stores a value without its claims, as a restore does. */
+export function putUnclaimed({ cluster, intents, claims, deps }, keyspace, key, value) {
+  const placed = cluster.placeKey(keyspace, key);
+  const operation = { decide: () => claims.write(true, value) };
+  return intents.consensus.run(placed, { plan: systemPlan(deps.clock, placed), operation });
+}
+
 /** Returns the index once its build has succeeded or failed. */
 export async function untilBuilt(cluster, options) {
   const indexOf = async () => (await cluster.record(options)).indexes.at(-1);

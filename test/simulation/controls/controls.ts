@@ -71,6 +71,7 @@ import { regionControls } from './regions.ts';
 import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 import { stalenessControls } from './staleness.ts';
 import { transactionControls } from './transactions.ts';
+import { uniqueControls } from './unique.ts';
 
 /** A deliberate defect and the scenario whose checker must catch it. */
 export interface Control {
@@ -519,6 +520,7 @@ export const controls: readonly Control[] = [
   ...accessControls,
   ...indexControls,
   ...transactionControls,
+  ...uniqueControls,
   ...regionControls,
   ...stalenessControls,
 ];

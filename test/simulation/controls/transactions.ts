@@ -1,25 +1,11 @@
-import type { CellRef, Replica } from '../../../src/replica/replica.ts';
 import { transactionRules, type TransactionRules } from '../../../src/transactions/rules.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
-import { withOverrides } from './stores.ts';
 
-function without(rule: keyof TransactionRules): () => Defects {
-  return () => ({ parts: { transactions: { rules: { ...transactionRules, [rule]: false } } } });
+export function without(...names: readonly (keyof TransactionRules)[]): () => Defects {
+  const rules = { ...transactionRules, ...Object.fromEntries(names.map((name) => [name, false])) };
+  return () => ({ parts: { transactions: { rules } } });
 }
-
-/** Gives each gateway claims of its own, so that it misses the names that were taken through the others. */
-const withPrivateClaims: NonNullable<Defects['link']> = (link, { process }) => {
-  const own = (ref: CellRef): CellRef =>
-    ref.storageName === 'claims' ? { ...ref, storageName: `claims of ${process.name}` } : ref;
-  return withOverrides<Replica>(link, {
-    read: (ref, ...args) => link.read(own(ref), ...args),
-    readMany: (refs, ...args) => link.readMany(refs.map(own), ...args),
-    readDigests: (refs, ...args) => link.readDigests(refs.map(own), ...args),
-    prepare: (ref, ...args) => link.prepare(own(ref), ...args),
-    swap: (ref, ...args) => link.swap(own(ref), ...args),
-  });
-};
 
 export const transactionControls: readonly Control[] = [
   {
@@ -46,10 +32,5 @@ export const transactionControls: readonly Control[] = [
     name: 'a reader that finds no record does not confirm the intent',
     ...{ scenario: 'list-append', within: 60, violation: /^(stale read|dependency cycle)/ },
     defects: without('confirmIntent'),
-  },
-  {
-    name: 'gateways do not share the claims on unique values',
-    ...{ scenario: 'unique-names', within: 10, violation: /^duplicate name/ },
-    defects: () => ({ link: withPrivateClaims }),
   },
 ];

@@ -12,8 +12,20 @@ function anomalies(writes, users = {}) {
 test('finds two keys with one name', () => {
   const writes = [write(1, { a: 'ada' }), write(2, { b: 'ada' })];
   const users = { a: { name: 'ada', write: 1 }, b: { name: 'ada', write: 2 } };
-  expect(anomalies(writes, users)).toEqual(['duplicate name']);
+  expect(anomalies(writes, users)).toEqual(['lasting duplicate name']);
+  expect(anomalies([writes[0], { ...writes[1], expiry: 'set' }], users)).toEqual([
+    'duplicate name',
+  ]);
   expect(anomalies(writes, { ...users, a: undefined })).toEqual([]);
+});
+
+test('finds a name that stays taken after its key has expired', () => {
+  const violation = { ...refusal.violation, key: 'late' };
+  const refused = write(2, { late: 'ada' }, { ...refusal, violation });
+  expect(anomalies([write(1, { a: 'ada' }, { expiry: 'set' }), refused])).toEqual([
+    'false violation',
+  ]);
+  expect(anomalies([write(1, { a: 'ada' }), refused])).toEqual([]);
 });
 
 test('finds the value of a refused write', () => {

@@ -10,6 +10,8 @@ export interface NameWrite extends Outcome {
   readonly id: number;
   /** The new name of each key. Undefined deletes the key. */
   readonly names: Readonly<Record<string, string | undefined>>;
+  /** Whether the write gives its keys a short TTL, or keeps their expiry. Default: they never expire. */
+  readonly expiry?: 'set' | 'kept' | undefined;
   /** The details of a UNIQUE_VIOLATION error, and when it arrived. */
   readonly violation?: { readonly key: string; readonly existingKey: string; readonly at: number };
 }
@@ -25,17 +27,22 @@ export interface NameHistory {
 /** Checks that no two keys share a name, that a refused write leaves no trace, and that only a held name is refused. */
 export function checkUniqueNames({ writes, rosters }: NameHistory): readonly string[] {
   return [
-    ...rosters.flatMap(findDuplicates),
+    ...rosters.flatMap((roster) => findDuplicates(roster, writes)),
     ...rosters.flatMap((roster) => findAborted(roster, writes)),
     ...writes.flatMap((write) => checkRefusal(write, writes)),
   ];
 }
 
-function findDuplicates(users: Roster): readonly string[] {
+function findDuplicates(users: Roster, writes: readonly NameWrite[]): readonly string[] {
+  const isLasting = (key: string): boolean =>
+    !writes.find(({ id }) => id === users[key]?.write)?.expiry;
   const keys = Object.keys(users).filter((key) => users[key]);
   return [...Map.groupBy(keys, (key) => users[key]!.name)]
     .filter(([, holders]) => holders.length > 1)
-    .map(([name, holders]) => `duplicate name: ${holders.join(' and ')} are both named ${name}`);
+    .map(([name, holders]) => {
+      const kind = holders.filter(isLasting).length > 1 ? 'lasting duplicate' : 'duplicate';
+      return `${kind} name: ${holders.join(' and ')} are both named ${name}`;
+    });
 }
 
 function findAborted(users: Roster, writes: readonly NameWrite[]): readonly string[] {
@@ -56,8 +63,14 @@ function checkRefusal(refused: NameWrite, writes: readonly NameWrite[]): readonl
   );
   const isReplaced = (write: NameWrite): boolean =>
     toHolder.some((next) => write.end < next.start && next.end < refused.start);
+  // The key `late` is written long after the last TTL has run out.
+  const hasExpired = ({ expiry }: NameWrite): boolean => expiry === 'set' && key === 'late';
   const mayHold = toHolder.some(
-    (write) => write.names[existingKey] === name && write.start < at && !isReplaced(write),
+    (write) =>
+      write.names[existingKey] === name &&
+      write.start < at &&
+      !isReplaced(write) &&
+      !hasExpired(write),
   );
   if (mayHold && key !== existingKey) return [];
   return [

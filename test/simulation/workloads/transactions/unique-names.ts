@@ -1,5 +1,5 @@
 import type { Random } from '../../../../src/runtime/random.ts';
-import type { TransactionWrite } from '../../../../src/service/store.ts';
+import type { Store, TransactionWrite } from '../../../../src/service/store.ts';
 import {
   checkUniqueNames,
   type NameWrite,
@@ -7,6 +7,7 @@ import {
   type User,
 } from '../../checkers/transactions/unique-names.ts';
 import type { Failure } from '../indexes/driver.ts';
+import { toFailure } from '../indexes/simulated-driver.ts';
 import { caller } from '../writer.ts';
 import { bankKeyspaces } from './bank-client.ts';
 import {
@@ -25,34 +26,55 @@ import { transactionScenario } from './scenario.ts';
 import { toResponse, type SimulatedDriver } from './simulated-driver.ts';
 
 const keyspaces = { led: bankKeyspaces.checking, leaderless: bankKeyspaces.savings };
-const keys = ['u1', 'u2', 'u3', 'u4'];
+const renamed = ['u1', 'u2', 'u3', 'u4'];
+/** `u0` keeps its name, and `brief` is renamed as it expires. */
+const keys = ['u0', ...renamed, 'brief'];
 const names = ['ada', 'bob', 'cy', 'di', 'ed', 'flo', 'gus'];
-const index = { name: 'byName', fields: ['/name'], unique: true };
+const keptName = 'zed';
+const ttlSeconds = 1;
+export const index = { name: 'byName', fields: ['/name'], unique: true };
 
-/** Four clients rename and delete users, singly and in transactions, in a keyspace with a unique index on the name. */
+/**
+ * Four clients rename and delete users, singly and in transactions, in a keyspace with a unique index on the name. Some
+ * users expire. An expiry seldom falls within a transaction by chance, so a fifth client aims at that.
+ */
 export const uniqueNames = transactionScenario({
   name: 'unique-names',
   guarantee: 'unique indexes',
   checker:
-    'no snapshot has two keys with one name; only a held name is refused, and a refused write leaves no trace',
+    'no snapshot has two keys with one name; only a held name is refused, and a refused write leaves no trace; verifyIndex finds nothing',
   keyspaces,
   async open(driver, world) {
     const random = world.randomFor('users');
     const keyspace = sample(random, Object.keys(keyspaces), 1)[0]!;
     const users = new Users(driver, keyspace);
-    // The build must claim this name.
-    await users.write(random, { u1: 'ada' });
+    // The build must claim these names.
+    await users.write(random, { u0: keptName, u1: 'ada' });
     const { store } = world.gateways[0]!;
     await store.createIndex(caller, keyspace, index);
     while (!(await store.keyspace(caller, keyspace))?.indexes[0]?.isReady) await world.sleep(100);
     const rename = (own: Random) => users.rename(own);
+    const expire = (own: Random) => users.renameAsItExpires(own);
     return {
-      clients: [rename, rename, rename, rename, () => users.list()],
+      clients: [rename, rename, rename, rename, expire, (own) => users.list(own)],
       close: () => users.close(random),
       check: () => checkUniqueNames(users),
     };
   },
 });
+
+/** Returns what `verifyIndex` reports about uniqueness and claims. */
+export async function verifyClaims(store: Store, keyspace: string): Promise<readonly string[]> {
+  const problems: string[] = [];
+  let after: string | undefined;
+  do {
+    const page = await store.verifyIndex(caller, { keyspace, index: index.name, after });
+    for (const key of [...page.violations.map((one) => one.key), ...page.unclaimedKeys])
+      problems.push(`verifyIndex reports that ${keyspace}/${key} lacks its claim`);
+    after = page.endCursor;
+  } while (after !== undefined);
+  return problems;
+}
 
 class Users {
   readonly writes: (NameWrite & Submitted)[] = [];
@@ -67,17 +89,35 @@ class Users {
 
   async rename(random: Random): Promise<void> {
     if (!this.#driver.admit()) return;
-    const chosen = sample(random, keys, random.next() < 0.6 ? 2 : 1);
+    const chosen = sample(random, renamed, random.next() < 0.6 ? 2 : 1);
     const newNames = sample(random, [...names, undefined, undefined], chosen.length);
-    await this.write(random, Object.fromEntries(chosen.map((key, at) => [key, newNames[at]])));
+    const expiry = sample(random, ['set', 'kept', undefined, undefined] as const, 1)[0];
+    await this.write(
+      random,
+      Object.fromEntries(chosen.map((key, at) => [key, newNames[at]])),
+      expiry,
+    );
   }
 
-  async write(random: Random, newNames: NameWrite['names']): Promise<void> {
+  async renameAsItExpires(random: Random): Promise<void> {
+    if (!this.#driver.admit()) return;
+    const almostExpired = this.#driver.sleep(1_000 * ttlSeconds - random.next() * 200);
+    await this.write(random, { brief: sample(random, names, 1)[0] }, 'set');
+    await almostExpired;
+    await this.write(random, { brief: keptName }, 'kept');
+  }
+
+  async write(
+    random: Random,
+    newNames: NameWrite['names'],
+    expiry?: NameWrite['expiry'],
+  ): Promise<void> {
     const [id, keyspace] = [this.#driver.newId(), this.#keyspace];
     const writes = Object.entries(newNames).map(([key, name]): TransactionWrite => {
       if (name === undefined) return { keyspace, key, kind: 'delete' };
       const value = JSON.stringify({ name, write: id });
-      return { keyspace, key, kind: 'put', value, overwrite: true };
+      const lifetime = expiry && (expiry === 'set' ? { ttlSeconds } : { keepExpiry: true });
+      return { keyspace, key, kind: 'put', value, overwrite: true, ...lifetime };
     });
     let violation: NameWrite['violation'];
     const submitted = await submit(this.#driver, random, async (idempotencyKey) => {
@@ -85,11 +125,18 @@ class Users {
       if (result instanceof NameTaken) violation = { ...result.keys, at: this.#driver.tick() };
       return result;
     });
-    this.writes.push({ id, names: newNames, ...submitted, ...(violation && { violation }) });
+    this.writes.push({
+      id,
+      names: newNames,
+      expiry,
+      ...submitted,
+      ...(violation && { violation }),
+    });
   }
 
-  async list(): Promise<void> {
+  async list(random: Random): Promise<void> {
     if (!this.#driver.admit()) return;
+    if (random.next() < 0.1) return this.#verify();
     const result = await this.#driver.snapshot(this.#refs(keys));
     if (succeeded(this.#driver, result)) this.#record(result);
   }
@@ -98,10 +145,18 @@ class Users {
   async close(random: Random): Promise<void> {
     for (const [at, write] of this.writes.entries())
       this.writes[at] = await resolve(this.#driver, write);
-    for (const name of names) {
+    await this.#verify();
+    for (const name of [...names, keptName]) {
       await this.write(random, { late: name });
       this.#record(await finalSnapshot(this.#driver, this.#refs([...keys, 'late'])));
     }
+  }
+
+  /** Concurrent writes must not cause a finding. The check may take several timeouts, so it is not in the history. */
+  async #verify(): Promise<void> {
+    const verifying = this.#driver.gateway().ask((store) => verifyClaims(store, this.#keyspace));
+    const result = await verifying.catch(toFailure);
+    if (succeeded(this.#driver, result)) result.forEach(this.#driver.report);
   }
 
   #send(
