@@ -71,6 +71,7 @@ export const fieldRules = {
     updateKeyspace: { role: 'ADMIN', keyspace: 'name' },
     dropKeyspace: { role: 'ADMIN', keyspace: 'name' },
     createIndex: { role: 'ADMIN', keyspace: 'keyspace' },
+    repairClaims: { role: 'ADMIN', keyspace: 'keyspace' },
     dropIndex: { role: 'ADMIN', keyspace: 'keyspace' },
     pushSchema: { role: 'ADMIN' },
     createUserToken: { role: 'ADMIN' },

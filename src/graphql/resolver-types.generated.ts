@@ -146,6 +146,13 @@ export type Caller = {
 
 export type ChangeEvent = EntryChanged | EntryLeft | FeedBookmark | FeedGap;
 
+export type ClaimRepair = {
+  readonly __typename?: 'ClaimRepair';
+  readonly endCursor?: Maybe<Scalars['Cursor']['output']>;
+  readonly hasNextPage: Scalars['Boolean']['output'];
+  readonly repairedKeys: ReadonlyArray<Scalars['String']['output']>;
+};
+
 export type Cluster = {
   readonly __typename?: 'Cluster';
   readonly activity: GatewayActivity;
@@ -438,6 +445,8 @@ export type IndexVerification = {
   readonly endCursor?: Maybe<Scalars['Cursor']['output']>;
   readonly hasNextPage: Scalars['Boolean']['output'];
   readonly uncheckedReplicas: ReadonlyArray<Scalars['ID']['output']>;
+  readonly unclaimedKeys: ReadonlyArray<Scalars['String']['output']>;
+  readonly violations: ReadonlyArray<IndexViolation>;
 };
 
 export type IndexViolation = {
@@ -588,6 +597,7 @@ export type Mutation = {
   readonly put: PutPayload;
   readonly putMany: PutManyPayload;
   readonly range: EntryConnection;
+  readonly repairClaims: ClaimRepair;
   readonly resolveWrite: WriteResolution;
   readonly resumeTopology?: Maybe<TopologyChange>;
   readonly returnLeaders: Leaders;
@@ -829,6 +839,13 @@ export type MutationRangeArgs = {
   session?: InputMaybe<Scalars['SessionToken']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
   to?: InputMaybe<Scalars['String']['input']>;
+};
+
+
+export type MutationRepairClaimsArgs = {
+  after?: InputMaybe<Scalars['Cursor']['input']>;
+  index: Scalars['String']['input'];
+  keyspace: Scalars['String']['input'];
 };
 
 
@@ -1687,6 +1704,7 @@ export type ResolversTypes = {
   Caller: ResolverTypeWrapper<Principal>;
   CausalContext: ResolverTypeWrapper<Scalars['CausalContext']['output']>;
   ChangeEvent: ResolverTypeWrapper<ResolversUnionTypes<ResolversTypes>['ChangeEvent']>;
+  ClaimRepair: ResolverTypeWrapper<ClaimRepair>;
   Cluster: ResolverTypeWrapper<ClusterStatus>;
   ClusterHealth: ResolverTypeWrapper<StoreClusterHealth>;
   CompareAndSetPayload: ResolverTypeWrapper<CompareAndSetResult>;
@@ -1726,7 +1744,7 @@ export type ResolversTypes = {
   IndexInput: IndexInput;
   IndexProblem: IndexProblem;
   IndexState: IndexState;
-  IndexVerification: ResolverTypeWrapper<IndexVerification>;
+  IndexVerification: ResolverTypeWrapper<Omit<IndexVerification, 'violations'> & { violations: ReadonlyArray<ResolversTypes['IndexViolation']> }>;
   IndexViolation: ResolverTypeWrapper<StoreIndexViolation>;
   Int: ResolverTypeWrapper<Scalars['Int']['output']>;
   ItemError: ResolverTypeWrapper<ItemError>;
@@ -1820,6 +1838,7 @@ export type ResolversParentTypes = {
   Caller: Principal;
   CausalContext: Scalars['CausalContext']['output'];
   ChangeEvent: ResolversUnionTypes<ResolversParentTypes>['ChangeEvent'];
+  ClaimRepair: ClaimRepair;
   Cluster: ClusterStatus;
   ClusterHealth: StoreClusterHealth;
   CompareAndSetPayload: CompareAndSetResult;
@@ -1853,7 +1872,7 @@ export type ResolversParentTypes = {
   IndexDifference: IndexDifference;
   IndexFailure: StoreIndexFailure;
   IndexInput: IndexInput;
-  IndexVerification: IndexVerification;
+  IndexVerification: Omit<IndexVerification, 'violations'> & { violations: ReadonlyArray<ResolversParentTypes['IndexViolation']> };
   IndexViolation: StoreIndexViolation;
   Int: Scalars['Int']['output'];
   ItemError: ItemError;
@@ -2010,6 +2029,12 @@ export interface CausalContextScalarConfig extends GraphQLScalarTypeConfig<Resol
 
 export type ChangeEventResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ChangeEvent'] = ResolversParentTypes['ChangeEvent']> = {
   __resolveType: TypeResolveFn<'EntryChanged' | 'EntryLeft' | 'FeedBookmark' | 'FeedGap', ParentType, ContextType>;
+};
+
+export type ClaimRepairResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ClaimRepair'] = ResolversParentTypes['ClaimRepair']> = {
+  endCursor?: Resolver<Maybe<ResolversTypes['Cursor']>, ParentType, ContextType>;
+  hasNextPage?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  repairedKeys?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
 };
 
 export type ClusterResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Cluster'] = ResolversParentTypes['Cluster']> = {
@@ -2195,6 +2220,8 @@ export type IndexVerificationResolvers<ContextType = RequestContext, ParentType 
   endCursor?: Resolver<Maybe<ResolversTypes['Cursor']>, ParentType, ContextType>;
   hasNextPage?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   uncheckedReplicas?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
+  unclaimedKeys?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  violations?: Resolver<ReadonlyArray<ResolversTypes['IndexViolation']>, ParentType, ContextType>;
 };
 
 export type IndexViolationResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['IndexViolation'] = ResolversParentTypes['IndexViolation']> = {
@@ -2326,6 +2353,7 @@ export type MutationResolvers<ContextType = RequestContext, ParentType extends R
   put?: Resolver<ResolversTypes['PutPayload'], ParentType, ContextType, RequireFields<MutationPutArgs, 'key' | 'keyspace' | 'sloppy' | 'value'>>;
   putMany?: Resolver<ResolversTypes['PutManyPayload'], ParentType, ContextType, RequireFields<MutationPutManyArgs, 'items' | 'keyspace'>>;
   range?: Resolver<ResolversTypes['EntryConnection'], ParentType, ContextType, RequireFields<MutationRangeArgs, 'keyspace'>>;
+  repairClaims?: Resolver<ResolversTypes['ClaimRepair'], ParentType, ContextType, RequireFields<MutationRepairClaimsArgs, 'index' | 'keyspace'>>;
   resolveWrite?: Resolver<ResolversTypes['WriteResolution'], ParentType, ContextType, RequireFields<MutationResolveWriteArgs, 'key' | 'keyspace' | 'writeId'>>;
   resumeTopology?: Resolver<Maybe<ResolversTypes['TopologyChange']>, ParentType, ContextType>;
   returnLeaders?: Resolver<ResolversTypes['Leaders'], ParentType, ContextType, RequireFields<MutationReturnLeadersArgs, 'to'>>;
@@ -2674,6 +2702,7 @@ export type Resolvers<ContextType = RequestContext> = {
   Caller?: CallerResolvers<ContextType>;
   CausalContext?: GraphQLScalarType;
   ChangeEvent?: ChangeEventResolvers<ContextType>;
+  ClaimRepair?: ClaimRepairResolvers<ContextType>;
   Cluster?: ClusterResolvers<ContextType>;
   ClusterHealth?: ClusterHealthResolvers<ContextType>;
   CompareAndSetPayload?: CompareAndSetPayloadResolvers<ContextType>;

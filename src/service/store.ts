@@ -20,6 +20,7 @@ import type {
   SkippedCount,
   SkippedKeyPage,
   SkippedKeysArguments,
+  VerifyArguments,
 } from './indexes/index-api.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspaces/keyspace.ts';
 import type { LevelName } from './levels.ts';
@@ -398,8 +399,5 @@ export interface IndexAdministration {
   /** Returns the reasons that have a nonzero count. */
   skippedCounts(caller: Caller, args: IndexRef): Promise<readonly SkippedCount[]>;
   /** Recomputes the terms of one page of each replica, and compares them with its entries. */
-  verifyIndex(
-    caller: Caller,
-    args: IndexRef & Pick<PageArguments, 'after'>,
-  ): Promise<IndexVerification>;
+  verifyIndex(caller: Caller, args: VerifyArguments): Promise<IndexVerification>;
 }

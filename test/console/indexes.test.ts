@@ -50,13 +50,14 @@ test.each([
 
 test('a verification adds up its pages, and lists a limited number of differences', () => {
   const differences = Array.from({ length: 70 }, (_, n) => ({ key: `k${n}` }));
-  const page = { checked: 500, differences, uncheckedReplicas: ['r2'] };
+  const unique = { violations: [{ key: 'a', existingKey: 'b' }], unclaimedKeys: ['c'] };
+  const page = { checked: 500, differences, ...unique, uncheckedReplicas: ['r2'] };
   const first = addPage(notVerified, { ...page, hasNextPage: true, endCursor: 'next' });
   expect(first).toMatchObject({ after: 'next', isComplete: false });
   const last = { ...page, uncheckedReplicas: ['r3', 'r2'], hasNextPage: false, endCursor: null };
   expect(addPage(first, last)).toMatchObject({
     checked: 1_000,
-    differenceCount: 140,
+    differenceCount: 144,
     differences: { length: 100 },
     uncheckedReplicas: ['r2', 'r3'],
     isComplete: true,

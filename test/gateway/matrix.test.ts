@@ -232,7 +232,7 @@ describe('a credential that is limited to some keyspaces', () => {
   });
 
   test('covers all fields that take a keyspace', () => {
-    expect(named.length).toBe(37);
+    expect(named.length).toBe(38);
   });
 
   // Guards the `keyspace` property of each field rule.

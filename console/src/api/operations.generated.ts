@@ -713,7 +713,7 @@ export type VerifyIndexQueryVariables = Exact<{
 }>;
 
 
-export type VerifyIndexQuery = { readonly verifyIndex: { readonly checked: number, readonly uncheckedReplicas: ReadonlyArray<string>, readonly hasNextPage: boolean, readonly endCursor: string | null, readonly differences: ReadonlyArray<{ readonly replica: string, readonly key: string, readonly problem: IndexProblem }> } };
+export type VerifyIndexQuery = { readonly verifyIndex: { readonly checked: number, readonly unclaimedKeys: ReadonlyArray<string>, readonly uncheckedReplicas: ReadonlyArray<string>, readonly hasNextPage: boolean, readonly endCursor: string | null, readonly differences: ReadonlyArray<{ readonly replica: string, readonly key: string, readonly problem: IndexProblem }>, readonly violations: ReadonlyArray<{ readonly key: string, readonly existingKey: string | null }> } };
 
 export type CreateIndexMutationVariables = Exact<{
   keyspace: string;
@@ -1939,6 +1939,11 @@ export const VerifyIndexDocument = new TypedDocumentString(`
       key
       problem
     }
+    violations {
+      key
+      existingKey
+    }
+    unclaimedKeys
     uncheckedReplicas
     hasNextPage
     endCursor

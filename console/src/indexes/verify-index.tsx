@@ -87,6 +87,9 @@ function summarize(total: Verification, isRunning: boolean): string {
 const problems = {
   MISSING: 'The index lacks an entry for the value',
   EXTRA: 'The index has an entry that does not match the value',
+  DUPLICATE: 'The value must be unique, but is also that of ',
+  UNINDEXABLE: 'The unique index cannot hold the value',
+  UNCLAIMED: 'The value has no claim, so another key could take it',
 };
 
 interface FindingsProps {
@@ -107,7 +110,10 @@ function Findings({ keyspace, total }: FindingsProps) {
         <>
           <p>
             {differenceCount > differences.length && `Showing the first ${differences.length}. `}
-            To rebuild the index, drop it and create it again.
+            {differences.some(({ replica }) => replica) &&
+              'To rebuild the index, drop it and create it again. '}
+            {differences.some(({ replica }) => !replica) &&
+              'To restore uniqueness, change any duplicates and run “quorate index verify” with --repair.'}
           </p>
           <Table
             label="Differences"
@@ -115,8 +121,19 @@ function Findings({ keyspace, total }: FindingsProps) {
             keyOf={({ position }) => String(position)}
             columns={[
               { title: 'Key', cell: ({ key }) => <KeyLink keyspace={keyspace} name={key} /> },
-              { title: 'Replica', cell: ({ replica }) => <ReplicaName id={replica} /> },
-              { title: 'Problem', cell: ({ problem }) => problems[problem] },
+              {
+                title: 'Replica',
+                cell: ({ replica }) => (replica ? <ReplicaName id={replica} /> : 'All'),
+              },
+              {
+                title: 'Problem',
+                cell: ({ problem, existingKey }) => (
+                  <>
+                    {problems[problem]}
+                    {existingKey && <KeyLink keyspace={keyspace} name={existingKey} />}
+                  </>
+                ),
+              },
             ]}
           />
         </>

@@ -1,4 +1,5 @@
 import type { SkipReason } from '../../indexing/encoding.ts';
+import type { IndexViolation } from '../../service/indexes/index-api.ts';
 import { printable } from '../output/printable.ts';
 import { formatCount } from '../output/progress.ts';
 import { alignRight, formatTable } from '../output/table.ts';
@@ -46,17 +47,19 @@ export function formatFailure(
   { name, failure }: Pick<IndexDetails, 'name' | 'failure'>,
   remedy = `run "quorate index drop ${keyspace} ${name}", and create it again`,
 ): string {
-  const violations = (failure?.violations ?? []).map(({ key, existingKey, reason }) =>
-    reason
-      ? `  "${printable(key)}" cannot be indexed. ${skipReasons[reason]}`
-      : `  "${printable(key)}" has the same value as "${printable(existingKey ?? '')}".`,
-  );
+  const violations = (failure?.violations ?? []).map(formatViolation);
   return [
     `Unique index ${indexLabel(keyspace, name)} is not enforced, because existing keys violate it:`,
     ...violations,
     ...(failure?.hasMore ? ['  There may be more.'] : []),
     printable(`Fix these keys, ${remedy}.`),
   ].join('\n');
+}
+
+export function formatViolation({ key, existingKey, reason }: IndexViolation): string {
+  return reason
+    ? `  "${printable(key)}" cannot be indexed. ${skipReasons[reason]}`
+    : `  "${printable(key)}" has the same value as "${printable(existingKey ?? '')}".`;
 }
 
 export function formatNoIndexes(keyspace: string): string {

@@ -26,7 +26,13 @@ const subcommands = {
 };
 
 /** The options that belong to one subcommand. */
-const optionOwners = { unique: 'create', 'no-wait': 'create', reason: 'skipped', limit: 'skipped' };
+const optionOwners = {
+  unique: 'create',
+  'no-wait': 'create',
+  reason: 'skipped',
+  limit: 'skipped',
+  repair: 'verify',
+};
 
 export function indexCommand(
   flags: Flags,

@@ -14,7 +14,7 @@ export const indexCommands = {
       'drop KEYSPACE NAME': 'Delete an index. The data is not affected',
       'skipped KEYSPACE NAME': 'List the keys with data that an index leaves out, and why',
       'verify KEYSPACE [NAME...]':
-        'Compare indexes with the data on every replica. Without NAME, checks them all',
+        'Compare indexes with the data on every replica, and check uniqueness. Without NAME, checks them all',
     },
     options: {
       unique: {
@@ -34,6 +34,9 @@ export const indexCommands = {
         ],
       },
       limit: { value: 'N', help: 'skipped: Maximum number of keys', default: 'no limit' },
+      repair: {
+        help: 'verify: First write the missing claims of unique indexes. No value is changed',
+      },
       ...gateway,
       json: { help: `${json.help}. skipped prints one line per key` },
       help,
@@ -45,7 +48,7 @@ export const indexCommands = {
       'quorate index verify tasks',
     ],
     exitCodes: {
-      3: 'verify: An index differs from the data. create: Existing keys violate a unique index',
+      3: 'verify: An index differs from the data, or a unique one has a duplicate or a missing claim. create: Existing keys violate a unique index',
       5: 'verify: No difference was found, but a replica could not be checked',
       130: 'create: Interrupted by Ctrl-C. The build continues',
     },

@@ -37,6 +37,7 @@ const surcharges: ReadonlyMap<string, number> = new Map([
   ['progress', 10],
   ['skipped', 50],
   ['verifyIndex', 1_000],
+  ['repairClaims', 1_000],
 ]);
 
 /** Sizes the built-in and custom fields by their names alone. */

@@ -43,13 +43,21 @@ export const indexQueries: Pick<QueryResolvers, 'find' | 'skippedKeys' | 'verify
   },
 };
 
-export const indexMutations: Pick<MutationResolvers, 'find' | 'createIndex' | 'dropIndex'> = {
+export const indexMutations: Pick<
+  MutationResolvers,
+  'find' | 'createIndex' | 'repairClaims' | 'dropIndex'
+> = {
   find: (consistency, args, { store, principal }) =>
     store.find(principal, findArguments(args), consistency),
   createIndex: async (_root, { keyspace, input }, { store, principal }) => {
     const { name, fields, unique } = input;
     const definition = { name, fields, ...(unique === true && { unique }) };
     return { ...(await store.createIndex(principal, keyspace, definition)), keyspace };
+  },
+  repairClaims: async (_root, { keyspace, index, after }, { store, principal }) => {
+    const args = { keyspace, index, after: orUndefined(after), repairClaims: true };
+    const result = await store.verifyIndex(principal, args);
+    return { ...result, endCursor: result.endCursor ?? null };
   },
   dropIndex: (_root, { keyspace, name }, { store, principal }) =>
     store.dropIndex(principal, { keyspace, index: name }),

@@ -3,6 +3,7 @@ import { systemClock } from '../../../src/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
+import { putUnclaimed } from '../../service/indexes/unique-support.ts';
 import { faults, refuse, startLossyGateway } from '../lossy-gateway.ts';
 import { temporaryFiles } from '../rules/files.ts';
 
@@ -223,6 +224,35 @@ describe('verify', () => {
     expect([code, proxy.requests.at(-1).variables.after]).toEqual([3, 'next']);
     expect(out).toMatch(/: 30 differences in 20 rows.\n.*\n(r2 +MISSING +k\\u0007\n){20}… and 10/);
     expect(out).toContain('drop tasks byWho\n  quorate index create tasks byWho /who /n\n');
+  });
+
+  test('lists duplicates and missing claims, and repairs the claims', async () => {
+    await run('keyspace create people --minimum-write-level LINEARIZABLE');
+    await run('put people ada {"email":"a"}');
+    await run('index create people byEmail /email --unique');
+    const keyspace = (await assembled.directory.all()).find(({ name }) => name === 'people');
+    await putUnclaimed(assembled, keyspace, 'eve', { email: 'a' });
+    await putUnclaimed(assembled, keyspace, 'bob', { email: 'b' });
+    const { code, out } = await run('index verify people');
+    expect(code).toBe(3);
+    expect(out).toMatch(/2 differences.*"eve" has the same value as "ada".*missing.*"bob"/s);
+    await run('put people eve {"email":"e"}');
+    const repaired = await run('index verify people --repair --json');
+    expect(JSON.parse(repaired.out)).toMatchObject({
+      ok: true,
+      indexes: [{ uniqueness: { isChecked: true, repairedCount: 1, unclaimedKeys: [] } }],
+    });
+  });
+
+  test('says that an older gateway cannot check or repair claims', async () => {
+    const invalid = refuse({ code: 'GRAPHQL_VALIDATION_FAILED' });
+    proxy.intercept(invalid, /violations/);
+    expect(await run('index verify people')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('Uniqueness was not checked'),
+    });
+    proxy.intercept(invalid, /repairClaims/);
+    await expect(run('index verify people --repair')).rejects.toThrow('too old to repair claims');
   });
 
   test('exits with 5 if any page missed a replica', async () => {

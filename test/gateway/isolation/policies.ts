@@ -36,7 +36,7 @@ export const policies: ReadonlyMap<string, Policy> = new Map([
   ...each('Mutation', 'update increment', { control: 'changes', needs: 'MERGE' }),
   ...each('Mutation', 'resolveWrite awaitReplication', { control: 'answers' }),
   ...each('Mutation', 'createKeyspace updateKeyspace dropKeyspace createUserToken', forbidden),
-  ...each('Mutation', 'createIndex dropIndex pushSchema', forbidden),
+  ...each('Mutation', 'createIndex repairClaims dropIndex pushSchema', forbidden),
   ...each('Mutation', 'createTenant updateTenant dropTenant createApiKey revokeApiKey', forbidden),
   ...each('Mutation', 'commitTopology pauseTopology resumeTopology cancelTopology', forbidden),
   ...each('Mutation', 'moveLeaders returnLeaders splitRange mergeRange moveRange', forbidden),
