@@ -197,9 +197,9 @@ export class SystemRecords<R extends object> implements Records<R> {
         const record = this.#kind.decode(cell);
         if (record && accepts(record)) found.push({ key, record });
       }
-      const last = page.rows.at(-1);
-      if (!page.more || !last || found.length > limit) return found;
-      bounds = { ...bounds, from: keyAfter(last.key) };
+      const last = page.upTo ?? page.rows.at(-1)?.key;
+      if (!page.more || last === undefined || found.length > limit) return found;
+      bounds = { ...bounds, from: keyAfter(last) };
     }
   }
 
