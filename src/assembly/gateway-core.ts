@@ -152,20 +152,17 @@ function openComponents(
   const topology = requireAdministration(assembled);
   const maxCutOffMs = config.maxCutOffMinutes * 60_000;
   const mirrors = new Mirrors(assembled, { credentials: tenancy.records, maxCutOffMs });
+  const schemas = assembleSchemas(assembled, quotas.checkPush, audit);
+  const finishing = schemas.startFinishing();
   return {
     ...{ assembled, follower, mirrors },
     services: {
-      ...{
-        tenants,
-        topology,
-        authenticator,
-        audit,
-        schemas: assembleSchemas(assembled, quotas.checkPush),
-      },
+      ...{ tenants, topology, authenticator, audit, schemas },
       ...quotas.services,
       ...{ store: access.store, changes: access.protectFeed(changes.feed), rules: access.rules },
     },
     async close() {
+      finishing.stop();
       outages.stop();
       follower.stop();
       mirrors.stop();

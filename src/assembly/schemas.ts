@@ -1,4 +1,9 @@
+import type { AuditLog } from '../audit/audit-log.ts';
+import { recordPushEnding } from '../audit/push-ending.ts';
+import { reviewSchema } from '../graphql/models/push/review.ts';
+import type { Loop } from '../runtime/loop.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
+import { PushFinisher } from '../service/schemas/push-finisher.ts';
 import { pushSchema, type PushDeps } from '../service/schemas/push.ts';
 import { SchemaDirectory } from '../service/schemas/schema-directory.ts';
 import type { AssembledStore } from './store.ts';
@@ -12,14 +17,23 @@ export function openSchemas({ deps, cluster, directory }: AssembledStore): Schem
   return schemas;
 }
 
+/** `startFinishing` starts the loop that resumes interrupted pushes. */
 export function assembleSchemas(
   assembled: AssembledStore,
   checkQuotas: PushDeps['checkQuotas'] = () => Promise.resolve(),
-): SchemaService {
+  audit?: Pick<AuditLog, 'recordAction'>,
+): SchemaService & { startFinishing(): Loop } {
   const { deps: coordinator, cluster, directory, indexBuilder } = assembled;
   const schemas = openSchemas(assembled);
-  const deps = { coordinator, cluster, directory, indexBuilder, schemas, checkQuotas };
+  const deps: PushDeps = {
+    ...{ coordinator, cluster, directory, indexBuilder, schemas, checkQuotas },
+    review: reviewSchema,
+    onEnded: async (push, ending) => audit && recordPushEnding(audit, push, ending),
+  };
+  const finisher = new PushFinisher(deps);
+  assembled.store.health.listPushes = () => finisher.conditions();
   return {
+    startFinishing: () => finisher.start(),
     getFresh: (tenant) => schemas.getFresh(tenant),
     find: (tenant, deadlineMs) => schemas.find(tenant, deadlineMs),
     reload: (tenant) => schemas.reloadUnlessCutOff(tenant),

@@ -1,6 +1,7 @@
 import type { Signer } from '../service/signing/signer.ts';
-import type { EntryLog } from '../service/system/system-log.ts';
+import type { EntryLog, EntrySlot } from '../service/system/system-log.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { withTimeout } from '../runtime/deadline.ts';
 import type { Log } from '../runtime/log.ts';
 import { repeat } from '../runtime/loop.ts';
 import type { Principal } from '../tenancy/principal.ts';
@@ -33,6 +34,18 @@ export interface AuditPageRequest {
   readonly filter?: ((record: AuditRecord) => boolean) | undefined;
 }
 
+/** The record of an action that is still running. */
+export interface StartedAction {
+  readonly slot: EntrySlot;
+  /** For an action that is recorded in another way. Never rejects. */
+  withdraw(): Promise<void>;
+}
+
+interface ActionOptions {
+  readonly affectedTenant?: string | undefined;
+  readonly started?: StartedAction | undefined;
+}
+
 export interface AuditLogDeps {
   readonly entries: EntryLog;
   readonly signer: Signer;
@@ -50,6 +63,8 @@ const defaultThrottle = {
   rejections: { burst: 20, everyMs: 60_000, maxPending: 20, maxPendingPerCaller: 5 },
 };
 const everyMs = 1_000;
+/** An action does not wait longer for its first record, because it may be the one that ends an outage. */
+const startWaitMs = 1_000;
 /** Bounds the number of records that one filtered request scans. */
 const filteredScan = { batchSize: 250, maxBatches: 20 };
 
@@ -74,19 +89,40 @@ export class AuditLog {
   }
 
   /**
+   * Stores a record with the outcome STARTED, so that an action is audited even if the gateway dies during it. Pass the
+   * result to `recordAction`, which replaces the record. Returns undefined while the stream is throttled.
+   */
+  async recordStart(
+    principal: Principal,
+    event: Omit<AuditEvent, 'outcome'>,
+  ): Promise<StartedAction | undefined> {
+    const { entries, clock } = this.#deps;
+    if (!this.#actionQueue.tryBypass(principal.tenant)) return undefined;
+    const slot = entries.reserve(principal.tenant);
+    const started = { ...event, outcome: 'STARTED' };
+    const record = toAuditRecord(actorOf(principal), started, clock.nowMs());
+    await withTimeout(clock, succeeds(slot(encodeRecord(record))), startWaitMs);
+    return { slot, withdraw: () => slot(null).catch(() => undefined) };
+  }
+
+  /**
    * Records an administrative action, successful or not, in the streams of the caller's tenant and of `affectedTenant`.
    * Resolves once the record is stored or queued for a later attempt.
    */
   async recordAction(
     principal: Principal,
     event: AuditEvent,
-    affectedTenant?: string,
+    { affectedTenant = principal.tenant, started }: ActionOptions = {},
   ): Promise<void> {
     const record = toAuditRecord(actorOf(principal), event, this.#deps.clock.nowMs());
     this.#logRecord(record);
-    for (const stream of new Set([principal.tenant, affectedTenant ?? principal.tenant]))
-      this.#actionQueue.add(stream, record);
-    await this.flush();
+    if (affectedTenant !== principal.tenant) this.#actionQueue.add(affectedTenant, record);
+    if (!started) this.#actionQueue.add(principal.tenant, record);
+    const [isStored] = await Promise.all([
+      !started || succeeds(started.slot(encodeRecord(record))),
+      this.flush(),
+    ]);
+    if (!isStored) this.#actionQueue.requeue(principal.tenant, record);
   }
 
   /**
@@ -193,4 +229,11 @@ export class AuditLog {
   #logRecord(audit: AuditRecord): void {
     this.#deps.log.info({ audit }, 'audit');
   }
+}
+
+function succeeds(write: Promise<void>): Promise<boolean> {
+  return write.then(
+    () => true,
+    () => false,
+  );
 }

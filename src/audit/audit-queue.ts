@@ -66,6 +66,14 @@ export class AuditQueue {
     return batch;
   }
 
+  /** Takes the token for a record that bypasses the queue. Returns false if the stream is being throttled. */
+  tryBypass(stream: string): boolean {
+    const { budget, pending } = this.#getStream(stream);
+    if (pending.size > 0 || budget.waitMs(1, this.#clock.monotonicMs()) > 0) return false;
+    budget.take(1);
+    return true;
+  }
+
   /** Requeues a record whose write failed, and refunds its token. */
   requeue(stream: string, record: AuditRecord): void {
     this.#getStream(stream).budget.take(-1);

@@ -18,7 +18,7 @@ const storedSchema = z.object({
   action: z.string(),
   /** Names and ids of the affected objects. Never contains stored values or secrets. */
   target: z.record(z.string(), z.string()),
-  /** `OK` or an error code. */
+  /** `OK`, an error code, or `STARTED` if the action is still running or its gateway died. */
   outcome: z.string(),
 });
 

@@ -32,30 +32,45 @@ export function isAuditedMutation(
   return operation === OperationTypeNode.MUTATION && isForAdministrators;
 }
 
-/** Records an administrative mutation. `result` is undefined if it failed. */
+interface Mutation {
+  readonly field: string;
+  readonly args: Readonly<Record<string, unknown>>;
+}
+
+/** Completes the record of a mutation. `result` is undefined if it failed. */
+export type RecordOutcome = (outcome: string, result?: unknown) => Promise<void>;
+
+/** Records that an administrative mutation is about to run. */
 export async function recordMutation(
   { audit, principal, tenants }: RequestContext,
-  mutation: {
-    field: string;
-    args: Readonly<Record<string, unknown>>;
-    outcome: string;
-    result: unknown;
-  },
-): Promise<void> {
-  const { field, args, outcome, result } = mutation;
-  const event = { action: `Mutation.${field}`, target: mutationTarget(args, result), outcome };
-  if (field === 'createUserToken') return audit.recordSignIn(principal, event);
-  await audit.recordAction(principal, event, await findAffectedTenant(tenants, field, args));
+  { field, args }: Mutation,
+): Promise<RecordOutcome> {
+  const eventOf = (result?: unknown) => ({
+    action: `Mutation.${field}`,
+    target: mutationTarget(args, result),
+  });
+  // A sign-in stores nothing, and a dead gateway has handed out no token.
+  const isSignIn = field === 'createUserToken';
+  const started = isSignIn ? undefined : await audit.recordStart(principal, eventOf());
+  return async (outcome, result) => {
+    // The engine audits FORBIDDEN errors separately.
+    if (outcome === 'FORBIDDEN') return started?.withdraw();
+    const event = { ...eventOf(result), outcome };
+    if (isSignIn) return audit.recordSignIn(principal, event);
+    const affectedTenant = await findAffectedTenant(tenants, field, args);
+    await audit.recordAction(principal, event, { affectedTenant, started });
+  };
 }
 
 /** Records only the names of a custom mutation's arguments, because any of the values could be a secret. */
-export function recordCustomMutation(
+export async function recordCustomMutation(
   { audit, principal }: RequestContext,
-  { field, args, outcome }: { field: string; args: object; outcome: string },
-): Promise<void> {
+  { field, args }: Mutation,
+): Promise<RecordOutcome> {
   const names = Object.keys(args).join(',');
-  const target = names === '' ? {} : { arguments: names };
-  return audit.recordAction(principal, { action: `Mutation.${field}`, target, outcome });
+  const event = { action: `Mutation.${field}`, target: names === '' ? {} : { arguments: names } };
+  const started = await audit.recordStart(principal, event);
+  return (outcome) => audit.recordAction(principal, { ...event, outcome }, { started });
 }
 
 const rejectionCodes: readonly unknown[] = ['FORBIDDEN', 'UNAUTHENTICATED'];

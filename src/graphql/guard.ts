@@ -17,6 +17,7 @@ import {
   recordCustomMutation,
   recordMutation,
   recordRefusedItems,
+  type RecordOutcome,
 } from './audit.ts';
 import { codeOf, toResolverError } from './extensions/resolver-errors.ts';
 import { canSelect, ruleOfField, type FieldRule } from './field-rules.ts';
@@ -82,8 +83,11 @@ function guardResolver(resolve: Resolver, rule: FieldRule | undefined): Resolver
     const level = rule?.side ? levelLabel(consistency) : 'none';
     let code = 'OK';
     let result: unknown;
+    let recordOutcome: RecordOutcome | undefined;
     try {
       authorize(rule, args, { context, info });
+      if (isAuditedMutation(info.operation.operation, rule))
+        recordOutcome = await recordMutation(context, { field: info.fieldName, args });
       checkOutsideTransaction(info);
       result = await resolve(consistency, args, context, info);
       recordSession(result, consistency.session, context);
@@ -94,10 +98,7 @@ function guardResolver(resolve: Resolver, rule: FieldRule | undefined): Resolver
       code = error instanceof StoreError ? error.code : 'INTERNAL_SERVER_ERROR';
       throw error;
     } finally {
-      const field = info.fieldName;
-      // The engine audits FORBIDDEN errors separately.
-      if (code !== 'FORBIDDEN' && isAuditedMutation(info.operation.operation, rule))
-        await recordMutation(context, { field, args, outcome: code, result });
+      if (recordOutcome) await recordOutcome(code, result);
       recordMetrics(context, info, { level, code, startedMs });
     }
   };
@@ -114,18 +115,18 @@ function guardCustomResolver(resolve: Resolver, rule: FieldRule): Resolver {
     const side = operation === OperationTypeNode.MUTATION ? 'write' : 'read';
     const consistency = resolveConsistency(side, {}, { context, info });
     let code = 'OK';
-    let isAudited = false;
+    let recordOutcome: RecordOutcome | undefined;
     try {
       authorize(rule, args, { context, info });
       checkOutsideTransaction(info);
-      isAudited = context.principal.role !== 'USER' && isAuditedMutation(operation, rule);
+      if (context.principal.role !== 'USER' && isAuditedMutation(operation, rule))
+        recordOutcome = await recordCustomMutation(context, { field: info.fieldName, args });
       return await resolve(consistency, args, context, info);
     } catch (error) {
       code = codeOf(error);
       throw error;
     } finally {
-      if (isAudited)
-        await recordCustomMutation(context, { field: info.fieldName, args, outcome: code });
+      if (recordOutcome) await recordOutcome(code);
       recordMetrics(context, info, { level: levelLabel(consistency), code, startedMs });
     }
   };

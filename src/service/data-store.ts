@@ -91,7 +91,7 @@ export class DataStore implements Store {
   readonly #reader: Reader;
   readonly #requests: RequestLifecycle;
   readonly #writeResolver: WriteResolver;
-  readonly #health: HealthCheck;
+  readonly health: HealthCheck;
 
   constructor(deps: DataStoreDeps) {
     this.#confirmer = new AttemptConfirmer(deps.coordinator);
@@ -108,7 +108,7 @@ export class DataStore implements Store {
     };
     this.#writeDeps = { ...this.#deps, coordinator };
     this.#writeResolver = new WriteResolver(this.#writeDeps);
-    this.#health = new HealthCheck(deps);
+    this.health = new HealthCheck(deps);
   }
 
   async get(
@@ -296,7 +296,7 @@ export class DataStore implements Store {
   }
 
   cluster(): ReturnType<Store['cluster']> {
-    return this.#health.status();
+    return this.health.status();
   }
 
   /** Performs one write of a started request. `addTo` adds the write to a session. */

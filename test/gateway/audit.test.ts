@@ -123,6 +123,14 @@ describe('an administrative action', () => {
     expect(log.streams.has('rival')).toBe(false);
   });
 
+  test('is recorded before it runs, in case the gateway dies', async () => {
+    const stored = () => log.streams.get('shop')?.map(({ text }) => JSON.parse(text).outcome);
+    let duringCall: unknown;
+    edge.memory.calls.push = () => ((duringCall = stored()), 0);
+    await as('admin', 'mutation { createKeyspace(input: { name: "carts" }) { name } }');
+    expect([duringCall, stored()]).toEqual([['STARTED'], ['OK']]);
+  });
+
   test('does not include data writes', async () => {
     await as('admin', 'mutation { put(keyspace: "demo", key: "k", value: 1) { writeId } }');
     expect(await readLog('admin')).toEqual([]);

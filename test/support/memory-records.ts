@@ -60,10 +60,20 @@ export class MemoryLog implements EntryLog {
   failure: Error | undefined;
   #count = 0;
 
-  async append(stream: string, text: string): Promise<void> {
-    if (this.failure) throw this.failure;
+  append(stream: string, text: string): Promise<void> {
+    return this.reserve(stream)(text);
+  }
+  reserve(stream: string) {
     const position = String((this.#count += 1)).padStart(8, '0');
-    this.streams.set(stream, [{ position, text }, ...(this.streams.get(stream) ?? [])]);
+    return async (text: string | null): Promise<void> => {
+      if (this.failure) throw this.failure;
+      const others = (this.streams.get(stream) ?? []).filter((old) => old.position !== position);
+      const entries = text === null ? others : [{ position, text }, ...others];
+      this.streams.set(
+        stream,
+        entries.sort((a, b) => b.position.localeCompare(a.position)),
+      );
+    };
   }
   async page(stream: string, { first, before }: { first: number; before?: string | undefined }) {
     if (this.failure) throw this.failure;

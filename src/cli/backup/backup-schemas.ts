@@ -1,6 +1,15 @@
 import { openSchemas } from '../../assembly/schemas.ts';
 import type { AssembledStore } from '../../assembly/store.ts';
-import { hasChanges, isSameJson, targetFor } from '../../service/schemas/model-state.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
+import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
+import {
+  hasChanges,
+  isSameJson,
+  targetFor,
+  targetsFor,
+  type KeyspaceTarget,
+} from '../../service/schemas/model-state.ts';
+import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { printable } from '../output/printable.ts';
 import type { BackupRecord } from './records.ts';
@@ -8,22 +17,67 @@ import type { RestoreReport } from './restore-report.ts';
 
 export type BackupSchema = Extract<BackupRecord, { schema: unknown }>['schema'];
 
+const maxConcurrentTenants = 8;
+
 /** Returns true if a release without typed models would drop or misread part of the record. */
 export function usesModels(record: BackupRecord): boolean {
   return 'keyspace' in record && record.keyspace.settings.model !== undefined;
 }
 
-/** Returns a record for each of the tenants (stored names) that has pushed a schema. */
-export async function schemaRecords(
+/**
+ * Returns the schemas of the tenants whose `listed` keyspaces have models, and the keyspaces to back up with them. If a
+ * push is changing a tenant, its keyspaces get the settings, rules and indexes of its published schema.
+ */
+export async function withSchemas(
   assembled: AssembledStore,
-  tenants: ReadonlySet<string>,
-): Promise<readonly BackupRecord[]> {
-  const records: BackupRecord[] = [];
-  for (const tenant of tenants) {
-    const schema = await openSchemas(assembled).reload(tenant);
-    if (schema) records.push({ schema: { ...schema, tenant } });
-  }
-  return records;
+  listed: readonly Keyspace[],
+): Promise<{ records: readonly BackupRecord[]; keyspaces: readonly Keyspace[] }> {
+  const tenants = [...Map.groupBy(listed, ({ tenant }) => tenant)].map(([tenant, keyspaces]) => ({
+    ...{ tenant, keyspaces },
+    schema: null as PushedSchema | null,
+  }));
+  await forEachLimited(tenants, maxConcurrentTenants, async (entry) => {
+    if (entry.keyspaces.some(({ model }) => model))
+      Object.assign(entry, await readPublished(assembled, entry.tenant));
+  });
+  return {
+    records: tenants.flatMap(({ tenant, schema }) =>
+      schema ? { schema: { ...schema, tenant } } : [],
+    ),
+    keyspaces: tenants.flatMap(({ keyspaces }) => keyspaces),
+  };
+}
+
+async function readPublished(assembled: AssembledStore, tenant: string) {
+  const { directory } = assembled;
+  const schemas = openSchemas(assembled);
+  // A push changes the head after it has stored its target, and before it changes a keyspace.
+  const head = await schemas.readHead(tenant);
+  const unfinished = await schemas.unfinished.list(tenant);
+  const schema = await schemas.reload(tenant);
+  const keyspaces = await directory.list(tenant);
+  if (unfinished.length === 0 && isSameJson(head, await schemas.readHead(tenant)))
+    return { schema, keyspaces };
+  const targets = targetsFor(schema?.compiled.models ?? [], keyspaces, directory);
+  const asPublished = (keyspace: Keyspace): Keyspace => {
+    const target = targets.find(({ existing }) => existing === keyspace);
+    return target ? atTarget(keyspace, target) : keyspace;
+  };
+  return { schema, keyspaces: keyspaces.map(asPublished) };
+}
+
+function atTarget(keyspace: Keyspace, target: KeyspaceTarget): Keyspace {
+  const { tenant, name, storageName, isBeingRestored } = keyspace;
+  const indexes = [
+    ...(keyspace.indexes ?? []).filter((index) => !target.droppedIndexes.includes(index)),
+    ...target.addedIndexes.map((index) => ({ ...index, id: '', isReady: false })),
+  ];
+  // A push does not change the copies, which may differ from those that the schema names.
+  const { replicationFactor, regions } = keyspace;
+  return {
+    ...{ ...target.settings, tenant, name, storageName, replicationFactor, regions, indexes },
+    ...(isBeingRestored && { isBeingRestored }),
+  };
 }
 
 /** Restores the schemas of the tenants in `targets`, which maps their stored names in the backup to the new ones. */

@@ -22,7 +22,7 @@ import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
 import { indexesOf, usesIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
-import { schemaRecords } from './backup-schemas.ts';
+import { withSchemas } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
 import { computeCoverage, scanCells, type Coverage } from './cell-scan.ts';
 import {
@@ -167,10 +167,12 @@ export async function* backupRecords(
     const record = tenantRecords.get(name);
     return !record || (!record.isDropped && storedNameOf(name, record.generation) === storedName);
   };
-  const keyspaces = (await directory.all()).filter(
+  const listed = (await directory.all()).filter(
     (keyspace) =>
       isSelected(selection, keyspace) && isLive(tenantNameOf(keyspace.tenant), keyspace.tenant),
   );
+  const schemas = await withSchemas(assembled, listed);
+  const keyspaces = schemas.keyspaces.filter((keyspace) => isSelected(selection, keyspace));
   if (keyspaces.length === 0)
     throw new Error('No matching keyspace found. Check --tenant and --keyspace.');
   const restoring = keyspaces.find(({ isBeingRestored }) => isBeingRestored);
@@ -189,8 +191,7 @@ export async function* backupRecords(
     if (isIncluded(tenant) && isLive(tenant, storedNameOf(tenant, generation)))
       records.push({ apiKey: { prefix, record } });
   }
-  const withModels = new Set(keyspaces.flatMap(({ tenant, model }) => (model ? [tenant] : [])));
-  records.push(...(await schemaRecords(assembled, withModels)));
+  records.push(...schemas.records);
   yield createHeader(startedAt, {
     hasClaimRestrictions: records.some(hasClaimRestrictions),
     hasApiKeyNames: records.some(isNamedApiKey),
@@ -199,7 +200,7 @@ export async function* backupRecords(
       keyspaces.some((keyspace) =>
         usesRegionFeatures(currentSettings(keyspace, assembled.cluster.topology)),
       ),
-    hasModels: withModels.size > 0,
+    hasModels: schemas.records.length > 0 || keyspaces.some(({ model }) => model),
     hasUserFeatures: records.some(usesUserFeatures) || keyspaces.some(hasRules),
     hasStrictContext: keyspaces.some(({ strictContext }) => strictContext),
     hasIndexes: records.some(usesIndexes) || keyspaces.flatMap(indexesOf).length > 0,

@@ -87,7 +87,7 @@ function resolveTargets(flags: Flags, { env }: CliContext): StatusTargets {
 }
 
 export function formatStatus(report: StatusReport, color: boolean): string {
-  const { replicas, partitions, epoch, source, ranges, change, health } = report;
+  const { replicas, partitions, epoch, source, ranges, change } = report;
   const reasons = replicas
     .filter(({ reason }) => reason)
     .map(({ id, reason }) => `${id}: ${reason}`);
@@ -100,14 +100,23 @@ export function formatStatus(report: StatusReport, color: boolean): string {
   const replicaTable = formatReplicas(replicas, color);
   const changeLines = change ? [formatChange(change)] : [];
   const rangeSection = ranges.length === 0 ? '' : `\n${formatRanges(ranges, maxRangesShown)}`;
-  return `${replicaTable}\n${[summary, ...reasons, ...formatVerdict(health), ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
+  return `${replicaTable}\n${[summary, ...reasons, ...formatVerdict(report), ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
 }
 
-function formatVerdict(health: StatusReport['health']): readonly string[] {
+function formatVerdict({ health, replicas }: StatusReport): readonly string[] {
   if (!health) return [];
   const { status, headline, summary, nextFailures } = health;
+  const { advice = [] }: Partial<typeof health> = health;
   const verdict = status === 'HEALTHY' ? summary : `${headline}. ${summary}`;
-  return [verdict, ...nextFailures.map(({ description }) => description)];
+  // While a replica has a problem, `getAdvice` says what to do first.
+  const steps = replicas.every((replica) => replica.state === 'UP' || isSpare(replica))
+    ? advice
+    : [];
+  return [
+    verdict,
+    ...nextFailures.map(({ description }) => description),
+    ...steps.map(({ text, command }) => (command ? `${text} Run "${command}".` : text)),
+  ];
 }
 
 /** The REGION column appears only in a cluster with regions. */

@@ -33,6 +33,16 @@ export interface ClusterHealth {
   readonly advice: readonly HealthAdvice[];
 }
 
+/** A schema push that has not ended. */
+export interface PushCondition {
+  /** The tenant's stored name. */
+  readonly tenant: string;
+  readonly version: number;
+  readonly isInterrupted: boolean;
+  /** Why the push can be neither finished nor undone. */
+  readonly obstacle?: string | undefined;
+}
+
 /** A replica as this gateway sees it. */
 export interface ReplicaCondition {
   readonly id: string;

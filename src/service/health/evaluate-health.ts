@@ -7,9 +7,11 @@ import type {
   KeyAvailability,
   LevelAvailability,
   NextFailure,
+  PushCondition,
   ReplicaCondition,
 } from './cluster-health.ts';
 import { requirementsOf, type Requirement } from './requirements.ts';
+import { pushHeadline, schemaAdvice } from './schema-advice.ts';
 import { anyOf, describeFailures, hasProblem, headlineOf } from './wording.ts';
 
 export interface HealthInput {
@@ -24,6 +26,7 @@ export interface HealthInput {
   readonly systemKeyspaces: readonly Keyspace[];
   /** Undefined if the gateway already has a proposer number. */
   readonly claim?: PendingClaim | undefined;
+  readonly pushes?: readonly PushCondition[];
 }
 
 interface Evaluation {
@@ -38,7 +41,7 @@ const noSystemQuorumNote =
 
 /** Works out which levels the replicas can serve now, and which they could not serve after one more failure. */
 export function evaluateHealth(input: HealthInput): ClusterHealth {
-  const { topology, replicas, keyspaces, claim } = input;
+  const { topology, replicas, keyspaces, claim, pushes = [] } = input;
   const members = allMembers(topology).map(({ id, region }): ReplicaCondition => {
     const replica = replicas.find((configured) => configured.id === id);
     return { ...(replica ?? { id, state: 'UNCONFIGURED' }), region };
@@ -53,19 +56,22 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
     ({ level, side }) => level === 'QUORUM' && side === 'read',
   );
   const hasSystemQuorum = unmetRequirements(systemReads, members).size === 0;
-  const isDegraded = unmet.size > 0 || members.some(hasProblem);
+  const interruption = pushHeadline(pushes);
+  const isDegraded = unmet.size > 0 || members.some(hasProblem) || interruption !== undefined;
   const isUnavailable = [...unmet].some(({ isDefault }) => isDefault);
   const summary = summaryOf(levels, hasRegions);
+  const other =
+    topology.epoch === 0 ? 'This gateway has not loaded the topology yet' : interruption;
   return {
     status: isUnavailable ? 'UNAVAILABLE' : isDegraded ? 'DEGRADED' : 'HEALTHY',
-    headline:
-      topology.epoch === 0 && !members.some(hasProblem)
-        ? 'This gateway has not loaded the topology yet'
-        : headlineOf(members),
+    headline: members.some(hasProblem) ? headlineOf(members) : (other ?? headlineOf(members)),
     summary: hasSystemQuorum ? summary : `${summary} ${noSystemQuorumNote}`,
     levels,
     nextFailures: nextFailuresOf({ requirements, unmet, members, hasRegions }, claim),
-    advice: adviceFor({ topology, members, spares, hasSystemQuorum }),
+    advice: [
+      ...adviceFor({ topology, members, spares, hasSystemQuorum }),
+      ...schemaAdvice(pushes, keyspaces),
+    ],
   };
 }
 

@@ -6,7 +6,7 @@ import type { ClusterStatus } from '../cluster/cluster-status.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { keyspaceDefaults, type Keyspace } from '../keyspaces/keyspace.ts';
-import type { ClusterHealth, ReplicaCondition } from './cluster-health.ts';
+import type { ClusterHealth, PushCondition, ReplicaCondition } from './cluster-health.ts';
 import { evaluateHealth } from './evaluate-health.ts';
 
 interface HealthDeps {
@@ -27,8 +27,11 @@ export class HealthCheck {
   readonly #deps: HealthDeps;
   readonly #pings = new Map<GuardedReplica, Promise<unknown>>();
   #keyspaces: readonly Keyspace[] = [];
+  #pushes: readonly PushCondition[] = [];
   #listedMs = -Infinity;
   #listing: Promise<void> | undefined;
+  /** Set where pushed schemas are opened, which is after the store has been assembled. */
+  listPushes = (): Promise<readonly PushCondition[]> => Promise.resolve([]);
 
   constructor(deps: HealthDeps) {
     this.#deps = deps;
@@ -45,12 +48,18 @@ export class HealthCheck {
   async #run(): Promise<ClusterHealth> {
     const { cluster, coordinator } = this.#deps;
     const pings = cluster.members.map((replica) => this.#ping(replica));
-    await withTimeout(coordinator.clock, Promise.all([...pings, this.#list()]), refreshWaitMs);
+    // Without a quorum, the last listing stays.
+    const pushes = this.listPushes()
+      .then((found) => (this.#pushes = found))
+      .catch(() => undefined);
+    const refreshed = Promise.all([...pings, this.#list(), pushes]);
+    await withTimeout(coordinator.clock, refreshed, refreshWaitMs);
     const { topology, region, replicas, systemKeyspaces, claimQuorum } = cluster;
     return evaluateHealth({
       topology,
       region,
       replicas: replicas.map(conditionOf),
+      pushes: this.#pushes,
       keyspaces: this.#keyspaces.length > 0 ? this.#keyspaces : [this.#defaultKeyspace()],
       systemKeyspaces: systemKeyspaces.filter(
         ({ replicationFactor }) => replicationFactor !== Infinity,

@@ -1,49 +1,136 @@
 import type { Deps } from '../../coordinator/deps.ts';
+import { StoreError } from '../../errors.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
 import type { IndexBuilder } from '../indexes/index-builder.ts';
 import { rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { interimTargets } from './interim-rules.ts';
-import { recordAfterPush } from './model-record.ts';
-import { hasChanges, type KeyspaceTarget } from './model-state.ts';
-import type { PushLease } from './push-lease.ts';
+import { fencedRecord, recordAfterPush } from './model-record.ts';
+import { hasChanges, targetsFor, type KeyspaceTarget } from './model-state.ts';
+import { renewAfterMs, type PushLease } from './push-lease.ts';
+import { dropReplacedIndexes, keepReplacedIndexes } from './replaced-indexes.ts';
+import type { SchemaDirectory } from './schema-directory.ts';
+import { unpackSchema, type PushedSchema } from './schema-records.ts';
+import type { UnfinishedPush } from './unfinished-pushes.ts';
 
 export interface ApplyDeps {
   readonly coordinator: Deps;
   readonly directory: Directory;
-  readonly indexBuilder: Pick<IndexBuilder, 'build'>;
+  readonly indexBuilder: Pick<IndexBuilder, 'build' | 'wake'>;
+  readonly schemas: SchemaDirectory;
+}
+
+export interface PushPlan {
+  readonly schema: PushedSchema;
+  readonly isNewVersion: boolean;
+  readonly targets: readonly KeyspaceTarget[];
 }
 
 /** Long enough for the indexes of small keyspaces to be ready when their queries appear. */
 const buildWaitMs = 5_000;
+const maxConcurrentFences = 8;
 
-/** Brings the keyspaces to their targets. After an interruption, the next push computes what is left. */
-export async function applyTargets(
+/**
+ * Makes sure that an earlier push, which may only be frozen, can write nothing more. Call it before reading the
+ * keyspaces that a plan is based on.
+ */
+export async function fenceEarlierPush(
+  { coordinator, directory }: ApplyDeps,
+  lease: PushLease,
+  earlier: UnfinishedPush | undefined,
+): Promise<void> {
+  if (!earlier && !lease.isTakeover) return;
+  const { tenant, fence } = lease;
+  const owned = (await directory.list(tenant)).filter(({ model }) => model);
+  const planned = earlier ? unpackSchema(earlier).compiled.models : [];
+  const names = new Set([...owned, ...planned].map(({ name }) => name));
+  await forEachLimited(names, maxConcurrentFences, async (name) => {
+    await lease.renew();
+    await directory.changeForPush(tenant, name, (before) => fencedRecord(before, fence));
+  });
+  // The earlier push may have just written interim rules, which every gateway must have before any final ones.
+  await coordinator.clock.sleep(rulesCacheMs);
+}
+
+/**
+ * Brings the keyspaces to their targets, and publishes the schema. Any prefix of these steps is a safe start for a
+ * plan toward any schema. Returns true if replaced unique indexes remain; see `dropKeptIndexes`.
+ */
+export async function applyPlan(
   deps: ApplyDeps,
   lease: PushLease,
-  targets: readonly KeyspaceTarget[],
-): Promise<void> {
-  const { coordinator, directory, indexBuilder } = deps;
-  const { clock } = coordinator;
-  const { tenant, fence } = lease;
-  const write = async (target: KeyspaceTarget): Promise<Keyspace | undefined> => {
-    await lease.renew();
-    return directory.changeForPush(tenant, target.name, (before) =>
-      recordAfterPush(before, target, { fence, nowMs: clock.nowMs() }),
-    );
-  };
+  { schema, isNewVersion, targets }: PushPlan,
+): Promise<boolean> {
   const interim = interimTargets(targets);
-  for (const target of interim) await write(target);
-  if (interim.length > 0) await clock.sleep(rulesCacheMs);
-  const builds: Promise<unknown>[] = [];
-  for (const target of targets) {
-    // After a takeover, unchanged keyspaces get the fencing token too, in case the stalled push wakes up.
-    if (!hasChanges(target) && !lease.isTakeover) continue;
-    const keyspace = await write(target);
-    const { droppedIndexes, addedIndexes } = target;
-    if (droppedIndexes.some(({ unique }) => unique)) directory.onUniqueDropped();
-    if (keyspace && droppedIndexes.length + addedIndexes.length > 0)
-      builds.push(indexBuilder.build(keyspace));
+  for (const target of interim) await write(deps, lease, target);
+  if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
+  const steps = targets.filter(hasChanges).map(keepReplacedIndexes);
+  await waitForBuilds(deps, lease, await writeAll(deps, lease, steps));
+  const isWaiting =
+    steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
+  if (isNewVersion) await deps.schemas.publish(lease, schema);
+  return isWaiting;
+}
+
+/** Drops the replaced unique indexes whose successors have been built. Returns true if others remain. */
+export async function dropKeptIndexes(
+  deps: ApplyDeps,
+  lease: PushLease,
+  { compiled }: PushedSchema,
+): Promise<boolean> {
+  const keyspaces = await deps.directory.list(lease.tenant);
+  const steps = targetsFor(compiled.models, keyspaces, deps.directory).map(dropReplacedIndexes);
+  const due = steps.filter((step) => typeof step === 'object');
+  await waitForBuilds(deps, lease, await writeAll(deps, lease, due));
+  return steps.includes('WAIT');
+}
+
+/** Records that a plan has been applied. If that fails, a `PushFinisher` finds nothing left to do, and records it. */
+export async function endPush(
+  { schemas: { unfinished } }: ApplyDeps,
+  lease: PushLease,
+  isWaiting: boolean,
+): Promise<void> {
+  try {
+    await (isWaiting ? unfinished.update(lease, { isWaiting }) : unfinished.remove(lease));
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
   }
-  await withTimeout(clock, Promise.allSettled(builds), buildWaitMs);
+}
+
+/** Returns the index builds that the writes have started. */
+async function writeAll(deps: ApplyDeps, lease: PushLease, targets: readonly KeyspaceTarget[]) {
+  const builds: Promise<void>[] = [];
+  for (const target of targets) {
+    const keyspace = await write(deps, lease, target);
+    const { droppedIndexes, addedIndexes } = target;
+    if (droppedIndexes.some(({ unique }) => unique)) deps.directory.onUniqueDropped();
+    if (keyspace && droppedIndexes.length + addedIndexes.length > 0)
+      builds.push(deps.indexBuilder.build(keyspace));
+  }
+  return builds;
+}
+
+async function write(
+  { coordinator: { clock }, directory }: ApplyDeps,
+  lease: PushLease,
+  target: KeyspaceTarget,
+): Promise<Keyspace | undefined> {
+  await lease.renew();
+  return directory.changeForPush(lease.tenant, target.name, (before) =>
+    recordAfterPush(before, target, { fence: lease.fence, nowMs: clock.nowMs() }),
+  );
+}
+
+async function waitForBuilds(
+  { coordinator: { clock } }: ApplyDeps,
+  lease: PushLease,
+  builds: readonly Promise<void>[],
+): Promise<void> {
+  const settled = Promise.allSettled(builds);
+  for (let waitedMs = 0; waitedMs < buildWaitMs; waitedMs += renewAfterMs) {
+    if (await withTimeout(clock, settled, renewAfterMs)) return;
+    await lease.renew();
+  }
 }

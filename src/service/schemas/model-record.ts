@@ -1,6 +1,10 @@
 import { StoreError } from '../../errors.ts';
 import { checkCanAdd, withIndex, withoutIndex } from '../indexes/catalog-changes.ts';
-import { keyspaceOf, type KeyspaceRecord } from '../keyspaces/keyspace-record.ts';
+import {
+  keyspaceOf,
+  settingsWithDefaults,
+  type KeyspaceRecord,
+} from '../keyspaces/keyspace-record.ts';
 import { checkLevelKept } from '../unique/required-level.ts';
 import type { KeyspaceTarget } from './model-state.ts';
 import { pushOvertaken } from './push-lease.ts';
@@ -24,6 +28,14 @@ export function recordAfterPush(
   return { ...base, version, settings, catalog, pushFence: fence } as KeyspaceRecord;
 }
 
+/** Adds a fencing token to a record. A keyspace that has never existed gets the record of a dropped one. */
+export function fencedRecord(before: KeyspaceRecord | undefined, fence: number): KeyspaceRecord {
+  if ((before?.pushFence ?? 0) > fence) throw pushOvertaken();
+  const settings = settingsWithDefaults({}, 1);
+  const absent = { generation: 0, version: 0, dropped: true, settings, left: [] };
+  return { ...(before ?? absent), pushFence: fence } as KeyspaceRecord;
+}
+
 function emptyRecordAfter(dropped: KeyspaceRecord | undefined) {
   const { generation = 0, left = [] } = dropped ?? {};
   return { generation: generation + 1, version: 0, dropped: false, left };
@@ -31,12 +43,19 @@ function emptyRecordAfter(dropped: KeyspaceRecord | undefined) {
 
 function catalogAfterPush(
   before: KeyspaceRecord['catalog'],
-  { name, droppedIndexes, addedIndexes }: KeyspaceTarget,
+  { name, droppedIndexes, addedIndexes, keptIndexes = [] }: KeyspaceTarget,
   nowMs: number,
 ): KeyspaceRecord['catalog'] {
   if (!before && addedIndexes.length === 0) return undefined;
   let catalog = before ?? { version: 0, indexes: [] };
-  for (const index of droppedIndexes) catalog = withoutIndex(catalog, index.name, nowMs) ?? catalog;
+  const keptNames = new Map(keptIndexes.map((index) => [index.id, index.name]));
+  for (const index of droppedIndexes.filter(({ id }) => !keptNames.has(id)))
+    catalog = withoutIndex(catalog, index.name, nowMs) ?? catalog;
+  const indexes = catalog.indexes.map((index) => ({
+    ...index,
+    name: keptNames.get(index.id) ?? index.name,
+  }));
+  catalog = { ...catalog, indexes };
   for (const index of addedIndexes) {
     checkCanAdd(name, catalog.indexes, index);
     catalog = withIndex(catalog, index, nowMs);

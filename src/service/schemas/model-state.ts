@@ -4,6 +4,7 @@ import type { Model } from '../../models/model.ts';
 import type { RegionCopies } from '../../placement/regions.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Index } from '../indexes/index-api.ts';
+import type { Directory } from '../keyspaces/directory.ts';
 import { applyChanges, settingsWithDefaults } from '../keyspaces/keyspace-record.ts';
 import { toSettings, type Keyspace, type KeyspaceSettings } from '../keyspaces/keyspace.ts';
 
@@ -16,6 +17,26 @@ export interface KeyspaceTarget {
   readonly settings: KeyspaceSettings;
   readonly droppedIndexes: readonly Index[];
   readonly addedIndexes: readonly IndexInput[];
+  /** The dropped indexes that stay for now, possibly under another name. See `keepReplacedIndexes`. */
+  readonly keptIndexes?: readonly Index[];
+}
+
+/** Returns a target for each model, and for each of a tenant's keyspaces that stores another model. */
+export function targetsFor(
+  models: readonly Model[],
+  keyspaces: readonly Keyspace[],
+  { defaultFactor, defaultRegions }: Pick<Directory, 'defaultFactor' | 'defaultRegions'>,
+): readonly KeyspaceTarget[] {
+  const byName = new Map(keyspaces.map((keyspace) => [keyspace.name, keyspace]));
+  const released = keyspaces.filter(
+    ({ name, model }) => model && !models.some((candidate) => candidate.name === name),
+  );
+  return [
+    ...models.map((model) =>
+      targetFor(model, byName.get(model.name), defaultFactor, defaultRegions),
+    ),
+    ...released.map(releaseTarget),
+  ];
 }
 
 /** Settings that the file does not name get their defaults, except for those that say where keys are stored. */
@@ -53,7 +74,7 @@ export function targetFor(
 }
 
 /** The keyspace of a removed model keeps its data and indexes. It loses its rules, which closes it to users. */
-export function releaseTarget(existing: Keyspace): KeyspaceTarget {
+function releaseTarget(existing: Keyspace): KeyspaceTarget {
   const { model: _model, modelIndexes: _modelIndexes, ...others } = toSettings(existing);
   const settings = applyChanges(others, { rules: [] });
   const { name } = existing;

@@ -47,7 +47,18 @@ export interface PushResult {
   readonly building: readonly { readonly keyspace: string; readonly name: string }[];
 }
 
+/** How a push ended after its request had. `note` has no stored values. */
+export interface PushEnding {
+  readonly outcome: 'OK' | 'CONFLICT' | 'CONTENDED';
+  readonly note: string;
+}
+
+export interface PushAuthor extends Caller {
+  /** A non-secret identifier for the audit log. */
+  readonly credential?: string | undefined;
+}
+
 export interface SchemaService extends SchemaLookup {
-  /** Rejects only with `StoreError`. Its outcome is NONE unless the push had started to change keyspaces. */
-  push(caller: Caller, request: PushRequest): Promise<PushResult>;
+  /** Rejects only with `StoreError`. Its outcome is NONE unless the push had started to store its target. */
+  push(caller: PushAuthor, request: PushRequest): Promise<PushResult>;
 }

@@ -7,6 +7,7 @@ import { checkLeaderRegion, checkRegions } from '../keyspaces/keyspace-regions.t
 import { checkLevelKept } from '../unique/required-level.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
 import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
+import { keepReplacedIndexes } from './replaced-indexes.ts';
 import { findDuplicates, findMisfits, type ScanDeps } from './stored-data.ts';
 
 /** A push's view of the tenant before it changes anything. */
@@ -38,6 +39,7 @@ export function findSettingsProblems(target: KeyspaceTarget, topology: Topology)
       checkLeaderRegion(name, settings, topology);
     checkSettings(name, settings, topology.members.length);
     const indexes = (existing?.indexes ?? []).filter((index) => !droppedIndexes.includes(index));
+    indexes.push(...(keepReplacedIndexes(target).keptIndexes ?? []));
     checkLevelKept(name, settings, indexes);
     for (const index of addedIndexes) {
       checkCanAdd(name, indexes, index);

@@ -33,7 +33,7 @@ export function versionConflict(version: number, expected: number): StoreError {
 export function pushInterrupted({ code, message, details }: StoreError): StoreError {
   return new StoreError(
     code,
-    `The push was interrupted, and may be partly applied. Push again to complete it. ${message}`,
+    `The push was interrupted, and may be partly applied. A gateway resumes it automatically. Push again to see the result. ${message}`,
     { ...details, outcome: 'UNKNOWN' },
   );
 }

@@ -11,12 +11,24 @@ interface LeaseDeps {
 
 /** How long a push that died blocks the next one. */
 export const leaseMs = 15_000;
-const renewAfterMs = leaseMs / 5;
+export const renewAfterMs = 1_000;
+/** A push that has not renewed its lease for this long counts as interrupted. */
+const silentMs = 3_000;
+/** How long a push waits for another one. */
+const acquireMs = leaseMs + 3_000;
 const pollMs = 200;
 
 export function pushOvertaken(): StoreError {
-  const message = 'This push stalled, and another push has taken over. Push again.';
+  const message = 'This push stalled, and another gateway has taken it over.';
   return new StoreError('CONTENDED', message, { outcome: 'UNKNOWN' });
+}
+
+export function isLeased({ leasedUntilMs = 0 }: SchemaHead, nowMs: number): boolean {
+  return leasedUntilMs > nowMs;
+}
+
+export function isRenewed(head: SchemaHead, nowMs: number): boolean {
+  return isLeased(head, nowMs + leaseMs - silentMs);
 }
 
 /**
@@ -28,12 +40,15 @@ export class PushLease {
   readonly fence: number;
   /** True if the previous push never released the lease, and so may still be running. */
   readonly isTakeover: boolean;
+  /** The fencing token of the previous holder. */
+  readonly previousFence: number;
   readonly #deps: LeaseDeps;
   #renewedMs: number;
   #isHeld = true;
 
-  private constructor(deps: LeaseDeps, fence: number, isTakeover: boolean) {
-    this.isTakeover = isTakeover;
+  private constructor(deps: LeaseDeps, fence: number, previous: SchemaHead) {
+    this.isTakeover = previous.leasedUntilMs !== undefined;
+    this.previousFence = previous.fence;
     this.#deps = deps;
     this.tenant = deps.tenant;
     this.fence = fence;
@@ -41,37 +56,46 @@ export class PushLease {
   }
 
   static async acquire(deps: LeaseDeps): Promise<PushLease> {
-    const { clock, heads, tenant } = deps;
-    const deadlineMs = clock.monotonicMs() + leaseMs + renewAfterMs;
+    const { clock } = deps;
+    const deadlineMs = clock.monotonicMs() + acquireMs;
     while (clock.monotonicMs() < deadlineMs) {
-      let isTakeover = false;
-      const head = await heads.change(tenant, ({ version, fence, leasedUntilMs } = emptyHead) => {
-        const nowMs = clock.nowMs();
-        if (leasedUntilMs !== undefined && leasedUntilMs > nowMs) return undefined;
-        isTakeover = leasedUntilMs !== undefined;
-        // Tokens follow the clock, so they also grow after this record has been lost or rolled back.
-        const next = Math.max(fence + 1, Math.floor(nowMs));
-        return { version, fence: next, leasedUntilMs: nowMs + leaseMs };
-      });
-      if (head) return new PushLease(deps, head.fence, isTakeover);
+      const lease = await PushLease.tryAcquire(deps, emptyHead);
+      if (lease instanceof PushLease) return lease;
       await clock.sleep(pollMs);
     }
     const message = 'Another push of this schema is still running. Push again when it has ended.';
     throw new StoreError('CONTENDED', message);
   }
 
-  /** Call it between steps. It writes only when a renewal is due. */
-  async renew(): Promise<void> {
-    const { clock } = this.#deps;
-    if (clock.monotonicMs() - this.#renewedMs < renewAfterMs) return;
-    this.#renewedMs = clock.monotonicMs();
-    await this.#change((head) => ({ ...head, leasedUntilMs: clock.nowMs() + leaseMs }));
+  /** Creates the tenant's record only if `initial` is given. */
+  static async tryAcquire(
+    deps: LeaseDeps,
+    initial?: SchemaHead,
+  ): Promise<PushLease | 'LEASED' | 'NO_SCHEMA'> {
+    const { clock, heads, tenant } = deps;
+    let previous = initial;
+    const head = await heads.change(tenant, (before) => {
+      previous = before?.fence ? before : initial;
+      const nowMs = clock.nowMs();
+      if (!previous || isLeased(previous, nowMs)) return undefined;
+      // Tokens follow the clock, so they also grow after this record has been lost or rolled back.
+      const fence = Math.max(previous.fence + 1, Math.floor(nowMs));
+      return { version: previous.version, fence, leasedUntilMs: nowMs + leaseMs };
+    });
+    if (!previous) return 'NO_SCHEMA';
+    return head ? new PushLease(deps, head.fence, previous) : 'LEASED';
   }
 
-  /** Sets the schema's version and releases the lease. */
-  async commit(version: number): Promise<void> {
-    await this.#change(({ fence }) => ({ version, fence }));
-    this.#isHeld = false;
+  /** Call it between steps. It writes only when a renewal is due. */
+  async renew(): Promise<void> {
+    if (this.#deps.clock.monotonicMs() - this.#renewedMs >= renewAfterMs) await this.confirm();
+  }
+
+  /** Renews the lease now, and sets the schema's version if one is given. Throws CONTENDED if the lease is lost. */
+  async confirm(changes: { readonly version?: number } = {}): Promise<void> {
+    const { clock } = this.#deps;
+    this.#renewedMs = clock.monotonicMs();
+    await this.#change((head) => ({ ...head, ...changes, leasedUntilMs: clock.nowMs() + leaseMs }));
   }
 
   /** Does not fail if the replicas are unreachable, because the lease then expires. */

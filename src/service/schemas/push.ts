@@ -1,18 +1,17 @@
 import { StoreError } from '../../errors.ts';
-import type { Cluster } from '../cluster/cluster.ts';
 import { checkOpen } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { fenceOlderGateways } from '../keyspaces/older-gateways.ts';
 import { fenceForModels } from '../keyspaces/settings-fence.ts';
 import type { Caller } from '../store.ts';
-import { applyTargets, type ApplyDeps } from './apply-push.ts';
+import { applyPlan, endPush } from './apply-push.ts';
 import { lookupsOf } from './interim-rules.ts';
-import { isSameJson, releaseTarget, targetFor, type KeyspaceTarget } from './model-state.ts';
-import type { ModelProblem, PushRequest, PushResult } from './push-api.ts';
+import { isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
+import type { ModelProblem, PushAuthor, PushRequest, PushResult } from './push-api.ts';
 import { describeChanges, findDataProblems, findSettingsProblems } from './push-checks.ts';
 import { forceRequired, pushInterrupted, schemaRefused, versionConflict } from './push-errors.ts';
 import type { PushLease } from './push-lease.ts';
-import type { SchemaDirectory } from './schema-directory.ts';
+import { reportReplaced, takeOver, type ResumeDeps } from './resume-push.ts';
 
 export interface Growth {
   readonly keyspaces: number;
@@ -20,36 +19,45 @@ export interface Growth {
   readonly indexes: number;
 }
 
-export interface PushDeps extends ApplyDeps {
-  readonly cluster: Cluster;
-  readonly schemas: SchemaDirectory;
+export interface PushDeps extends ResumeDeps {
   /** Throws LIMIT_EXCEEDED unless the tenant's quotas allow adding this much to its keyspaces. */
   readonly checkQuotas: (caller: Caller, growth: Growth) => Promise<void>;
 }
 
-/** Checks a schema against the tenant's keyspaces and data, changes the keyspaces, and then publishes it. */
+/**
+ * Checks a schema against the tenant's keyspaces and data, stores it as the target, changes the keyspaces, and then
+ * publishes it. Once the target is stored, a `PushFinisher` resumes the push after any failure.
+ *
+ * A push that passes its checks replaces an unfinished one. If it is refused, the unfinished one continues.
+ */
 export async function pushSchema(
   deps: PushDeps,
-  caller: Caller,
+  caller: PushAuthor,
   request: PushRequest,
 ): Promise<PushResult> {
-  for (const { name } of request.compiled.models) request.authorize(name);
+  authorizeModels(request, request);
   const lease = request.dryRun ? undefined : await deps.schemas.lease(caller.tenant);
   try {
+    const earlier = lease && (await takeOver(deps, lease));
+    authorizeModels(request, earlier?.target);
     const { current, targets, changes, isNewVersion } = await check(deps, caller, request, lease);
     const version = current?.version ?? 0;
-    if (!lease || changes.length === 0) {
-      const building = buildingIndexes(targets.flatMap(({ existing }) => existing ?? []));
-      return { version, applied: false, changes, building };
-    }
+    const found = targets.flatMap(({ existing }) => existing ?? []);
+    if (!lease || (changes.length === 0 && !earlier))
+      return { version, applied: false, changes, building: buildingIndexes(found) };
     const settings = targets.map((target) => target.settings);
     await fenceForModels(deps.coordinator, deps.cluster, settings);
     await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
+    const { sdl, compiled } = request;
+    const schema = { version: isNewVersion ? version + 1 : version, sdl, compiled };
+    const storageNames = found.map(({ storageName }) => storageName);
     try {
-      await applyTargets(deps, lease, targets);
+      const progress = { actor: caller.credential, role: caller.role, storageNames };
+      await deps.schemas.unfinished.store(lease, schema, progress);
+      if (earlier) await reportReplaced(deps, earlier);
+      await endPush(deps, lease, await applyPlan(deps, lease, { schema, isNewVersion, targets }));
       const building = buildingIndexes(await deps.directory.list(caller.tenant));
-      if (isNewVersion) await deps.schemas.publish(lease, { ...request, version: version + 1 });
-      return { version: isNewVersion ? version + 1 : version, applied: true, changes, building };
+      return { version: schema.version, applied: changes.length > 0, changes, building };
     } catch (error) {
       throw error instanceof StoreError ? pushInterrupted(error) : error;
     }
@@ -84,9 +92,16 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
   return { current, targets, changes, isNewVersion };
 }
 
+function authorizeModels(
+  request: PushRequest,
+  schema?: Pick<PushRequest, 'compiled'> | null,
+): void {
+  for (const { name } of schema?.compiled.models ?? []) request.authorize(name);
+}
+
 async function readCurrent({ schemas }: PushDeps, { tenant }: Caller, request: PushRequest) {
   const current = await schemas.reload(tenant);
-  for (const { name } of current?.compiled.models ?? []) request.authorize(name);
+  authorizeModels(request, current);
   const version = current?.version ?? 0;
   const { expectedVersion = version } = request;
   if (expectedVersion !== version) throw versionConflict(version, expectedVersion);
@@ -98,22 +113,7 @@ async function findTargets(
   { tenant }: Caller,
   request: PushRequest,
 ): Promise<readonly KeyspaceTarget[]> {
-  const { models } = request.compiled;
-  const keyspaces = new Map((await directory.list(tenant)).map((found) => [found.name, found]));
-  const released = [...keyspaces.values()].filter(
-    ({ name, model }) => model && !models.some((candidate) => candidate.name === name),
-  );
-  const targets = [
-    ...models.map((model) =>
-      targetFor(
-        model,
-        keyspaces.get(model.name),
-        directory.defaultFactor,
-        directory.defaultRegions,
-      ),
-    ),
-    ...released.map(releaseTarget),
-  ];
+  const targets = targetsFor(request.compiled.models, await directory.list(tenant), directory);
   for (const { name, existing } of targets) {
     request.authorize(name);
     if (existing) checkOpen(existing);

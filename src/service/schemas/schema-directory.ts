@@ -10,6 +10,7 @@ import { PushLease } from './push-lease.ts';
 import {
   bodyKey,
   bodyRecords,
+  emptyHead,
   headRecords,
   packSchema,
   unpackSchema,
@@ -17,6 +18,7 @@ import {
   type SchemaBody,
   type SchemaHead,
 } from './schema-records.ts';
+import { UnfinishedPushes } from './unfinished-pushes.ts';
 
 /** Looks up pushed schemas by a tenant's stored name. Null means that the tenant has none. */
 export interface SchemaLookup {
@@ -46,6 +48,7 @@ export class SchemaDirectory implements SchemaLookup {
   readonly #heads: SystemRecords<SchemaHead>;
   readonly #bodies: SystemRecords<SchemaBody>;
   readonly #cache: LRUCache<string, PushedSchema>;
+  readonly unfinished: UnfinishedPushes;
   readonly preloaded = new PreloadedSchemas({
     heads: () => this.#heads.mirror,
     find: (tenant) => this.find(tenant),
@@ -60,6 +63,7 @@ export class SchemaDirectory implements SchemaLookup {
     this.#deps = deps;
     this.#heads = new SystemRecords(deps, cluster, headRecords);
     this.#bodies = new SystemRecords(deps, cluster, bodyRecords);
+    this.unfinished = new UnfinishedPushes(this.#bodies);
     this.#cache = new LRUCache<string, PushedSchema>({
       maxSize: cacheSize,
       sizeCalculation: (schema) => JSON.stringify(schema).length,
@@ -103,6 +107,16 @@ export class SchemaDirectory implements SchemaLookup {
     return PushLease.acquire({ ...this.#deps, heads: this.#heads, tenant });
   }
 
+  /** Like `lease`, but does not wait, and does not bring back the record of a dropped tenant. */
+  leaseIfFree(tenant: string): ReturnType<typeof PushLease.tryAcquire> {
+    return PushLease.tryAcquire({ ...this.#deps, heads: this.#heads, tenant });
+  }
+
+  /** Returns the tenant's version and lease from a read that starts after this call. */
+  async readHead(tenant: string): Promise<SchemaHead> {
+    return (await this.#heads.reload(tenant)) ?? emptyHead;
+  }
+
   /** Makes `schema` the tenant's current one. Throws CONTENDED if the lease has passed to another push. */
   async publish(lease: PushLease, { version, sdl, compiled }: PushedSchema): Promise<void> {
     const { tenant, fence } = lease;
@@ -110,7 +124,7 @@ export class SchemaDirectory implements SchemaLookup {
     await this.#bodies.change(bodyKey(tenant, version), (before) =>
       before && before.fence > fence ? undefined : body,
     );
-    await lease.commit(version);
+    await lease.confirm({ version });
     this.#remember(tenant, { version, sdl, compiled });
   }
 
@@ -121,6 +135,7 @@ export class SchemaDirectory implements SchemaLookup {
       existed ||= Boolean(before?.fence);
       return before?.fence ? 'REMOVED' : undefined;
     });
+    await this.unfinished.remove({ tenant, fence: Infinity });
     for (const version of [0, 1])
       await this.#bodies.change(bodyKey(tenant, version), (before) => before && 'REMOVED');
     this.#cache.delete(tenant);

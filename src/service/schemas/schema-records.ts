@@ -23,7 +23,28 @@ const headSchema = z.object({
 /** A tenant's schema version. Busy gateways read it every second, so it is kept apart from the much larger body. */
 export type SchemaHead = z.output<typeof headSchema>;
 
-const bodySchema = z.object({ version: z.int(), fence: z.int(), data: z.string() });
+const progressSchema = z.object({
+  /** The credential that sent the push, and its role, for the audit log. */
+  actor: z.string().optional(),
+  role: z.string().optional(),
+  /** The keyspaces that the push found, and whose change its author has accepted. */
+  storageNames: z.array(z.string()).readonly(),
+  isInterrupted: z.boolean().optional(),
+  /** Why the push can be neither finished nor undone. */
+  obstacle: z.string().optional(),
+  /** Set once the schema is published, while replaced unique indexes wait for their successors. */
+  isWaiting: z.boolean().optional(),
+});
+
+export type PushProgress = z.output<typeof progressSchema>;
+
+const bodySchema = z.object({
+  version: z.int(),
+  fence: z.int(),
+  data: z.string(),
+  /** Set only in the target of an unfinished push. */
+  progress: progressSchema.optional(),
+});
 
 /** A version of a tenant's schema, with the fencing token of the push that wrote it. */
 export type SchemaBody = z.output<typeof bodySchema>;

@@ -12,10 +12,15 @@ export interface LogEntry {
   readonly text: string;
 }
 
-/** An append-only log shared by all gateways, with one stream per tenant. */
+/** A position in a stream. Each call replaces the entry there, and null removes it. Resolves and throws like `append`. */
+export type EntrySlot = (text: string | null) => Promise<void>;
+
+/** A log shared by all gateways, with one stream per tenant. */
 export interface EntryLog {
   /** Resolves when a majority has stored the entry. Throws QUORUM_UNAVAILABLE or WRITE_UNCERTAIN. */
   append(stream: string, text: string): Promise<void>;
+  /** Reserves the next position, for an entry that will be revised. Makes no replica call. */
+  reserve(stream: string): EntrySlot;
   /** Returns entries older than `before`, newest first. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
   page(
     stream: string,
@@ -32,7 +37,7 @@ interface SystemLogOptions {
 /**
  * An `EntryLog` stored in a `$system` keyspace.
  *
- * Each entry has its own timestamped key and is never rewritten, so it needs one upsert and no consensus. Repair, hints
+ * Each entry has its own timestamped key and only one writer, so it needs one upsert and no consensus. Repair, hints
  * and expiry work as in any other keyspace.
  */
 export class SystemLog implements EntryLog {
@@ -48,19 +53,25 @@ export class SystemLog implements EntryLog {
     this.#keyspace = registerSystemKeyspace(cluster, name, 'LAST_WRITE_WINS');
   }
 
-  async append(stream: string, text: string): Promise<void> {
+  append(stream: string, text: string): Promise<void> {
+    return this.reserve(stream)(text);
+  }
+
+  reserve(stream: string): EntrySlot {
     const { clock, hybridClock, random, gatewayId } = this.#deps;
     // The hybrid clock never repeats a value, so no extra counter is needed.
     const position = `${String(hybridClock.tick()).padStart(17, '0')}-${gatewayId}`;
-    const change = {
-      writeId: random.uuid(),
-      value: text,
-      seen: seenNothing,
-      expiresAtMs: clock.nowMs() + this.#retentionMs,
-      maxSiblings: 1,
+    return async (value) => {
+      const change = {
+        writeId: random.uuid(),
+        value,
+        seen: seenNothing,
+        ...(value !== null && { expiresAtMs: clock.nowMs() + this.#retentionMs }),
+        maxSiblings: 1,
+      };
+      const placed = this.#cluster.placeKey(this.#keyspace, `${stream}/${position}`);
+      await writeLww(this.#deps, placed, { plan: systemPlan(clock, placed), change });
     };
-    const placed = this.#cluster.placeKey(this.#keyspace, `${stream}/${position}`);
-    await writeLww(this.#deps, placed, { plan: systemPlan(clock, placed), change });
   }
 
   async page(

@@ -210,7 +210,7 @@ test('the keyspace API refuses to break a model, and names the way out', () =>
 test('the audit record has the hash, version and plan of a push instead of its text', () =>
   withGateways(async ({ here }) => {
     await here.push(task());
-    const [{ action, target }] = here.audited;
+    const [{ action, target }] = await here.audited();
     expect(action).toBe('Mutation.pushSchema');
     expect(target).toMatchObject({ version: '1', sha256: expect.stringMatching(/^\w{64}$/) });
     expect(target.changes).toMatch(/Task/);

@@ -1,10 +1,12 @@
 import { execute, parse } from 'graphql';
 import { assembleSchemas } from '../../../../src/assembly/schemas.ts';
+import { AuditLog } from '../../../../src/audit/audit-log.ts';
 import { stringifyResult } from '../../../../src/graphql/execution/raw-json.ts';
 import { createRequestContext } from '../../../../src/graphql/request-context.ts';
 import { createExecutableSchema } from '../../../../src/graphql/schema.ts';
 import { Admission } from '../../../../src/quotas/admission.ts';
 import { pushQuotaCheck } from '../../../../src/quotas/push-quota.ts';
+import { SystemLog } from '../../../../src/service/system/system-log.ts';
 import { simulated } from '../../../feed/simulated.ts';
 
 const schema = createExecutableSchema();
@@ -27,12 +29,12 @@ export function withGateways(body) {
 
 /** Returns shortcuts for the tenant `t`. `run` and `push` throw the resolver's error. */
 export function connect(assembled, tenant = 't') {
-  const { store, directory, deps } = assembled;
+  const { store, directory, deps, cluster, signer } = assembled;
   const quota = {};
-  const audited = [];
   const admission = new Admission({ clock: deps.clock, quotaOf: () => quota });
-  const schemas = assembleSchemas(assembled, pushQuotaCheck({ store, admission }));
-  const audit = { recordAction: async (_principal, event) => void audited.push(event) };
+  const entries = new SystemLog(deps, cluster, { name: 'audit', retentionMs: 3_600_000 });
+  const audit = new AuditLog({ ...deps, entries, signer });
+  const schemas = assembleSchemas(assembled, pushQuotaCheck({ store, admission }), audit);
   const services = { ...deps, store, schemas, admission, audit, tenants: {} };
   const caller = { ...admin, tenant };
   const run = async (query, { as = caller, ...variableValues } = {}) => {
@@ -44,7 +46,9 @@ export function connect(assembled, tenant = 't') {
     return Object.values(JSON.parse(stringifyResult(data)))[0];
   };
   return {
-    ...{ assembled, store, directory, schemas, quota, audited, run },
+    ...{ assembled, store, directory, schemas, quota, audit, run },
+    /** The tenant's audit records, oldest first. */
+    audited: async () => (await audit.page(tenant, { first: 100 })).records.toReversed(),
     push: (sdl, options) => run(mutation, { sdl, ...options }),
     keyspace: (name) => directory.reload(tenant, name),
     put: (keyspace, key, value) =>

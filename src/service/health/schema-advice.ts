@@ -1,0 +1,56 @@
+import { plural } from '../../runtime/plural.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
+import type { HealthAdvice, PushCondition } from './cluster-health.ts';
+
+/** Further entries of one kind are only counted. */
+const maxEntries = 5;
+
+/** Returns undefined unless a push has been interrupted. */
+export function pushHeadline(pushes: readonly PushCondition[]): string | undefined {
+  const { length } = pushes.filter(({ isInterrupted }) => isInterrupted);
+  if (length === 0) return undefined;
+  return length === 1
+    ? 'A schema push was interrupted'
+    : `${length} schema pushes were interrupted`;
+}
+
+/** Lists the tenants whose keyspaces do not match their published schemas. */
+export function schemaAdvice(
+  pushes: readonly PushCondition[],
+  keyspaces: readonly Keyspace[],
+): readonly HealthAdvice[] {
+  const rank = ({ isInterrupted, obstacle }: PushCondition): number =>
+    obstacle === undefined ? Number(isInterrupted) : 2;
+  const failedIndexes = keyspaces.flatMap(({ tenant, name, indexes = [], modelIndexes = [] }) =>
+    indexes
+      .filter((index) => index.failure && modelIndexes.includes(index.name))
+      .map(
+        (index) =>
+          `Unique index ${name}.${index.name} of ${labelOf(tenant)} is not enforced, because its build failed. Fix the records that "quorate index list ${name}" shows, and push the schema again.`,
+      ),
+  );
+  return [
+    ...limited(pushes.toSorted((a, b) => rank(b) - rank(a)).map(describePush), 'unfinished push'),
+    ...limited(failedIndexes, 'failed index'),
+  ];
+}
+
+function describePush({ tenant, version, isInterrupted, obstacle }: PushCondition): string {
+  const subject = `The push of schema version ${version} of ${labelOf(tenant)}`;
+  if (obstacle !== undefined)
+    return `${subject} is partly applied, and can be neither finished nor undone. ${obstacle} It continues once that changes; otherwise, push another schema.`;
+  return isInterrupted
+    ? `${subject} was interrupted, and may be partly applied. A gateway resumes it automatically, as soon as a majority of the replicas responds.`
+    : `${subject} is in progress.`;
+}
+
+/** Leaves out the generation of a stored name. */
+function labelOf(tenant: string): string {
+  return `tenant "${tenant.replace(/@.*/, '')}"`;
+}
+
+function limited(texts: readonly string[], noun: string): readonly HealthAdvice[] {
+  const others = texts.length - maxEntries;
+  const rest = others > 0 ? [`Not listed: ${plural(others, noun, `${noun}es`)}.`] : [];
+  return [...texts.slice(0, maxEntries), ...rest].map((text) => ({ text }));
+}
