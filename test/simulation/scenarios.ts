@@ -26,6 +26,7 @@ import { moving, singleMoving } from './workloads/moving.ts';
 import { oneLww } from './workloads/one-lww.ts';
 import { oneSiblings } from './workloads/one-siblings.ts';
 import { ownership } from './workloads/ownership/ownership.ts';
+import { pushes } from './workloads/pushes.ts';
 import { quorum } from './workloads/quorum.ts';
 import { range } from './workloads/range.ts';
 import { regions } from './workloads/regions/regions.ts';
@@ -119,4 +120,5 @@ export const scenarios: readonly Scenario[] = [
   listAppend,
   uniqueNames,
   uniqueBuild,
+  pushes,
 ];

@@ -67,6 +67,7 @@ import { attemptControls } from './attempts.ts';
 import { indexControls } from './indexes.ts';
 import { lossControls } from './losses.ts';
 import { leaderControls } from './leaders.ts';
+import { pushControls } from './pushes.ts';
 import { regionControls } from './regions.ts';
 import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 import { stalenessControls } from './staleness.ts';
@@ -523,6 +524,7 @@ export const controls: readonly Control[] = [
   ...uniqueControls,
   ...regionControls,
   ...stalenessControls,
+  ...pushControls,
 ];
 
 function ruleAOff(): Defects {
