@@ -72,7 +72,8 @@ async function run({ perSecond, forMs, skipMs, seed }: PacedJob): Promise<Client
     open.push(
       send().then((answer) => {
         const isServed = answer.startsWith('HTTP/1.1 200') && !answer.includes('"errors"');
-        if (!isServed && !answer.includes('LIMIT_EXCEEDED')) throw new Error(answer);
+        if (!isServed && !/LIMIT_EXCEEDED|OVERLOADED|READ_TIMEOUT/.test(answer))
+          throw new Error(answer);
         if (!isMeasured) stats.servedBefore += isServed ? 1 : 0;
         else if (!isServed) stats.refused += 1;
         else {

@@ -181,6 +181,7 @@ limits:
   operationsPerRequest: 1 # values above 1 enable HTTP batching
   subscriptionQueue: 1000 # events buffered for a slow subscriber before it receives a FeedGap
   schemaCacheBytes: 268435456 # per process: memory for the tenants' typed schemas
+  queueDelayMs: 20 # beyond this queueing delay, operations wait for their turn; 0 turns that off
   # Per process, for all tenants together. Requests beyond these limits fail with OVERLOADED.
   operationsAtOnce: 10000
   # heldBytes: 134217728 # memory for requests and responses; default: (heap limit - 128 MiB) / 16

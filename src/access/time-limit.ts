@@ -1,7 +1,7 @@
 import { StoreError } from '../errors.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { withDeadline } from '../runtime/deadline.ts';
-import type { RequestTimes } from '../service/request/request-plan.ts';
+import { withTimeLeft, type RequestTimes } from '../service/request/request-plan.ts';
 import type { ConsistencyOptions } from '../service/store.ts';
 
 /** Shares a request's timeout between reading its rules and lookups, and the request itself. */
@@ -28,7 +28,7 @@ export class TimeLimit {
     const { startMs, deadlineMs } = this.#times;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - startMs < 1) return options;
-    const remainingMs = Math.max(1, Math.floor(deadlineMs - nowMs));
-    return { ...options, timeoutMs: Math.min(options.timeoutMs ?? Infinity, remainingMs) };
+    const remainingMs = Math.floor(deadlineMs - nowMs);
+    return withTimeLeft(options, Math.min(options.timeoutMs ?? Infinity, remainingMs));
   }
 }

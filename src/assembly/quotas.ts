@@ -13,6 +13,7 @@ import { GatewayBudget, byteLimitsFor, registerBudgetMetrics } from '../quotas/g
 import { pushQuotaCheck } from '../quotas/push-quota.ts';
 import { StorageUsage } from '../quotas/storage-usage.ts';
 import { UsageReport } from '../quotas/usage.ts';
+import { WorkQueue } from '../quotas/work-queue.ts';
 import type { GossipTable } from '../replica/gossip-table.ts';
 import { heapLimitBytes } from '../runtime/heap.ts';
 import type { IdleScheduler } from '../runtime/idle-scheduler.ts';
@@ -47,14 +48,20 @@ export function openQuotas(deps: {
 }): Quotas {
   const { assembled, tenants, config, weights, gossipTables, idle } = deps;
   weights.of = (tenant) => tenants.tenants.quotaOf(tenant)?.weight ?? 1;
-  const { clock, log, gatewayId } = assembled.deps;
-  const { operationsAtOnce, answerBytes } = config.limits;
+  const { clock, log, gatewayId, metrics } = assembled.deps;
+  const { operationsAtOnce: operations, answerBytes, queueDelayMs } = config.limits;
   const { heldBytes } = byteLimitsFor(heapLimitBytes(), config.limits);
-  const budget = new GatewayBudget({ operations: operationsAtOnce, bytes: heldBytes, answerBytes });
-  registerBudgetMetrics(budget, assembled.deps.metrics);
+  const queue = new WorkQueue({
+    clock,
+    targetDelayMs: queueDelayMs,
+    replicaDelayMs: (nowMs) => metrics.replicaBacklog.delayMs(nowMs),
+  });
+  const budget = new GatewayBudget({ operations, bytes: heldBytes, answerBytes }, queue);
+  registerBudgetMetrics(budget, metrics);
   const admission = new Admission({
     clock,
     budget,
+    timeouts: assembled.timeouts,
     maxSockets: config.limits.socketsMax,
     quotaOf: (tenant) => tenants.tenants.quotaOf(tenant),
     onRequest: idle.onRequest,

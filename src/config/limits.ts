@@ -46,6 +46,14 @@ export const limitsSchema = z
     operationsAtOnce: count(10_000_000)
       .default(10_000)
       .describe('Maximum operations in flight per process. Further ones fail with OVERLOADED.'),
+    queueDelayMs: z
+      .int()
+      .min(0)
+      .max(1_000)
+      .default(20)
+      .describe(
+        'Queueing delay that running operations may cause before further ones wait for their turn. Lower values favor latency, and higher ones throughput. 0 starts every operation immediately.',
+      ),
     schemaCacheBytes: count(64 * 1_073_741_824)
       .default(256 * 1_048_576)
       .describe(

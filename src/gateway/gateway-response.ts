@@ -32,6 +32,9 @@ export function securityHeadersFor({ httpsOnly }: HeaderSettings): typeof securi
   return httpsOnly ? [...securityHeaders, hstsHeader] : securityHeaders;
 }
 
+/** A response of the gateway's own server, which notes when the request arrived, in monotonic time. */
+export type TimedResponse = ServerResponse & { arrivedMs?: number };
+
 type Headers = OutgoingHttpHeaders | OutgoingHttpHeader[];
 
 /**

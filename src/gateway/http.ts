@@ -8,7 +8,7 @@ import { StoreError } from '../errors.ts';
 import { createConsoleServer } from './console.ts';
 import { createEndpoint, type Endpoint } from './endpoint.ts';
 import type { GatewayDeps } from './gateway-deps.ts';
-import { createResponseClass } from './gateway-response.ts';
+import { createResponseClass, type TimedResponse } from './gateway-response.ts';
 import { createHealthHandler } from './health.ts';
 import { IdleConnections } from './idle-connections.ts';
 import { listen } from './listen.ts';
@@ -48,6 +48,7 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
   let isDraining = false;
   const responses = new OpenResponses();
   const scheduler = new RequestScheduler(clock);
+  deps.admission.budget.queue.schedule = (task) => scheduler.schedule(task);
   const route = createRouter({
     endpoint,
     health: createHealthHandler({ ...deps, isDraining: () => isDraining }),
@@ -58,7 +59,8 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
       ...serverTimeouts(deps.requestTimeoutMs ?? defaultRequestTimeoutMs),
       ServerResponse: createResponseClass({ httpsOnly: deps.httpsOnly ?? false }),
     },
-    (request, response) => {
+    (request, response: TimedResponse) => {
+      response.arrivedMs = clock.monotonicMs();
       responses.add(response);
       if (isDraining) responses.closeAfter(response);
       scheduler.schedule(() => {

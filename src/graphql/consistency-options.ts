@@ -30,6 +30,8 @@ export function resolveConsistency(
     level: directive[side] ?? context.preferences[side],
     session: previousSession ?? directive.session ?? context.preferences.session,
     timeoutMs: directive.timeoutMs,
+    waitedMs: context.progress.waitedMs,
+    isAbandoned: context.progress.isAbandoned,
     responseSize: context.responseSize,
     ...(side === 'read' && inheritedBound(directive, context.preferences)),
   });
@@ -52,7 +54,10 @@ export function inheritedBound(
 /** Combines the arguments of a field or a store call with the options that it inherits. */
 export function applyDefaults(
   args: FieldArguments,
-  defaults: Pick<ConsistencyOptions, 'level' | 'session' | 'timeoutMs' | 'responseSize'> &
+  defaults: Pick<
+    ConsistencyOptions,
+    'level' | 'session' | 'timeoutMs' | 'waitedMs' | 'isAbandoned' | 'responseSize'
+  > &
     InheritedBound,
 ): ConsistencyOptions {
   const replicas = orUndefined(args.replicas);
@@ -67,6 +72,8 @@ export function applyDefaults(
     replicas,
     session: args.session ?? defaults.session,
     timeoutMs: args.timeoutMs ?? defaults.timeoutMs,
+    waitedMs: defaults.waitedMs,
+    isAbandoned: defaults.isAbandoned,
     maxStalenessMs,
     allowsDefaultBound: defaults.allowsDefaultBound,
     bypassesCache: defaults.bypassesCache,

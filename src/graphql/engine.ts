@@ -213,7 +213,8 @@ function createExecution(
     const original = operation.context;
     let release: (() => void) | undefined;
     try {
-      release = quotaGate.enter(operation);
+      const entering = quotaGate.enter(operation);
+      release = entering instanceof Promise ? await entering : entering;
       const context = hasMultipleSessions(original)
         ? await mergeIncomingSessions(original)
         : original;

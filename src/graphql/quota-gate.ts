@@ -1,7 +1,9 @@
 import { getOperationAST, Kind, OperationTypeNode, type DocumentNode } from 'graphql';
 import { StoreError } from '../errors.ts';
 import { checkDocumentQuota, limitExceeded } from '../quotas/rejection.ts';
-import type { Reservation } from '../quotas/gateway-budget.ts';
+import { overloadedError, type Reservation } from '../quotas/gateway-budget.ts';
+import { abandonedError } from '../service/request/request-plan.ts';
+import { operationTimeoutMs } from './documents/operation-timeout.ts';
 import type { Documents, Measurer } from './documents/documents.ts';
 import { errorSourceOf } from './error-source.ts';
 import { hasRole, tenantNameOf, type Principal } from '../tenancy/principal.ts';
@@ -17,6 +19,8 @@ interface Operation {
   readonly models?: Measurer | undefined;
 }
 
+type Release = () => void;
+
 /** Enforces tenant quotas and the gateway's budget for the engine. */
 export interface QuotaGate {
   /**
@@ -30,11 +34,12 @@ export interface QuotaGate {
   /** Charges a USER for an operation before its document is parsed. Throws LIMIT_EXCEEDED. */
   chargeUser(principal: Principal): void;
   /**
-   * Charges an operation synchronously, before it executes. Call the returned function once when the operation ends.
-   * Throws LIMIT_EXCEEDED, OVERLOADED, or BAD_USER_INPUT for a document over the gateway's limits.
+   * Charges an operation synchronously, and returns a promise only if it must wait for its turn. Call the resulting
+   * function once when the operation ends. Fails with LIMIT_EXCEEDED, OVERLOADED, or BAD_USER_INPUT for a document over
+   * the gateway's limits.
    */
-  enter(operation: Operation): () => void;
-  /** Charges an operation like `enter`, and counts the subscription that `run` opens until it ends. */
+  enter(operation: Operation): Release | Promise<Release>;
+  /** Charges an operation like `enter`, but never queues it, and counts the subscription that `run` opens until it ends. */
   openSubscription<T extends object>(
     operation: Operation,
     run: (onEnd: () => void) => Promise<T | ResultStream>,
@@ -66,13 +71,16 @@ export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
       }
     };
   const checkBeforeBody = counted((principal) => admission.checkBeforeBody(principal));
-  const enter: QuotaGate['enter'] = (operation) => {
+  /** Returns undefined for an operation that is exempt. */
+  const charge = (operation: Operation): Release | undefined => {
     const { account, principal, unreservedBytes, responseReservation } = operation.context;
     const size = documents.measure(operation.document, operation.variables, operation.models);
-    if (isOperatorOnly(operation)) return () => undefined;
+    if (isOperatorOnly(operation)) return undefined;
     if (hasRole(principal.role, 'OPERATOR')) admission.budget.checkWithinBudget();
     const violation = checkDocumentQuota(account.quota, size);
     if (violation) throw limitExceeded(account.countRejection(violation), principal);
+    const timeoutMs = account.queue.length > 0 && operationTimeoutMs(operation, admission.timeouts);
+    if (timeoutMs && admission.budget.queue.refuses(account, timeoutMs)) throw overloadedError();
     const release = admission.enter(principal, account, { ...size, bytes: unreservedBytes });
     metrics.tenantCost.inc({ tenant: tenantLabel(account.tenant) }, size.cost);
     return () => {
@@ -87,14 +95,48 @@ export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
         ? reserveIncoming(principal).start()
         : checkBeforeBody(principal),
     chargeUser: counted((principal) => admission.chargeUser(principal)),
-    enter,
+    enter(operation) {
+      const release = charge(operation);
+      return release ? takeTurn(operation, release) : () => undefined;
+    },
     async openSubscription(operation, run) {
       // Check this before `enter`, so that the tenant does not pay for a subscription over the user's limit.
       admission.checkUserCount(operation.context.principal, 'subscriptions');
-      const release = enter(operation);
+      const release = charge(operation);
       return runInSlot(operation.context, run).finally(release);
     },
   };
+}
+
+/** Starts a charged operation, now or after a wait. If it never starts, this releases the charge. */
+function takeTurn(operation: Operation, releaseCharge: Release): Release | Promise<Release> {
+  const { admission, account, clock, arrival, progress, reservation } = operation.context;
+  const { queue } = admission.budget;
+  const arrivedMs = arrival?.arrivedMs ?? clock.monotonicMs();
+  const kind = getOperationAST(operation.document, operation.operationName)?.operation;
+  const isQuery = kind === OperationTypeNode.QUERY;
+  const isAbandoned = isQuery ? arrival?.isClosed : undefined;
+  // A mutation continues after its client has gone, and needs its reservation to read values.
+  if (!isQuery) reservation.retain();
+  const release = (): void => {
+    if (!isQuery) reservation.endRetention();
+    releaseCharge();
+  };
+  const start = (): Release => {
+    progress.waitedMs = Math.floor(clock.monotonicMs() - arrivedMs);
+    progress.isAbandoned = isAbandoned;
+    return () => {
+      queue.finish(account);
+      release();
+    };
+  };
+  if (queue.tryStart(account)) return start();
+  const timeoutMs = operationTimeoutMs(operation, admission.timeouts);
+  return queue.wait(account, { arrivedMs, timeoutMs, isAbandoned }).then((turn) => {
+    if (turn === 'started') return start();
+    release();
+    throw turn === 'expired' ? overloadedError() : abandonedError();
+  });
 }
 
 /** Holds a subscription slot from before `run` starts until the stream that it returns has ended. */

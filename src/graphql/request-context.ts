@@ -53,6 +53,13 @@ export interface Preferences {
   readonly trace?: RemoteTrace | undefined;
 }
 
+/** When a request arrived, and whether its client still waits. */
+export interface Arrival {
+  /** Monotonic time. The request's timeout starts here. */
+  readonly arrivedMs: number;
+  readonly isClosed: () => boolean;
+}
+
 export interface RequestContext extends Services {
   readonly principal: Principal;
   readonly account: Account;
@@ -64,8 +71,13 @@ export interface RequestContext extends Services {
   readonly unreservedBytes: number;
   readonly reads: ReadLoader;
   readonly responseSize: ResponseSizeMeter;
-  /** Holds the response's bytes if the transport has no reservation. Released when the operation ends. */
+  /** Holds the response's bytes. */
+  readonly reservation: Reservation;
+  /** The same reservation, if the transport has none. It is then released when the operation ends. */
   readonly responseReservation: Reservation | undefined;
+  readonly arrival: Arrival | undefined;
+  /** Set when a query or mutation starts to execute. See `ConsistencyOptions`. */
+  readonly progress: { waitedMs: number; isAbandoned: (() => boolean) | undefined };
   /** Session tokens to return with the response. */
   readonly outgoing: { sessions: readonly string[] };
 }
@@ -74,6 +86,7 @@ export interface RequestOptions {
   /** The transport's reservation, held until the response is sent. If omitted, the context creates one. */
   readonly reservation?: Reservation | undefined;
   readonly unreservedBytes?: number;
+  readonly arrival?: Arrival;
   readonly principal: Principal;
   readonly transport: RequestContext['transport'];
   readonly preferences: Preferences;
@@ -112,6 +125,9 @@ export function createRequestContext(services: Services, request: RequestOptions
     unreservedBytes: request.unreservedBytes ?? 0,
     account,
     responseSize: admission.budget.createResponseMeter(activeReservation),
+    reservation: activeReservation,
+    arrival: request.arrival,
+    progress: { waitedMs: 0, isAbandoned: undefined },
     responseReservation: reservation ? undefined : activeReservation,
     reads: new ReadLoader(services.store, principal),
     outgoing: { sessions: [] },

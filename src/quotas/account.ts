@@ -3,6 +3,7 @@ import { ConcurrencyLimit } from './concurrency-limit.ts';
 import { LongLivedLimit } from './long-lived-limit.ts';
 import { noPeers, RateLimit, type PeerDemand } from './rate-limit.ts';
 import type { QuotaRejection } from './rejection.ts';
+import { TenantQueue } from './tenant-queue.ts';
 
 export interface RequestCost {
   readonly cost: number;
@@ -49,6 +50,7 @@ export class Account {
   lastUsedMs: number;
   /** Bytes that the tenant's requests hold in the `GatewayBudget`. */
   heldBytes = 0;
+  readonly queue = new TenantQueue();
 
   constructor(tenant: string, snapshot: { readonly nowMs: number; readonly gateways: number }) {
     this.tenant = tenant;

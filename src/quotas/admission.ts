@@ -1,9 +1,15 @@
+import type { TimeoutRules } from '../service/request/request-plan.ts';
 import type { Caller } from '../service/store.ts';
 import { userIdOf } from '../tenancy/principal.ts';
 import type { Quota } from '../tenancy/tenant-record.ts';
 import { Account, type LongLivedName, type RequestCost } from './account.ts';
 import { limitExceeded, userDocumentTooExpensive, type QuotaRejection } from './rejection.ts';
-import { GatewayBudget, type ByteHolder, type Reservation } from './gateway-budget.ts';
+import {
+  GatewayBudget,
+  overloadedError,
+  type ByteHolder,
+  type Reservation,
+} from './gateway-budget.ts';
 import type { UserAccount } from './user-account.ts';
 import { UserAccounts, type UserAccountsOptions } from './user-accounts.ts';
 import { maxUserDocumentCost } from './user-limits.ts';
@@ -15,6 +21,8 @@ interface AdmissionDeps extends UserAccountsOptions {
    */
   readonly quotaOf: (tenant: string) => Quota | undefined;
   readonly budget?: GatewayBudget;
+  /** The store's timeouts, which also bound how long a request waits to run. */
+  readonly timeouts?: TimeoutRules;
   /** Called on every tenant request. */
   readonly onRequest?: () => void;
   readonly maxAccounts?: number;
@@ -31,6 +39,7 @@ export class Admission {
   readonly #accounts = new Map<string, Account>();
   readonly budget: GatewayBudget;
   readonly users: UserAccounts;
+  readonly timeouts: TimeoutRules;
   /** Number of live gateways, including this one. */
   gateways = 1;
   /** Open sockets and subscriptions at this gateway, across all tenants. */
@@ -42,6 +51,7 @@ export class Admission {
     this.#deps = deps;
     this.budget = deps.budget ?? new GatewayBudget();
     this.users = new UserAccounts(deps);
+    this.timeouts = deps.timeouts ?? { requestMs: 2_000, requestMaxMs: 30_000 };
   }
 
   /** Returns the account for a tenant's stored name, updated with its current quota. */
@@ -79,6 +89,7 @@ export class Admission {
     const rejection = account.checkBeforeBody(nowMs);
     if (rejection) throw limitExceeded(rejection, caller);
     this.budget.checkOperations(account.inFlight, user?.inFlight);
+    if (this.budget.queue.refusesUnread(account)) throw overloadedError();
     return this.budget.reserve(user ?? account).start();
   }
 

@@ -1,7 +1,9 @@
 import type { ResponseSizeMeter } from '../service/store.ts';
 import { transactionLimits } from '../service/transactions/transaction-api.ts';
 import { StoreError, withoutStack } from '../errors.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { addCounter, addGauge, type Metrics } from '../runtime/metrics.ts';
+import { WorkQueue } from './work-queue.ts';
 
 /** Limits for one gateway, across all tenants. */
 export interface BudgetLimits {
@@ -66,7 +68,7 @@ export interface ByteHolder {
 
 /**
  * Bounds the operations and bytes in flight at one gateway, across all tenants and transports. Excess load is shed
- * immediately, before it uses memory.
+ * immediately, before it uses memory. Of the operations in flight, `queue` decides which run and which wait.
  *
  * Invariant: at most `operations` are in flight, and held bytes exceed `bytes` by less than one chunk (plus the
  * operator reserve).
@@ -80,9 +82,11 @@ export class GatewayBudget {
   /** Number of requests rejected, by exhausted limit. */
   readonly shed = { operations: 0, bytes: 0 };
   readonly #anonymous: ByteHolder = { heldBytes: 0 };
+  readonly queue: WorkQueue;
 
-  constructor(limits: BudgetLimits = defaultBudgetLimits) {
+  constructor(limits = defaultBudgetLimits, queue = new WorkQueue({ clock: systemClock })) {
     this.#limits = limits;
+    this.queue = queue;
   }
 
   get operations(): number {
@@ -149,6 +153,7 @@ export class Reservation {
   readonly #isOperator: boolean;
   #bytes = 0;
   #isReleased = false;
+  #retainers = 0;
 
   constructor(budget: GatewayBudget, holder: ByteHolder, isOperator: boolean) {
     this.#budget = budget;
@@ -167,7 +172,7 @@ export class Reservation {
    * free those bytes.
    */
   grow(bytes: number): void {
-    if (this.#isReleased) throw overloadedError();
+    if (this.#isReleased && this.#retainers === 0) throw overloadedError();
     this.#budget.checkBytes(this.#holder, this.#isOperator);
     this.#budget.addBytes(this.#holder, bytes);
     this.#bytes += bytes;
@@ -182,7 +187,17 @@ export class Reservation {
   /** Idempotent. */
   release(): void {
     this.#isReleased = true;
-    this.shrink(this.#bytes);
+    if (this.#retainers === 0) this.shrink(this.#bytes);
+  }
+
+  /** Postpones `release` until `endRetention`, for an operation that can outlive its connection. */
+  retain(): void {
+    this.#retainers += 1;
+  }
+
+  endRetention(): void {
+    this.#retainers -= 1;
+    if (this.#isReleased) this.release();
   }
 }
 
@@ -221,7 +236,7 @@ function responseTooLargeError(limit: number, used: number): StoreError {
 }
 
 /** The error deliberately reveals nothing about other tenants' load. */
-function overloadedError(): StoreError {
+export function overloadedError(): StoreError {
   const message = 'The gateway is overloaded. Try again later.';
   return withoutStack(() => new StoreError('OVERLOADED', message, { retryAfterMs }));
 }
@@ -244,4 +259,8 @@ export function registerBudgetMetrics(budget: GatewayBudget, metrics: Metrics): 
     () => budget.shed.operations,
   );
   counter('quorate_shed_bytes_total', `Requests ${shed} held bytes`, () => budget.shed.bytes);
+  const { queue } = budget;
+  gauge('quorate_queued_operations', 'Operations that wait for their turn', () => queue.waiting);
+  gauge('quorate_operation_window', 'Operations that may run together', () => queue.windowSize);
+  counter('quorate_shed_queued_total', `Requests ${shed} waiting time`, () => queue.refused);
 }

@@ -1,6 +1,7 @@
 import { BoundedLabels } from './bounded-labels.ts';
 import { Counter, Histogram } from './instruments.ts';
 import { LevelStatistics } from './level-statistics.ts';
+import { ReplicaBacklog } from './replica-backlog.ts';
 import { RequestHistory } from './request-history.ts';
 import { Counter as PromCounter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 
@@ -29,6 +30,7 @@ export function createMetrics() {
     ...clockMetrics(registry),
     levels: levelStatistics({ counter, histogram }),
     history: new RequestHistory(),
+    replicaBacklog: new ReplicaBacklog(),
     ...readCacheMetrics(counter, registry),
     requests: counter(
       'quorate_requests_total',

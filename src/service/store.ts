@@ -45,6 +45,10 @@ export interface ConsistencyOptions {
   readonly replicas?: number | undefined;
   readonly session?: string | undefined;
   readonly timeoutMs?: number | undefined;
+  /** The part of the timeout that passed before the operation executed. Use `withTimeLeft` to replace the timeout. */
+  readonly waitedMs?: number | undefined;
+  /** Set for a query. Once it returns true, the client has gone and no further read starts. */
+  readonly isAbandoned?: (() => boolean) | undefined;
   /** For gets, ranges and `find`. The result includes everything that its quorum held this long ago. */
   readonly maxStalenessMs?: number | undefined;
   /** Set for a client's own read. The keyspace's default bound then applies, unless a level, count or bound is given. */
@@ -352,13 +356,13 @@ export interface Store extends IndexAdministration, Transactions {
   resolveWrite(
     caller: Caller,
     args: WriteRef,
-    options: Pick<ConsistencyOptions, 'timeoutMs'>,
+    options: Pick<ConsistencyOptions, 'timeoutMs' | 'waitedMs'>,
   ): Promise<Resolution>;
   /** Replicates a past write, or the version that replaced it, to as many replicas as the level requires. */
   awaitReplication(
     caller: Caller,
     args: WriteRef & { level: LevelName },
-    options: Pick<ConsistencyOptions, 'timeoutMs'>,
+    options: Pick<ConsistencyOptions, 'timeoutMs' | 'waitedMs'>,
   ): Promise<ClientReceipt>;
 
   keyspace(caller: Caller, name: string): Promise<Keyspace | undefined>;

@@ -1,7 +1,7 @@
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { combineReceipts } from '../../coordinator/receipt.ts';
 import { shouldOmitValues, withoutValues } from '../../service/entry.ts';
-import { requestTimes } from '../../service/request/request-plan.ts';
+import { requestTimes, withTimeLeft } from '../../service/request/request-plan.ts';
 import type { ClientReceipt, ConsistencyOptions, Entry, StoreResult } from '../../service/store.ts';
 import { withoutRepairCounts } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
@@ -44,8 +44,8 @@ export class UnfilteredReads {
 
   /** Returns the options for the next read. */
   options(): ConsistencyOptions {
-    const timeoutMs = Math.max(1, Math.floor(this.#deadlineMs - this.#nowMs()));
-    return { ...unfilteredOptions(this.#options), timeoutMs };
+    const leftMs = Math.floor(this.#deadlineMs - this.#nowMs());
+    return withTimeLeft(unfilteredOptions(this.#options), leftMs);
   }
 
   record<Result extends StoreResult>(result: Result): Result {

@@ -1,21 +1,26 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { readBody, type ByteBudget } from '../body.ts';
+import type { TimedResponse } from '../gateway-response.ts';
 
 /** A request from Node or from the Fetch API, as admission sees it. */
 export interface IncomingRequest {
   readonly method: string | undefined;
+  /** Monotonic time. Undefined if another application's server received the request. */
+  readonly arrivedMs: number | undefined;
   header(name: string): string | undefined;
   readBody(maxBytes: number, budget: ByteBudget): Promise<string>;
   /** Runs `task` when the response has been sent or the client has gone, immediately if that has happened. */
   onClose(task: () => void): void;
   isClosed(): boolean;
+  /** Whether the whole body is known to have arrived. */
+  isComplete(): boolean;
   /** Closes the connection after the response, because the rest of the body will not be used. */
   closeConnection(): void;
 }
 
 export class NodeRequest implements IncomingRequest {
   readonly request: IncomingMessage;
-  readonly response: ServerResponse;
+  readonly response: TimedResponse;
 
   constructor(request: IncomingMessage, response: ServerResponse) {
     this.request = request;
@@ -24,6 +29,10 @@ export class NodeRequest implements IncomingRequest {
 
   get method(): string | undefined {
     return this.request.method;
+  }
+
+  get arrivedMs(): number | undefined {
+    return this.response.arrivedMs;
   }
 
   header(name: string): string | undefined {
@@ -42,6 +51,10 @@ export class NodeRequest implements IncomingRequest {
 
   isClosed(): boolean {
     return this.response.closed;
+  }
+
+  isComplete(): boolean {
+    return this.request.complete;
   }
 
   closeConnection(): void {

@@ -58,7 +58,7 @@ async function run(
   admitted: AdmittedRequest,
   { engine, services }: Deps,
 ): Promise<Reply | Handover> {
-  const { principal, body = '', reservation, mediaType } = admitted;
+  const { principal, body = '', reservation, mediaType, arrival } = admitted;
   if (isBatch(body)) return { admitted };
   try {
     const operationRequest = parseRequestBody(body);
@@ -77,6 +77,7 @@ async function run(
     const context = createRequestContext(services, {
       principal,
       reservation,
+      arrival,
       transport: 'http',
       preferences: parsePreferences((name) => incoming.header(name), extensions),
       variablesSource,

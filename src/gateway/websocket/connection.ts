@@ -77,6 +77,7 @@ function createConnection(socket: WebSocket, upgrade: UpgradeContext): Connectio
     // The socket may have closed during authentication.
     onClosed: (task) =>
       socket.readyState === socket.CLOSED ? task() : void socket.once('close', task),
+    isClosed: () => socket.readyState !== socket.OPEN,
     inFlight: new Set(),
     pendingIds: new Set(),
   };

@@ -49,9 +49,11 @@ export function createEngineServer(deps: SocketDeps) {
       }
       const { extra: owner } = connection;
       if (owner.pendingIds.has(id)) return [engine.publicError(idInUseError())];
+      // graphql-ws forgets an operation's id when the client completes it.
+      const isClosed = (): boolean => owner.isClosed() || !(id in connection.subscriptions);
       return startOperation(
         { owner, id, payload },
-        () => prepareOperation(connection, payload, deps),
+        () => prepareOperation(connection, { payload, isClosed }, deps),
         deps,
       );
     },

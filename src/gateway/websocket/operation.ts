@@ -16,6 +16,7 @@ export interface Connection {
   readonly close: (reason: CloseReason, error?: StoreError) => void;
   readonly cancelInitTimeout: () => void;
   readonly onClosed: (task: () => void) => void;
+  readonly isClosed: () => boolean;
   /** The text of the message being handled. */
   message: string;
   /** Queries and mutations in flight. Does not include subscriptions. */

@@ -58,7 +58,7 @@ interface Message {
  */
 export function prepareOperation(
   { connectionParams, extra }: { connectionParams?: Record<string, unknown>; extra: Connection },
-  payload: SubscribePayload,
+  { payload, isClosed }: { payload: SubscribePayload; isClosed: () => boolean },
   deps: OperationDeps,
 ): Prepared | Promise<Prepared> {
   // Read `message` synchronously, because the next message overwrites it.
@@ -75,6 +75,7 @@ export function prepareOperation(
   const options: RequestOptions = {
     principal,
     transport: 'websocket',
+    arrival: { arrivedMs: deps.services.clock.monotonicMs(), isClosed },
     unreservedBytes: message.length + estimateParseOverhead(message),
     preferences: parsePreferences(header, payload.extensions),
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),

@@ -39,6 +39,10 @@ export class FetchRequest implements IncomingRequest {
     return this.#request.method;
   }
 
+  get arrivedMs(): number | undefined {
+    return this.node?.arrivedMs;
+  }
+
   header(name: string): string | undefined {
     return this.#request.headers.get(name) ?? undefined;
   }
@@ -66,6 +70,10 @@ export class FetchRequest implements IncomingRequest {
 
   isClosed(): boolean {
     return this.#closeTasks === undefined;
+  }
+
+  isComplete(): boolean {
+    return this.node?.isComplete() ?? false;
   }
 
   closeConnection(): void {

@@ -62,6 +62,7 @@ export function useParams(deps: YogaDeps): Plugin {
       const options = {
         principal: admitted.principal,
         reservation: admitted.reservation,
+        arrival: admitted.arrival,
         transport: 'http',
         // A batch shares its response headers, so each result carries its own session token.
         preferences: isBatch ? { ...preferences, sessionIn: 'extensions' as const } : preferences,

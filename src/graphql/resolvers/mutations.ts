@@ -97,11 +97,15 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
       return updated ?? update();
     },
     dropKeyspace: (_root, { name }, { store, principal }) => store.dropKeyspace(principal, name),
-    resolveWrite: ({ timeoutMs }, { keyspace, key, writeId }, { store, principal }) =>
-      store.resolveWrite(principal, { keyspace, key, writeId }, { timeoutMs }),
-    awaitReplication: ({ timeoutMs }, args, { store, principal }) => {
+    resolveWrite: ({ timeoutMs, waitedMs }, { keyspace, key, writeId }, { store, principal }) =>
+      store.resolveWrite(principal, { keyspace, key, writeId }, { timeoutMs, waitedMs }),
+    awaitReplication: ({ timeoutMs, waitedMs }, args, { store, principal }) => {
       const { keyspace, key, writeId, consistency: level } = args;
-      return store.awaitReplication(principal, { keyspace, key, writeId, level }, { timeoutMs });
+      return store.awaitReplication(
+        principal,
+        { keyspace, key, writeId, level },
+        { timeoutMs, waitedMs },
+      );
     },
     ...tenantMutations,
     ...topologyMutations,

@@ -3,7 +3,7 @@ import { combineReceipts, type Receipt } from '../../coordinator/receipt.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { checkPage } from '../request/validation.ts';
 import { isInConflict } from '../entry.ts';
-import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
+import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
 import type { Caller, ConsistencyOptions, RangeResult, Store } from '../store.ts';
 import type { ConflictsArguments } from '../bulk-arguments.ts';
 import { withoutBound } from '../cache/bound.ts';
@@ -28,12 +28,11 @@ export async function findConflicts(
   let { after } = args;
   let session = options.session;
   for (;;) {
-    const timeoutMs = Math.max(1, Math.ceil(deadlineMs - clock.monotonicMs()));
+    const leftMs = Math.ceil(deadlineMs - clock.monotonicMs());
     // Only the keys in conflict count toward the response size.
     const pageOptions: ConsistencyOptions = {
-      ...withoutBound(options),
+      ...withTimeLeft(withoutBound(options), leftMs),
       session,
-      timeoutMs,
       responseSize: undefined,
     };
     const page = await store.range(caller, { ...args, first: scanBatchSize, after }, pageOptions);

@@ -2,7 +2,7 @@ import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { checkKey } from '../request/validation.ts';
 import type { CachedReader } from '../cache/cached-reader.ts';
-import { withLevel, type TimeoutRules } from '../request/request-plan.ts';
+import { timeLeftMs, withLevel, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Caller, ConsistencyOptions, EntryResult, Store } from '../store.ts';
@@ -35,17 +35,16 @@ export async function getEach(
   [caller, args, options]: Request,
 ): Promise<readonly (EntryResult | Error)[]> {
   const { clock } = deps.coordinator;
-  const { timeoutMs = deps.timeouts.requestMs } = options;
+  const timeoutMs = timeLeftMs(options.timeoutMs ?? deps.timeouts.requestMs, options.waitedMs);
   const startMs = clock.monotonicMs();
-  const batchOptions = { ...options, timeoutMs: Math.floor(timeoutMs / 2) };
+  const batchOptions = withTimeLeft(options, Math.floor(timeoutMs / 2));
   const batched =
     timeoutMs < minRetryTimeoutMs
       ? undefined
       : await getBatch(deps, [caller, args, batchOptions]).catch(() => undefined);
   if (batched) return batched.map((result) => countResponseBytes(result, options));
   const remainingMs = Math.floor(timeoutMs - (clock.monotonicMs() - startMs));
-  const retryOptions =
-    timeoutMs < minRetryTimeoutMs ? options : { ...options, timeoutMs: Math.max(1, remainingMs) };
+  const retryOptions = timeoutMs < minRetryTimeoutMs ? options : withTimeLeft(options, remainingMs);
   const { keyspace, keys } = args;
   return Promise.all(
     keys.map((key) => store.get(caller, { keyspace, key }, retryOptions).catch(toError)),

@@ -6,6 +6,7 @@ import { checkWriteOptions } from './validation.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import type { RequestPath } from '../levels.ts';
 import {
+  abandonedError,
   resolveBoundedLevel,
   resolveLevel,
   requestTimes,
@@ -74,6 +75,7 @@ export class RequestLifecycle {
     { options, path, keys = [], times: running, mayBeStale }: RequestStart,
   ): Promise<RequestScope> {
     const { directory, timeouts, coordinator } = this.#deps;
+    if (options.isAbandoned?.()) throw abandonedError();
     // Start the timeout first, so that it includes the directory lookup.
     const itemCount = path === 'write' && keys.length > 1 ? keys.length : 0;
     const times = running ?? requestTimes(options, coordinator.clock, timeouts, itemCount);

@@ -48,20 +48,41 @@ export interface TimeoutRules {
 /** A request's start and deadline, in monotonic time. */
 export type RequestTimes = Pick<Plan, 'startMs' | 'deadlineMs'>;
 
+/** Waiting never shortens a timeout below this, so that a write does not start with too little time to finish. */
+export const minRemainingMs = 250;
+
+export function defaultTimeoutMs({ requestMs, requestMaxMs }: TimeoutRules, items: number): number {
+  return Math.max(requestMs, Math.min(requestMs + items * extraMsPerItem, requestMaxMs));
+}
+
+/** Returns the part of a timeout that is left after the request's wait. */
+export function timeLeftMs(timeoutMs: number, waitedMs = 0): number {
+  return Math.max(timeoutMs - waitedMs, Math.min(timeoutMs, minRemainingMs));
+}
+
+/** Returns the options for one step of a request. `leftMs` already accounts for the request's wait. */
+export function withTimeLeft(options: ConsistencyOptions, leftMs: number): ConsistencyOptions {
+  return { ...options, timeoutMs: Math.max(1, leftMs), waitedMs: 0 };
+}
+
+export function abandonedError(): StoreError {
+  return new StoreError('BAD_USER_INPUT', 'The client canceled the request.');
+}
+
 /**
  * Returns the times of a request that starts now. The default timeout grows with `items`. Throws BAD_USER_INPUT if
  * `timeoutMs` is out of range.
  */
 export function requestTimes(
-  { timeoutMs }: ConsistencyOptions,
+  { timeoutMs, waitedMs }: ConsistencyOptions,
   clock: Clock,
-  { requestMs, requestMaxMs }: TimeoutRules,
+  rules: TimeoutRules,
   items = 0,
 ): RequestTimes {
   const startMs = clock.monotonicMs();
-  const defaultMs = Math.max(requestMs, Math.min(requestMs + items * extraMsPerItem, requestMaxMs));
-  const requestedMs = checkInteger('timeoutMs', timeoutMs, { min: 1, max: requestMaxMs });
-  return { startMs, deadlineMs: startMs + (requestedMs ?? defaultMs) };
+  const requestedMs = checkInteger('timeoutMs', timeoutMs, { min: 1, max: rules.requestMaxMs });
+  const totalMs = requestedMs ?? defaultTimeoutMs(rules, items);
+  return { startMs, deadlineMs: startMs + timeLeftMs(totalMs, waitedMs) };
 }
 
 /**

@@ -5,7 +5,7 @@ import { checkCount, checkPage, maxBatchSize } from '../request/validation.ts';
 import { keyspaceNotFound } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../levels.ts';
-import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
+import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
 import type {
   Caller,
   ConsistencyOptions,
@@ -173,10 +173,7 @@ async function startRequest(
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
   return {
     keyspace,
-    options: (): ConsistencyOptions => ({
-      ...baseOptions,
-      timeoutMs: Math.max(1, Math.ceil(deadlineMs - clock.monotonicMs())),
-    }),
+    options: () => withTimeLeft(baseOptions, Math.ceil(deadlineMs - clock.monotonicMs())),
     totalMs: deadlineMs - startMs,
     elapsedMs,
   };

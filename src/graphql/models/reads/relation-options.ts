@@ -28,6 +28,7 @@ export function relationOptions(parent: RecordOptions, field: RelationField): Re
     responseSize,
     allowsDefaultBound,
     bypassesCache,
+    isAbandoned: parent.isAbandoned,
     isRelated: true,
   };
   if (field.level) return { ...options, level: field.level };

@@ -22,6 +22,7 @@ import {
 } from './call-kind.ts';
 import { queueTimeout, responseTimeout } from './call-timeout.ts';
 import { minDistantConnections, Pacing } from './pacing.ts';
+import { reportBacklog } from './report-backlog.ts';
 import { runBatch } from './run-batch.ts';
 import {
   createSlot,
@@ -200,7 +201,9 @@ export class Batcher {
       const sentMs = clock.nowMs();
       const calls = batch.map(({ call }) => call);
       const rows = await runBatch(connection, kind, calls);
-      this.#pacing?.observe(clock.monotonicMs() - slot.sentMs);
+      // A distant replica's calls wait because of pacing, which is no sign of overload.
+      if (this.#pacing) this.#pacing.observe(clock.monotonicMs() - slot.sentMs);
+      else reportBacklog(batch, slot.sentMs, this.#options);
       observeClock(kind, rows, { connection, sentMs, receivedMs: clock.nowMs() });
       assertSameIncarnation(kind, rows, connection);
       const xid = committedXid(kind, rows);
