@@ -232,6 +232,12 @@ browserTest('a schema is previewed, pushed, corrected and removed', async () => 
   expect(await editor.evaluate((input) => input.selectionStart)).toBe(sdl.indexOf('String'));
   expect(await page.locator('.line-numbers .invalid').allInnerTexts()).toEqual(['14']);
   await expectAccessible(page, 'problems');
+  await editor.fill(
+    `${sdl} type Note @model @allow(to: [READ], when: "value.n") { id: ID! n: Int }`,
+  );
+  await click(page, 'Preview changes');
+  await see(page, '1 warning');
+  await expectAccessible(page, 'warnings');
   await editor.fill('');
   await click(page, 'Preview changes');
   await see(page, 'Breaking');

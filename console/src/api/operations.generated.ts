@@ -939,7 +939,7 @@ export type PushSchemaMutationVariables = Exact<{
 }>;
 
 
-export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
+export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly warnings: ReadonlyArray<{ readonly message: string, readonly hint: string, readonly line: number, readonly column: number }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -2513,6 +2513,12 @@ export const PushSchemaDocument = new TypedDocumentString(`
     changes {
       description
       breaking
+    }
+    warnings {
+      message
+      hint
+      line
+      column
     }
     building {
       keyspace

@@ -28,6 +28,7 @@ export function PushOutcome(props: PushOutcomeProps) {
     );
   return (
     <div ref={panel} class="panel" role="group" aria-label="Result" tabIndex={-1}>
+      {outcome.kind === 'plan' && <Warnings {...props} {...outcome} />}
       {outcome.kind === 'plan' && (
         <Plan key={JSON.stringify(outcome.changes)} {...props} {...outcome} />
       )}
@@ -84,26 +85,48 @@ function Problems({ problems, onGoTo }: PropsFor<'problems'>) {
   return (
     <>
       <h3 class="error-text">{plural(problems.length, 'problem')}</h3>
-      <ul class="push-list" aria-label="Problems">
-        {problems.map((problem, index) => (
-          <li key={index} class="problem">
-            <button type="button" onClick={() => onGoTo(problem)}>
-              Line {problem.line}, column {problem.column}
-            </button>
-            <strong>
-              <UserText>{problem.message}</UserText>
-            </strong>
-            {problem.ids && (
-              <span>
-                Records: <UserText>{problem.ids.join(', ')}</UserText>
-                {problem.hasMore && ', and more'}
-              </span>
-            )}
-            <span class="muted">{problem.hint}</span>
-          </li>
-        ))}
-      </ul>
+      <ProblemList label="Problems" {...{ problems, onGoTo }} />
     </>
+  );
+}
+
+function Warnings({ warnings = [], onGoTo }: PropsFor<'plan'>) {
+  if (warnings.length === 0) return null;
+  return (
+    <>
+      <h3>{plural(warnings.length, 'warning')}</h3>
+      <p class="caution">You can push this schema, but these conditions cannot work as written.</p>
+      <ProblemList label="Warnings" problems={warnings} onGoTo={onGoTo} />
+    </>
+  );
+}
+
+interface ProblemListProps extends Pick<PushOutcomeProps, 'onGoTo'> {
+  readonly label: string;
+  readonly problems: readonly Problem[];
+}
+
+function ProblemList({ label, problems, onGoTo }: ProblemListProps) {
+  return (
+    <ul class="push-list" aria-label={label}>
+      {problems.map((problem, index) => (
+        <li key={index} class="problem">
+          <button type="button" onClick={() => onGoTo(problem)}>
+            Line {problem.line}, column {problem.column}
+          </button>
+          <strong>
+            <UserText>{problem.message}</UserText>
+          </strong>
+          {problem.ids && (
+            <span>
+              Records: <UserText>{problem.ids.join(', ')}</UserText>
+              {problem.hasMore && ', and more'}
+            </span>
+          )}
+          <span class="muted">{problem.hint}</span>
+        </li>
+      ))}
+    </ul>
   );
 }
 

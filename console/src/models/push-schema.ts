@@ -23,7 +23,12 @@ export interface Problem extends SchemaProblem {
 }
 
 export type Outcome =
-  | { readonly kind: 'plan'; readonly changes: Changes; readonly isRevised?: true }
+  | {
+      readonly kind: 'plan';
+      readonly changes: Changes;
+      readonly warnings?: readonly Problem[];
+      readonly isRevised?: true;
+    }
   | { readonly kind: 'problems'; readonly problems: readonly Problem[] }
   | { readonly kind: 'conflict'; readonly latest: Schema }
   | { readonly kind: 'pushed'; readonly schema: Schema; readonly building: Payload['building'] };
@@ -56,8 +61,8 @@ async function sendPush(
 ): Promise<Outcome> {
   try {
     const response = await send(PushSchemaDocument, { sdl, expectedVersion, ...options });
-    const { version, changes, building } = response.pushSchema;
-    if (options.dryRun) return { kind: 'plan', changes };
+    const { version, changes, warnings, building } = response.pushSchema;
+    if (options.dryRun) return { kind: 'plan', changes, warnings };
     return { kind: 'pushed', schema: { version, sdl }, building };
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;

@@ -86,6 +86,15 @@ test('a problem is shown with its position, source line and hint', async () => {
   expect((await push(sdl('rank: Int!\n'), '--force')).err).toContain('Records: "a"\n');
 });
 
+test('a condition that cannot work is a warning in the plan', async () => {
+  const note =
+    'type Note @model @allow(to: [READ], when: "value.text < now") { id: ID! text: String }';
+  const { code, out } = await push(`${sdl()}${note}\n`, '--dry-run');
+  expect([code, out]).toEqual([0, expect.stringMatching(/:5:44: Warning: [^]*Hint: [^]*Plan:/)]);
+  const { pushSchema } = JSON.parse((await push(`${sdl()}${note}\n`, '--dry-run', '--json')).out);
+  expect(pushSchema.warnings).toMatchObject([{ line: 5, column: 44 }]);
+});
+
 test('a breaking change needs --force', async () => {
   await push(sdl('done: Boolean\n'));
   const { code, err } = await push(sdl());
