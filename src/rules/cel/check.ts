@@ -254,7 +254,10 @@ class Checker {
 }
 
 function canBeEqual(a: Type, b: Type): boolean {
-  if (a.values && b.values) return a.values.some((value) => b.values?.includes(value));
+  if (a.values && b.values) {
+    const values = new Set(a.values);
+    return b.values.some((value) => values.has(value));
+  }
   if (isNumber(a) && isNumber(b)) return true;
   return a.kind === b.kind || [a, b].every((type) => type.kind === 'string' || isDateTime(type));
 }

@@ -15,7 +15,7 @@ function parseBool(text: string): boolean {
 
 /** `BigInt` alone would accept an empty text, spaces and '0x10'. */
 function parseInteger(text: string): bigint {
-  return /^[+-]?0*\d{1,20}$/.test(text) ? BigInt(text) : invalid('a 64-bit decimal integer');
+  return /^[+-]?\d{1,100}$/.test(text) ? BigInt(text) : invalid('a 64-bit decimal integer');
 }
 
 function parseDouble(text: string): number {

@@ -37,14 +37,16 @@ function mapAscii(text: string, change: (ascii: string) => string): string {
   return text.replace(/[ -~]+/g, change);
 }
 
-/** A chain of these can scan one input many times. */
+/** A chain of these can scan one input many times, and text beyond ASCII takes a slower path. */
+const scanCost = (text: string): number => text.length * (/[^ -~]/.test(text) ? 4 : 1);
+
 const transformations = [
   overload('.lowerAscii', ['string'], 'string', (text) => mapAscii(text, (a) => a.toLowerCase())),
   overload('.upperAscii', ['string'], 'string', (text) => mapAscii(text, (a) => a.toUpperCase())),
   overload('.trim', ['string'], 'string', trim),
   overload('.substring', ['string', 'int'], 'string', substring),
   overload('.substring', ['string', 'int', 'int'], 'string', substring),
-].map((method): Overload => ({ ...method, cost: (text) => (text as string).length }));
+].map((method): Overload => ({ ...method, cost: (text) => scanCost(text as string) }));
 
 /** A search is quadratic at worst, but each step is several times cheaper than one on JSON. */
 const searches = [

@@ -112,7 +112,8 @@ function equalMaps(a: ValueMap, b: ValueMap): boolean {
 
 /** Returns a negative number if `a` is less, NaN if either is NaN, and undefined if their types have no order. */
 export function compare(a: Value, b: Value): number | undefined {
-  const [x, y] = [numberOf(a), numberOf(b)];
+  const x = numberOf(a);
+  const y = numberOf(b);
   if (x !== undefined && y !== undefined) return compareNumbers(x, y);
   if (typeof a === 'string' && typeof b === 'string') return compareKeys(a, b);
   if (typeof a === 'boolean' && typeof b === 'boolean') return Number(a) - Number(b);
@@ -135,8 +136,10 @@ function compareWithText(time: DateTime, text: string): number {
 
 function compareNumbers(a: number | bigint, b: number | bigint): number {
   if (typeof a === 'bigint' && typeof b === 'bigint') return Number(a - b);
+  const x = Number(a);
+  const y = Number(b);
   // Infinity minus Infinity is NaN.
-  return Number(a) === Number(b) ? 0 : Number(a) - Number(b);
+  return x === y ? 0 : x - y;
 }
 
 export function numberOf(value: Value): number | bigint | undefined {
