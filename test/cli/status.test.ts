@@ -37,6 +37,7 @@ test("shows the gateway's verdict and the next failure", () => {
   const health = {
     ...{ status: 'DEGRADED', headline: 'a is paused', summary: 'Writes at ALL fail.' },
     nextFailures: [{ description: 'If b stopped, writes at QUORUM would fail.' }],
+    advice: [],
   };
   expect(format([replica('a', 'UP', 256)], null, health)).toContain(
     'a is paused. Writes at ALL fail.\nIf b stopped, writes at QUORUM would fail.\n',

@@ -105,8 +105,7 @@ export function formatStatus(report: StatusReport, color: boolean): string {
 
 function formatVerdict({ health, replicas }: StatusReport): readonly string[] {
   if (!health) return [];
-  const { status, headline, summary, nextFailures } = health;
-  const { advice = [] }: Partial<typeof health> = health;
+  const { status, headline, summary, nextFailures, advice } = health;
   const verdict = status === 'HEALTHY' ? summary : `${headline}. ${summary}`;
   // While a replica has a problem, `getAdvice` says what to do first.
   const steps = replicas.every((replica) => replica.state === 'UP' || isSpare(replica))
