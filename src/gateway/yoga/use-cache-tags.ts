@@ -1,12 +1,8 @@
 import {
   getArgumentValues,
-  getNamedType,
   getOperationAST,
   getVariableValues,
   OperationTypeNode,
-  TypeInfo,
-  visit,
-  visitWithTypeInfo,
   type ExecutionArgs,
   type ExecutionResult,
   type FieldNode,
@@ -15,8 +11,8 @@ import type { Plugin } from 'graphql-yoga';
 import { rootFieldsOf } from '../../graphql/documents/selected-fields.ts';
 import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';
 import { ruleOfField, type Field } from '../../graphql/field-rules.ts';
+import { selectedModels } from '../../graphql/models/selected-models.ts';
 import { namedKeyspaces } from '../../graphql/named-keyspaces.ts';
-import { typeNames } from '../../models/names.ts';
 import { hostedOperationOf } from './hosted-operation.ts';
 
 /** The members in which Envelop's response cache looks for an entity. It adds the first to every selection set. */
@@ -81,7 +77,8 @@ function tagsOf(args: ExecutionArgs): readonly object[] {
     const keyspaces = values ? namedKeyspaces(rule.keyspace, values) : [];
     return keyspaces.map((keyspace) => (isWrite ? tag(keyspace) : genericTag(keyspace)));
   });
-  const models = isWrite ? [] : modelsReadBy(args);
+  const pushed = isWrite ? undefined : hostedOperationOf(contextValue).models?.pushed;
+  const models = pushed ? selectedModels(args, pushed.compiled.models) : [];
   return models.length > 0 ? [...tags, tag('__Tenant'), ...models.map((name) => tag(name))] : tags;
 }
 
@@ -92,17 +89,4 @@ function argumentsOf(field: Field, node: FieldNode, variables?: Record<string, u
   } catch {
     return undefined;
   }
-}
-
-/** Includes the models of relations, and of lists that turn out to be empty. */
-function modelsReadBy({ schema, document, contextValue }: ExecutionArgs): readonly string[] {
-  const { models = [] } = hostedOperationOf(contextValue).models?.pushed.compiled ?? {};
-  if (models.length === 0) return [];
-  const info = new TypeInfo(schema);
-  const types = new Set<string | undefined>();
-  const SelectionSet = (): void => void types.add(getNamedType(info.getType())?.name);
-  visit(document, visitWithTypeInfo(info, { SelectionSet }));
-  return models
-    .map(({ name }) => name)
-    .filter((name) => types.has(name) || types.has(typeNames(name).connection));
 }
