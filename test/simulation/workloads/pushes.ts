@@ -93,7 +93,7 @@ export class Pusher {
 
 const pushers = new WeakMap<World, Pusher>();
 
-/** Two administrators push one schema after another while gateways die. */
+/** Three administrators push one schema after another while gateways die. */
 export const pushes: Scenario = {
   name: 'pushes',
   guarantee: 'A schema push is finished or undone, and never allows more than its schemas do',
@@ -109,13 +109,13 @@ export const pushes: Scenario = {
     const random = world.randomFor('pushes');
     let user = 1;
     const administer = async () => {
-      for (let done = 0; done < 2 && world.admit(); done += 1) {
-        await world.sleep(random.next() * 2_000);
+      for (let done = 0; done < 7 && world.admit(); done += 1) {
+        await world.sleep(random.next() * 2_500);
         const gateway = world.gateways[Math.floor(random.next() * world.gateways.length)]!;
         await pushers.get(world)!.push(gateway, (user += 1));
       }
     };
-    return Promise.all([administer(), administer()]);
+    return Promise.all([administer(), administer(), administer()]);
   },
   afterwards: (world) => pushers.get(world)!.settle(world.gateways[0]!),
   check: (world) => checkPushes(pushers.get(world)!.history),
