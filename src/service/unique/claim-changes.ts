@@ -62,12 +62,16 @@ export function claimChangesOf(changes: readonly KeyChange[], horizonMs: number)
 
 /** Throws UNIQUE_VIOLATION if `cell`, the state of `existingKey`, holds the term. */
 export function checkNotHeld(
-  { keyspace, index, term, owner }: NewClaim,
+  claim: NewClaim,
   { existingKey, cell, nowMs }: { existingKey: string; cell: Cell; nowMs: number },
 ): void {
-  const held = heldTerms({ keyspace, indexes: [index] }, cell, nowMs).terms.get(term);
-  if (held && held.expiresAtMs > nowMs)
-    throw uniqueViolation(keyspace, index, { key: owner, existingKey });
+  if (holds(claim, cell, nowMs))
+    throw uniqueViolation(claim.keyspace, claim.index, { key: claim.owner, existingKey });
+}
+
+export function holds({ keyspace, index, term }: NewClaim, cell: Cell, atMs: number): boolean {
+  const held = heldTerms({ keyspace, indexes: [index] }, cell, atMs).terms.get(term);
+  return held !== undefined && held.expiresAtMs > atMs;
 }
 
 /** A term whose expiry changes counts as gained. One that expired by `horizonMs` is ignored, like its claim. */

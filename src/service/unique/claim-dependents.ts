@@ -2,11 +2,13 @@ import type { Cell } from '../../causality/cell.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Decision } from '../../paxos/proposer.ts';
 import { refName } from '../../replica/cell-ref.ts';
+import { skewToleranceMs } from '../../runtime/clock-median.ts';
 import type { Evaluation } from '../../transactions/operations.ts';
 import { toEntry } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { lockedError } from '../transactions/clear-intent.ts';
 import type { LockedKey, Participant } from '../transactions/participant.ts';
-import { checkNotHeld, type ClaimChanges, type NewClaim } from './claim-changes.ts';
+import { checkNotHeld, holds, type ClaimChanges, type NewClaim } from './claim-changes.ts';
 import { claimIn, type Claims, type ClaimsDeps } from './claims.ts';
 
 export interface DependentsDeps extends Pick<ClaimsDeps, 'coordinator' | 'cluster'> {
@@ -62,9 +64,14 @@ function checkOwners(
     };
     const key = cluster.placeKey(claim.keyspace, existingKey);
     const owner = findLocked(key);
-    if (owner) check(owner.after);
     // The check in the round spares the owner a lock in the usual case. The next call checks all of its terms.
-    else unlocked.set(refName(key.ref), participantOf(key, check));
+    if (!owner) unlocked.set(refName(key.ref), participantOf(key, check));
+    // A key that the transaction only checks cannot be deleted, so it retries until every clock has passed the expiry.
+    else if (
+      check(owner.after).kind === 'write' &&
+      holds(claim, owner.after, nowMs - skewToleranceMs)
+    )
+      throw lockedError(key);
   }
   return [...unlocked.values()];
 }

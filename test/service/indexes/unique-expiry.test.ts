@@ -110,6 +110,16 @@ test('a transaction never sees one of two keys expired that expire together', as
   });
 });
 
+test('a transaction that checks an expired key takes its value once every clock agrees', async () => {
+  const cluster = await uniqueCluster();
+  const via = cluster.addGateway({ clock: cluster.clock.ahead(300) });
+  await cluster.put('ada', { email: 'a' }, brief);
+  await cluster.clock.advance(800);
+  const checks = [{ keyspace: 'tasks', key: 'ada', expect: { absent: true } }];
+  expect((await transact(cluster, [putOf('eve', 'a')], { via, checks })).applied).toBe(true);
+  expect(await liveOf(cluster, 'ada')).toEqual([]);
+});
+
 test('a key that has just expired does not fail a build, and is not seen again', async () => {
   const cluster = await consensusCluster();
   await cluster.put('ada', { email: 'a' });
