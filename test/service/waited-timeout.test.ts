@@ -1,7 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { parse } from 'graphql';
+import { TimeLimit } from '../../src/access/time-limit.ts';
 import { operationTimeoutMs } from '../../src/graphql/documents/operation-timeout.ts';
+import { requestTimes } from '../../src/service/request/request-plan.ts';
 import { me, rejectionOf, threeHolders } from '../support/bench.ts';
+import { ManualClock } from '../support/manual-clock.ts';
 
 const keyspace = 'carts';
 const calls = {
@@ -36,6 +39,16 @@ test.each([
   [{ timeoutMs: 100, waitedMs: 90 }, 100],
 ])('a get with %j has %i ms', async (options, expectedMs) => {
   expect(await timeToFail(calls.get, options)).toBe(expectedMs);
+});
+
+test("a user's rules and store call share what the wait has left", () => {
+  const clock = new ManualClock();
+  const rules = { requestMs: 2_000, requestMaxMs: 30_000 };
+  const options = { waitedMs: 600 };
+  const times = requestTimes(options, clock, rules);
+  const limit = new TimeLimit(clock, times);
+  clock.pass(300);
+  expect(requestTimes(limit.apply(options), clock, rules).deadlineMs).toBe(times.startMs + 1_400);
 });
 
 test.each(['get', 'getEach', 'range', 'conflicts'])(
