@@ -203,6 +203,7 @@ test(
   async () => {
     cluster.cut();
     const startMs = performance.now();
+    let restartMs = NaN;
     await Promise.all([
       ...regions.map((region) => writeUntil(region, startMs + cutMs)),
       ...regions.map((region) => useEveryEntrance(gateways[region]!, region)),
