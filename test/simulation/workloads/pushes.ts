@@ -50,7 +50,8 @@ export class Pusher {
       await gateway.ask(() => this.at(gateway).push(schemaOf(user), { force: true }));
       push.outcome = 'OK';
     } catch (error) {
-      if (error instanceof StoreError && error.code !== 'BAD_USER_INPUT') push.outcome = error.outcome ?? 'UNKNOWN';
+      if (error instanceof StoreError && error.code !== 'BAD_USER_INPUT')
+        push.outcome = error.outcome ?? 'UNKNOWN';
       else if (!(error instanceof GatewayKilled)) throw error;
     }
     push.endMs = schedule.nowMs;
