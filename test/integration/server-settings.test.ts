@@ -8,6 +8,8 @@ import { openSession } from '../../src/replica/postgres/connection/session.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { silentLog } from '../../src/runtime/log.ts';
 import { startTestCluster } from '../support/cluster.ts';
+import { runAt } from '../support/command.ts';
+import { startRealEdge } from '../support/real-edge.ts';
 import { eventually, openStore, waitUntilHealthy } from '../support/store.ts';
 
 const id = 'replica-1';
@@ -74,3 +76,16 @@ test.each(['fsync', 'full_page_writes'])(
     }
   },
 );
+
+test('the status from a gateway has the same warning, and still succeeds', async () => {
+  // Test databases run without fsync.
+  const edge = await startRealEdge({}, { shared: true });
+  try {
+    await eventually(async () => {
+      const { code, out } = await runAt(edge, ['status']);
+      expect([code, out]).toEqual([0, expect.stringMatching(/this gateway.*: fsync is off/s)]);
+    });
+  } finally {
+    await edge.close();
+  }
+});
