@@ -3,6 +3,7 @@ import { stringifyResult, type RawJson } from '../../graphql/execution/raw-json.
 import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';
 import { getGatewayAddress } from '../client/action.ts';
 import { sendRequest, newField, withNewFields } from '../client/graphql-client.ts';
+import { withRetries } from '../client/retry.ts';
 import type { CliContext } from '../context.ts';
 import { levelNames } from '../specs/options.ts';
 import { parseWithRawValues } from './exact-json.ts';
@@ -83,6 +84,16 @@ export function createDataClient(flags: Flags, ctx: CliContext): DataClient {
       session = token;
       writeFileSync(file, `${token}\n`, { mode: 0o600 });
     },
+  };
+}
+
+/** Returns a client that retries transient failures, such as a rate limit between two pages. Only for reads. */
+export function createReadClient(flags: Flags, ctx: CliContext): DataClient {
+  const options = { ...getGatewayAddress(flags, ctx), random: ctx.random };
+  const client = createDataClient(flags, ctx);
+  return {
+    ...client,
+    request: (query, variables) => withRetries(() => client.request(query, variables), options),
   };
 }
 

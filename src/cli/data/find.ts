@@ -1,9 +1,7 @@
 import type { Flags } from '../args.ts';
-import { getGatewayAddress } from '../client/action.ts';
-import { withRetries } from '../client/retry.ts';
 import type { CliContext } from '../context.ts';
 import { parseConditions } from './conditions.ts';
-import { createDataClient, type DataClient } from './data-client.ts';
+import { createReadClient } from './data-client.ts';
 import { pageFields, paginate, parsePaging, printPages } from './range.ts';
 
 const query = `query ($keyspace: String!, $index: String!, $equal: [JSON], $prefix: String, $from: JSON, $to: JSON, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel, $session: SessionToken) {
@@ -16,12 +14,7 @@ export async function findCommand(
 ): Promise<number> {
   const args = { keyspace, index, ...parseConditions(flags) };
   const paging = parsePaging(flags);
-  const retryOptions = { ...getGatewayAddress(flags, ctx), random: ctx.random };
-  const client = createDataClient(flags, ctx);
-  const retrying: DataClient = {
-    ...client,
-    request: (text, variables) => withRetries(() => client.request(text, variables), retryOptions),
-  };
-  await printPages(paginate(retrying, { query, field: 'find', args }, paging), flags, ctx);
+  const client = createReadClient(flags, ctx);
+  await printPages(paginate(client, { query, field: 'find', args }, paging), flags, ctx);
   return 0;
 }

@@ -3,7 +3,7 @@ import { integerFlag, type Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';
 import { printable, truncate } from '../output/printable.ts';
 import { parseBounds, type Bounds } from './bounds.ts';
-import { createDataClient, entryFields, type DataClient, type EntryData } from './data-client.ts';
+import { createReadClient, entryFields, type DataClient, type EntryData } from './data-client.ts';
 import {
   dimStyle,
   flattenEntry,
@@ -89,7 +89,7 @@ export async function rangeCommand(
   [keyspace = '']: readonly string[],
 ): Promise<number> {
   const scan = { keyspace, ...parsePaging(flags), ...parseBounds(flags) };
-  await printPages(scanPages(createDataClient(flags, ctx), scan), flags, ctx);
+  await printPages(scanPages(createReadClient(flags, ctx), scan), flags, ctx);
   return 0;
 }
 

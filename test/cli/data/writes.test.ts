@@ -86,6 +86,13 @@ describe('a retry', () => {
     expect((await run('put', 'plain', 'transient', '1')).code).toBe(0);
   });
 
+  test('follows a rate limit on a page of a range', async () => {
+    await run('put', 'plain', 'paged', '1');
+    const limited = refuse({ code: 'LIMIT_EXCEEDED', retryable: true, retryAfterMs: 1 });
+    site.proxy.intercept(limited, /range\(/);
+    expect((await run('range', 'plain', '--prefix', 'paged')).code).toBe(0);
+  });
+
   test('is not sent after a permanent rejection', async () => {
     site.proxy.intercept(refuse({ code: 'FORBIDDEN', outcome: 'NONE' }));
     await expect(run('put', 'plain', 'final', '1')).rejects.toThrow(/^refused \(FORBIDDEN\)$/);
