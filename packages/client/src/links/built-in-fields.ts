@@ -31,6 +31,7 @@ export const builtInMutations: readonly string[] = [
   'dropKeyspace',
   'pushSchema',
   'createIndex',
+  'repairClaims',
   'dropIndex',
   'createUserToken',
   'createTenant',
