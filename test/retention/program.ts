@@ -104,6 +104,6 @@ async function bodies() {
   return { bodies: count, value: values[1].text };
 }
 
-const result = await { documents, subscription, bodies }[process.argv[2]]();
-process.stdout.write(JSON.stringify(result));
+const scenarios = { documents, subscription, bodies };
+const result = await scenarios[process.argv[2]]();
 process.stdout.write(JSON.stringify(result));
