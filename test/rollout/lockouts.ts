@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+import { eventually } from '../support/store.ts';
 import { asOperator } from './api.ts';
 import { checkDetected } from './checks.ts';
 import type { Deployment } from './deployment.ts';
@@ -23,14 +25,15 @@ export async function checkLockedOut(
   deployment: Deployment,
   oldRelease: string,
 ): Promise<readonly string[]> {
-  // Some releases do not log why they refuse a database, but `migrate` makes the same check and prints the reason.
+  // Early releases give the reason only in `migrate`, and later ones only in the gateway's log.
   const { code, output } = await deployment.command(oldRelease, ['migrate']);
-  const isRefused = code !== 0 && output.includes('newer Quorate');
-  const gateway = await (isRefused
-    ? deployment.launch('locked-out', oldRelease)
-    : deployment.serve('not-locked-out', oldRelease));
+  const gateway = await deployment.launch('locked-out', oldRelease);
   try {
     await gateway.program.waitForOutput(/ready at|newer Quorate/, startupMs);
+    const isRefused = `${code === 0 ? '' : output}${gateway.program.output()}`.includes(
+      'newer Quorate',
+    );
+    if (!isRefused) await eventually(async () => assert.ok(await gateway.isReady()));
     const write = 'mutation { createTenant(input: { name: "too-late" }) { name } }';
     const hasWritten = (await errorOf(asOperator(gateway, write))) === undefined;
     return [

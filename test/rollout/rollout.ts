@@ -125,10 +125,11 @@ async function tryFeatures(state: State, gateway: Gateway): Promise<void> {
     : report.check('refused: adding a replica', async () =>
         checkRefusal(await errorOf(addReplica(gateway, spare.id))),
       ));
-  await report.check('refused: regions and strictContext in the configuration file', async () => {
-    const third = await deployment.launch('configured', currentRelease, newerSettings(replicas));
-    return checkSettingsRefused(third).finally(third.stop);
-  });
+  if (oldLevel < featureLevels.regions)
+    await report.check('refused: regions and strictContext in the configuration file', async () => {
+      const third = await deployment.launch('configured', currentRelease, newerSettings(replicas));
+      return checkSettingsRefused(third).finally(third.stop);
+    });
   await report.check('a rollback is still possible: another old gateway starts', async () => {
     const settings = followsTopology ? { replicas } : {};
     const another = await deployment.serve('rollback', state.oldRelease, settings);
