@@ -4,6 +4,7 @@ import type { Topology } from '../../placement/membership.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { usesNewerConditions } from '../../rules/compile.ts';
 import { usesRegionFeatures, withCopies } from '../../service/keyspaces/keyspace-regions.ts';
 import {
   toSettings,
@@ -194,6 +195,7 @@ export async function* backupRecords(
   records.push(...schemas.records);
   yield createHeader(startedAt, {
     hasClaimRestrictions: records.some(hasClaimRestrictions),
+    hasNewerConditions: keyspaces.some(({ rules }) => usesNewerConditions(rules)),
     hasApiKeyNames: records.some(isNamedApiKey),
     hasRegions:
       records.some(usesRegions) ||

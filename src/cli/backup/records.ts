@@ -55,6 +55,7 @@ const contentFormats = {
   hasRegions: 6,
   hasApiKeyNames: 7,
   hasClaimRestrictions: 8,
+  hasNewerConditions: 8,
 } as const;
 
 type Content = keyof typeof contentFormats;

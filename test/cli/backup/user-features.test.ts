@@ -80,6 +80,12 @@ test.each([
   ['a USER key', 2, (site) => site.apiKeys.change('qk_1', () => userKey)],
   ['a provider', 2, (site) => site.addTenant('shop', { identityProviders: [provider] })],
   ['claim restrictions', 8, (site) => site.addTenant('shop', { identityProviders: [restricted] })],
+  [
+    'a newer condition',
+    8,
+    (site) =>
+      site.create('tasks', { rules: [{ ...rules[0], when: "has(get('members', team).open)" }] }),
+  ],
   ['a per-user quota', 2, (site) => site.addTenant('shop', { quota: { userSubscriptions: 0 } })],
 ])('a backup with %s has format %d', async (_, format, prepare) => {
   const site = newSite();
