@@ -110,7 +110,7 @@ async function build(world: World, name: Name): Promise<void> {
 /** Renames a few keys. No name is used twice, except in `loose`. */
 async function writeDuring(world: World, keyspace: Name): Promise<void> {
   const random = world.randomFor(`writes to ${keyspace}`);
-  for (let done = 0; done < 6 && world.admit(); done += 1) {
+  for (let done = 0; done < 8 && world.admit(); done += 1) {
     await world.sleep(random.next() * 500);
     const name = keyspace === 'loose' && random.next() < 0.04 ? 'ada' : `n${world.newValue()}`;
     const key = sample(random, ['u1', 'u2', 'u3', 'u4'], 1)[0]!;
