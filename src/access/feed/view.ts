@@ -11,6 +11,7 @@ import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
 import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
 import { randomScale } from '../store/index-scan-limit.ts';
 import type { UserRequest } from '../user-request.ts';
+import { ScheduledKeys } from './scheduled-keys.ts';
 import type { Watched } from './watched.ts';
 
 /** LEFT: the user could see the key before this change. UNKNOWN: the key is hidden now, and may have been visible. */
@@ -35,6 +36,7 @@ export class View {
   readonly #watched: Watched;
   readonly #candidates: readonly Candidate[];
   readonly #visible = new VisibleKeys();
+  readonly #scheduled: ScheduledKeys;
   readonly #readsTime: boolean;
   #isOutdated = false;
 
@@ -62,6 +64,7 @@ export class View {
     this.id = idOf(candidates);
     this.#watched = watched;
     this.#candidates = candidates;
+    this.#scheduled = new ScheduledKeys(request);
     this.#readsTime = request.rules.some(({ condition }) => condition?.variables.has('now'));
   }
 
@@ -108,8 +111,10 @@ export class View {
     const isVisible = await this.#settle(() => request.allows('READ', entry));
     if (this.isDecided) return isVisible ? 'VISIBLE' : 'HIDDEN';
     const byKey = await this.#decideByKey(key);
+    if (this.#readsTime) await this.#revealIfDue(key);
     const wasVisible = byKey === 'UNDECIDED' && this.#visible.wasVisible(key);
     this.#visible.record(key, isVisible && entry.live.length > 0);
+    if (!isVisible && byKey === 'UNDECIDED') this.#schedule(entry);
     if (isVisible) return 'VISIBLE';
     if (wasVisible === undefined) return 'UNKNOWN';
     return wasVisible ? 'LEFT' : 'HIDDEN';
@@ -118,6 +123,7 @@ export class View {
   /** Classifies a key that the feed says has left an index selection. The feed may say so of any key. */
   async classifyDeparture(key: string): Promise<Visibility> {
     if (this.isDecided) return 'LEFT';
+    if (this.#readsTime) await this.#revealIfDue(key);
     const wasVisible = this.#visible.wasVisible(key);
     if (wasVisible === false) return 'HIDDEN';
     this.#visible.record(key, false);
@@ -168,6 +174,20 @@ export class View {
     this.compare(keyspace, byId(reads));
   }
 
+  #schedule(hidden: Entry): void {
+    if (this.#readsTime && !this.#scheduled.add(hidden)) this.#visible.forget();
+  }
+
+  /** Records a key as visible if time has revealed the state that a change is about to replace. */
+  async #revealIfDue(key: string): Promise<void> {
+    const values = this.#scheduled.take(key);
+    if (!values) return;
+    const verdict = await this.#settle(() =>
+      this.request.decide({ operation: 'READ', key, values }),
+    );
+    if (verdict === 'ALLOW') this.#visible.record(key, true);
+  }
+
   #hasSamePlan(): boolean {
     return idOf(planView(this.request, this.#watched)) === this.id;
   }
@@ -184,8 +204,9 @@ export class View {
     let [scanned, lastKey] = [0, ''];
     for await (const { entries, isLast } of this.#watched.readRows(request, candidates)) {
       const verdicts = await this.#settle(() => entries.map((row) => request.allows('READ', row)));
-      for (const { key } of entries.filter((_, index) => verdicts[index]))
-        this.#visible.record(key, true);
+      for (const [index, entry] of entries.entries())
+        if (verdicts[index]) this.#visible.record(entry.key, true);
+        else this.#schedule(entry);
       scanned += entries.length;
       lastKey = entries.at(-1)?.key ?? lastKey;
       if (request.lookups.size > scale * maxLookups) return this.#dropLookups();
