@@ -161,6 +161,10 @@ class Checker {
       if (isLookup(node)) return this.#lookup(name, first, second);
       if (name === '==' || name === '!=') this.#compare(name, first, second);
       if (name === 'in') this.#membership(first, second);
+      if (name in relations) {
+        this.#orderWithText(first[1], second[0]);
+        this.#orderWithText(second[1], first[0]);
+      }
     }
     return this.#resolve(node, operands);
   }
@@ -239,6 +243,14 @@ class Checker {
     this.#report(node.start, `This value of type ${nameOf(type)} is never null.`, hint);
   }
 
+  /** The start of a time, such as '2027-01', is a meaningful bound. Other text has the same result for every time. */
+  #orderWithText(type: Type, other: ASTNode): void {
+    const text = stringOf(other);
+    if (text === undefined || !isDateTime(type) || /^\d{4}(-|$)/.test(text)) return;
+    const message = `"${text}" is not a time, so it is compared with the DateTime as text.`;
+    this.#report(other.start, message, "Write now, or a time such as '2026-01-31T12:00:00Z'.");
+  }
+
   #compareWithText(type: Type, other: ASTNode): void {
     const text = stringOf(other);
     if (text === undefined) return;
@@ -282,6 +294,7 @@ function adviceFor(name: string, types: readonly Type[]): string {
   const [first, second] = types.map(({ kind }) => kind);
   if (name === '.contains' && first === 'list') return 'Write "item in list".';
   if (name === 'in' && second === 'string') return 'Write "text.contains(part)".';
+  if (name === '==' && (first === 'list') !== (second === 'list')) return 'Write "item in list".';
   if (first !== 'timestamp' && second !== 'timestamp')
     return 'Check the types, or convert a value with int(), double() or string().';
   return name in relations || name === '==' || name === '!='
