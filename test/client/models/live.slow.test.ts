@@ -269,7 +269,7 @@ test("an application's own subscription resumes after a disconnect", async () =>
     }
   `;
   const events = [];
-  ada.client
+  const subscription = ada.client
     .subscribe({ query, variables: { id: board.id('a') } })
     .subscribe(({ data }) => events.push(data?.taskChanged));
   await until(() => expect(events).not.toHaveLength(0));
@@ -283,6 +283,8 @@ test("an application's own subscription resumes after a disconnect", async () =>
       task: { __typename: 'Task', title: 'A' },
     }),
   );
+  // `client.stop()` leaves a subscription running, and this one would reconnect forever.
+  subscription.unsubscribe();
 });
 
 test('generic operations are sent unchanged, and nothing else is sent', async () => {
