@@ -86,7 +86,7 @@ describe('quorate serve --workers 2', () => {
 
   test('with metrics.port, each port serves only its own paths', async () => {
     expect((await send('/metrics', 'GET')).status).toBe(404);
-    expect((await fetch(`http://127.0.0.1:${metricsPort}/graphql`)).status).toBe(404);
+    expect((await send('/graphql', 'GET', { origin: metricsOrigin() })).status).toBe(404);
   });
 
   test('counters do not decrease while a worker is stalled', async () => {
@@ -133,10 +133,11 @@ describe('quorate serve --workers 2', () => {
   });
 });
 
+const metricsOrigin = (): string => `http://127.0.0.1:${metricsPort}`;
+
 /** Returns the number of `get` requests in `/metrics`. */
 async function gets(): Promise<number> {
-  const url = `http://127.0.0.1:${metricsPort}/metrics`;
-  const text = await (await fetch(url, { headers: { connection: 'close' } })).text();
+  const { text } = await send('/metrics', 'GET', { origin: metricsOrigin() });
   const counts = text.matchAll(/quorate_requests_total\{[^}]*field="get"[^}]*\} (\d+)/g);
   return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
 }
@@ -155,7 +156,7 @@ function queryOnNewConnection(query: string, session = ''): Promise<HttpResult> 
 function send(
   path: string,
   method: string,
-  { body = '', session = '', headers: extra = {} } = {},
+  { origin = served.origin, body = '', session = '', headers: extra = {} } = {},
 ): Promise<HttpResult> {
   const headers = {
     'content-type': 'application/json',
@@ -164,22 +165,18 @@ function send(
     ...(session && { 'quorate-session': session }),
   };
   return new Promise((resolve, reject) => {
-    const sending = request(
-      `${served.origin}${path}`,
-      { method, headers, agent: false },
-      (response) => {
-        let text = '';
-        response.on('data', (chunk: Buffer) => (text += chunk.toString()));
-        response.on('error', reject);
-        response.on('end', () =>
-          resolve({
-            status: response.statusCode,
-            text,
-            session: String(response.headers['quorate-session'] ?? ''),
-          }),
-        );
-      },
-    );
+    const sending = request(`${origin}${path}`, { method, headers, agent: false }, (response) => {
+      let text = '';
+      response.on('data', (chunk: Buffer) => (text += chunk.toString()));
+      response.on('error', reject);
+      response.on('end', () =>
+        resolve({
+          status: response.statusCode,
+          text,
+          session: String(response.headers['quorate-session'] ?? ''),
+        }),
+      );
+    });
     // A connection assigned to a dying worker never gets a response.
     sending.setTimeout(30_000, () => sending.destroy(new Error('no answer')));
     sending.on('error', reject);
