@@ -118,18 +118,12 @@ withRegistry.each([
   ['a packed tarball', () => pack()],
   ['a git URL', cloneRepository],
 ])('the server from %s', (_, createSource) => {
-  let source: string;
-
-  /** Also checks that the package has replaced any previous version. */
-  async function install(): Promise<void> {
+  beforeAll(async () => {
+    const source = await createSource();
     await run(server, 'npm', 'install', source);
+    // The package must have replaced any previous version.
     const { packages } = JSON.parse(read(server, 'package-lock.json'));
     expect(packages['node_modules/quorate'].resolved).toContain(basename(source));
-  }
-
-  beforeAll(async () => {
-    source = await createSource();
-    await install();
   }, installTimeoutMs);
 
   test('has the console, the links and the manual, whose links resolve', () => {
@@ -177,9 +171,13 @@ withRegistry.each([
     let temporary: string;
 
     beforeAll(async () => {
-      copyInto(server, 'examples/server/package.json');
+      // Keeping the installed package spares a second build of the git URL.
+      const { quorate } = JSON.parse(read(server, 'package.json')).dependencies;
+      const example = JSON.parse(read(top, 'examples/server/package.json'));
+      const dependencies = { ...example.dependencies, quorate };
+      writeFileSync(join(server, 'package.json'), JSON.stringify({ ...example, dependencies }));
       copyInto(server, 'examples/server/server.ts');
-      await install();
+      await run(server, 'npm', 'install');
       temporary = mkdtempSync(join(folder, 'tmp-'));
       // When the tests run as root, Postgres runs as another user.
       for (const path of [folder, temporary]) chmodSync(path, 0o755);
