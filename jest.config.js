@@ -39,7 +39,7 @@ export default {
   testTimeout: hasSlowTests ? 180_000 : 60_000,
   // Tests with real databases spend half of their time waiting, so four workers keep two cores busy. Slow tests run
   // browsers and gateways beside their worker; with four workers, these stall for seconds and miss real timeouts.
-  maxWorkers: hasSlowTests ? 2 : 4,
+  maxWorkers: hasSlowTests ? 3 : 4,
   // A large worker on a busy machine needs more than the default 500 ms to exit.
   workerGracefulExitTimeout: 10_000,
   // The shared Postgres servers take a few seconds to stop after the last test.
