@@ -5,6 +5,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { StoreError } from '../errors.ts';
+import { AcceptDelay } from './accept-delay.ts';
 import { createConsoleServer } from './console.ts';
 import { createEndpoint, type Endpoint } from './endpoint.ts';
 import type { GatewayDeps } from './gateway-deps.ts';
@@ -48,6 +49,7 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
   let isDraining = false;
   const responses = new OpenResponses();
   const scheduler = new RequestScheduler(clock);
+  const acceptDelay = new AcceptDelay(clock);
   deps.admission.budget.queue.schedule = (task) => scheduler.schedule(task);
   const route = createRouter({
     endpoint,
@@ -60,7 +62,7 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
       ServerResponse: createResponseClass({ httpsOnly: deps.httpsOnly ?? false }),
     },
     (request, response: TimedResponse) => {
-      response.arrivedMs = clock.monotonicMs();
+      response.arrivedMs = acceptDelay.arrivalOn(request.socket);
       responses.add(response);
       if (isDraining) responses.closeAfter(response);
       scheduler.schedule(() => {
@@ -71,7 +73,10 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
         });
       });
     },
-  ).on('connection', () => scheduler.onConnection());
+  ).on('connection', (socket) => {
+    scheduler.onConnection();
+    acceptDelay.onConnection(socket);
+  });
   const idle = new IdleConnections(server);
   endpoint.attach(server);
 

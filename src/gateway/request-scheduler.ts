@@ -10,7 +10,7 @@ const maxDelayMs = 200;
  * about 20% more. Source: Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002.
  *
  * New connections take priority. Node accepts one per tick, and a tick can take 100 ms on a busy gateway, so the last
- * of 30 reconnecting clients would wait for seconds before its `timeoutMs` even starts. Requests are therefore delayed
+ * of 30 reconnecting clients would wait for seconds. Requests are therefore delayed
  * until a tick passes without a new connection, which keeps those ticks short.
  */
 export class RequestScheduler {
