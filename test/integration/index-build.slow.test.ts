@@ -38,7 +38,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Rewrites and deletes keys until the returned function is called, which resolves with the number of writes. */
+/** Rewrites and deletes keys until the returned function is called. That fails unless more than ten writes succeed. */
 function keepWriting() {
   let writes = 0;
   let isStopped = false;
@@ -50,13 +50,21 @@ function keepWriting() {
     else await there.store.put(me, { ...args, context, value: valueOf(turn) }, {});
     writes += 1;
   };
-  const running = (async () => {
-    for (let turn = 0; !isStopped; turn += 1) {
-      await write(turn).catch((error) => expect(error).toBeInstanceOf(StoreError));
+  let turns = 0;
+  const writer = async () => {
+    while (!isStopped) {
+      await write(turns++).catch((error) => expect(error).toBeInstanceOf(StoreError));
       await pause(10);
     }
-  })();
-  return () => ((isStopped = true), running.then(() => writes));
+  };
+  // A write whose replica is killed waits for `mintMs`, which can outlast the build.
+  const running = Promise.all([writer(), writer(), writer()]);
+  return async () => {
+    await eventually(async () => expect(writes).toBeGreaterThan(10)).finally(
+      () => (isStopped = true),
+    );
+    await running;
+  };
 }
 
 async function verify() {
@@ -127,7 +135,7 @@ test('an index is built under writes while a replica is killed', async () => {
   await untilBuiltEverywhere();
   await waitUntilHealthy(here, there);
   expect(await verify()).toMatchObject({ differences: [], unchecked: [] });
-  expect(await stop()).toBeGreaterThan(10);
+  await stop();
   await expectFindToMatchRange('ALL');
 }, 90_000);
 
