@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Direction } from '../support/tcp-proxy.ts';
 import type { FaultTargets } from './faults.ts';
 
@@ -81,7 +82,8 @@ export const faultDefinitions: Readonly<Record<SequentialKind, FaultDefinition>>
         const isOn = (): boolean => !isOver;
         while (isOn()) {
           await Promise.race([proxy.cutAfterReply(isWrite), victims.rest(1_000)]);
-          await victims.rest(cutEveryMs);
+          // `rest` returns immediately once the round is over, and this loop would then block the process.
+          await pause(cutEveryMs);
         }
       };
       return {
