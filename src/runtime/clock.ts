@@ -14,7 +14,7 @@ export interface Clock {
   resync?(): Promise<void> | undefined;
   /** Monotonic time in ms from an arbitrary origin. Use it for deadlines and durations. */
   monotonicMs(): number;
-  /** Runs `task` once after `delayMs`; the returned function cancels it. */
+  /** Runs `task` once `monotonicMs` has advanced by at least `delayMs`; the returned function cancels it. */
   after(delayMs: number, task: () => void): Cancel;
   /** Like `after`, for background loops. `IdleScheduler` may lengthen or shorten the delay. */
   afterBackground?(delayMs: number, task: () => void): Cancel;
@@ -34,16 +34,34 @@ export const systemClock: Clock = {
   // `performance.timeOrigin + performance.now()` would miss corrections of the system clock.
   nowMs: () => Date.now(),
   monotonicMs: () => performance.now(),
-  after(delayMs, task) {
-    const timer = setTimeout(task, delayMs);
-    timer.unref();
-    return () => clearTimeout(timer);
-  },
+  after: (delayMs, task) => startTimer(delayMs, task, false),
   sleep: (delayMs, until) =>
     new Promise((resolve) => {
-      const timer = setTimeout(resolve, delayMs);
-      const cancel = (): void => clearTimeout(timer);
+      const cancel = startTimer(delayMs, resolve, true);
       until?.then(cancel, cancel);
     }),
   endOfTick: (task) => void setImmediate(task),
 };
+
+/** Node fires a longer timer at once. */
+const maxTimerMs = 2 ** 31 - 1;
+
+/**
+ * Node counts whole milliseconds, so its timers can fire before `performance.now` has reached their time. This one then
+ * waits for the rest, because callers read the clock to tell whether their deadline has passed.
+ */
+function startTimer(delayMs: number, task: () => void, keepsAlive: boolean): Cancel {
+  const dueMs = performance.now() + delayMs;
+  let timer: NodeJS.Timeout;
+  const wait = (ms: number): void => {
+    timer = setTimeout(check, Math.min(Math.ceil(ms), maxTimerMs));
+    if (!keepsAlive) timer.unref();
+  };
+  const check = (): void => {
+    const remainingMs = dueMs - performance.now();
+    if (remainingMs > 0) wait(remainingMs);
+    else task();
+  };
+  wait(delayMs);
+  return () => clearTimeout(timer);
+}
