@@ -41,7 +41,14 @@ async function rows(keyspace: string, key: string): Promise<string[]> {
 
 describe.each(['killed', 'frozen'] as const)('with one replica %s', (how) => {
   const victim = 'replica-2';
+  const healthy = ['replica-1', 'replica-3'];
   const keys = Array.from({ length: 6 }, (_, nth) => `${how}-${nth}`);
+
+  async function hintedValues(key: string) {
+    const sql = "select siblings from hints where target = $1 and keyspace = 'carts' and key = $2";
+    const found = await Promise.all(healthy.map((id) => cluster.query(id, sql, [victim, key])));
+    return found.flat().flatMap(({ siblings }) => JSON.parse(siblings).map(({ value }) => value));
+  }
 
   beforeAll(async () => {
     await Promise.all(keys.map((key) => put(key, '"before"', { level: 'ALL' })));
@@ -80,9 +87,10 @@ describe.each(['killed', 'frozen'] as const)('with one replica %s', (how) => {
       expect(refused.details['required']).toBe(3);
       const told = statuses(refused.details['perReplica']);
       expect(Object.keys(told).sort()).toEqual(['replica-1', 'replica-2', 'replica-3']);
-      expect(['DOWN', 'TIMEOUT']).toContain(told[victim]);
-      for (const well of ['replica-1', 'replica-3'])
-        expect(['OK', 'NOT_ASKED', 'PENDING']).toContain(told[well]);
+      // A silent replica gets a hint while the write waits. The error says so if the call expires before the request.
+      if (told[victim] === 'HINTED') expect(await hintedValues(key)).toContain('all');
+      else expect(['DOWN', 'TIMEOUT']).toContain(told[victim]);
+      for (const well of healthy) expect(['OK', 'NOT_ASKED', 'PENDING']).toContain(told[well]);
       expect(JSON.stringify(refused.details)).not.toMatch(/postgres(ql)?:\/\//);
     }
   });
