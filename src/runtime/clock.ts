@@ -48,7 +48,7 @@ const maxTimerMs = 2 ** 31 - 1;
 
 /**
  * Node counts whole milliseconds, so its timers can fire before `performance.now` has reached their time. This one then
- * waits for the rest, because callers read the clock to tell whether their deadline has passed.
+ * waits for the rest, because callers compare the clock with their deadline to detect a timeout.
  */
 function startTimer(delayMs: number, task: () => void, keepsAlive: boolean): Cancel {
   const dueMs = performance.now() + delayMs;

@@ -30,8 +30,6 @@ export interface Quorate {
   readonly close: () => Promise<void>;
 }
 
-const maxTimerMs = 2 ** 31 - 1;
-
 /**
  * Starts a gateway that your own HTTP server serves. It opens no port and installs no signal handlers. If it rejects,
  * nothing is left running.
@@ -50,7 +48,7 @@ export async function createQuorate(config: QuorateConfig): Promise<Quorate> {
 async function start(input: QuorateConfig, cleanup: Cleanup): Promise<Quorate> {
   const { defer } = cleanup;
   // The gateway's timers do not keep a process alive, so a script could otherwise exit while a call waits to retry.
-  void systemClock.sleep(maxTimerMs, new Promise<void>((resolve) => defer(resolve)));
+  void systemClock.sleep(Infinity, new Promise<void>((resolve) => defer(resolve)));
   const { options, tenants } = await prepareStartup(input, process.env, defer);
   const { config, log } = options;
   const core = await openCore(options, { ownsProcess: false });
