@@ -38,7 +38,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Rewrites and deletes keys until the returned function is called. That fails unless more than ten writes succeed. */
+/** Rewrites and deletes keys until `stop` is called. `untilWritten` waits for more than ten successful writes. */
 function keepWriting() {
   let writes = 0;
   let isStopped = false;
@@ -59,12 +59,12 @@ function keepWriting() {
   };
   // A write whose replica is killed waits for `mintMs`, which can outlast the build.
   const running = Promise.all([writer(), writer(), writer()]);
-  return async () => {
-    await eventually(async () => expect(writes).toBeGreaterThan(10)).finally(
-      () => (isStopped = true),
-    );
+  const untilWritten = () => eventually(async () => expect(writes).toBeGreaterThan(10));
+  const stop = async () => {
+    await untilWritten().finally(() => (isStopped = true));
     await running;
   };
+  return { untilWritten, stop };
 }
 
 async function verify() {
@@ -120,7 +120,7 @@ test('an index cannot be created while an older gateway is connected', async () 
 });
 
 test('an index is built under writes while a replica is killed', async () => {
-  const stop = keepWriting();
+  const { untilWritten, stop } = keepWriting();
   const keyspaceRecord = await here.directory.reload(me.tenant, keyspace);
   const build = here.indexBuilder.build(
     await eventually(() => here.indexes.add(keyspaceRecord, input)),
@@ -131,6 +131,8 @@ test('an index is built under writes while a replica is killed', async () => {
   await eventually(async () => {
     expect((await there.store.keyspace(me, keyspace)).indexes?.[0].isReady).toBe(true);
   }, 40_000);
+  // Later writes would not count, because they could follow the last replica's build.
+  await untilWritten();
   await cluster.restart('replica-3');
   await untilBuiltEverywhere();
   await waitUntilHealthy(here, there);
@@ -141,7 +143,7 @@ test('an index is built under writes while a replica is killed', async () => {
 
 test('a wiped replica gets its index back', async () => {
   const { incarnation } = here.cluster.replica('replica-1');
-  const stop = keepWriting();
+  const { stop } = keepWriting();
   await cluster.disks.wipe('replica-1');
   await eventually(async () => {
     expect(here.cluster.replica('replica-1').incarnation).not.toBe(incarnation);
