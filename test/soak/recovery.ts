@@ -13,8 +13,8 @@ export interface Endpoints {
   readonly http: GraphQLClient;
 }
 
-/** States of a replica that has not yet recovered from a fault. */
-const unhealthy = ['DOWN', 'REPAIRING'];
+/** States of a replica that has not yet recovered from a fault. A wiped one is SUSPECT until it is examined. */
+const unhealthy = ['DOWN', 'SUSPECT', 'REPAIRING'];
 
 /** Waits until every gateway can read at ALL and reports no unhealthy replica, even among those that lack that key. */
 export async function waitForRecovery({ gateways, http }: Endpoints): Promise<void> {
