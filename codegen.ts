@@ -23,7 +23,7 @@ const config: CodegenConfig = {
         immutableTypes: true,
         strictScalars: true,
         scalars: {
-          JSON: './execution/raw-json.ts#RawJson',
+          JSON: '../json/raw.ts#RawJson',
           CausalContext: 'string',
           SessionToken: 'string',
           Cursor: 'string',

@@ -1,5 +1,5 @@
 import { errorTable, StoreError } from '../errors.ts';
-import { stringifyResult } from '../graphql/execution/raw-json.ts';
+import { stringifyResult } from '../json/raw.ts';
 import { extensionsOf } from '../graphql/mask-errors.ts';
 import { toStoreError, HttpError } from './body.ts';
 import type { Reply } from './reply.ts';

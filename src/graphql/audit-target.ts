@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { AuditEvent } from '../audit/audit-record.ts';
 import type { ChangeView } from '../topology/change-view.ts';
-import { RawJson } from './execution/raw-json.ts';
+import { RawJson } from '../json/raw.ts';
 import type {
   AccessRuleInput,
   IdentityProviderInput,

@@ -15,7 +15,7 @@ import type { UsageReport } from '../quotas/usage.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
 import { hasRole, type Principal } from '../tenancy/principal.ts';
 import type { TopologyAdmin } from '../topology/administration.ts';
-import type { JsonSource } from './execution/json-source.ts';
+import type { JsonSource } from '../json/source.ts';
 import { ReadLoader } from './read-loader.ts';
 import type { RuleAdministration } from '../access/administration.ts';
 

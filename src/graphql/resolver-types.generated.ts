@@ -1,4 +1,4 @@
-import type { RawJson } from './execution/raw-json.ts';
+import type { RawJson } from '../json/raw.ts';
 import type { GraphQLResolveInfo, GraphQLScalarType, GraphQLScalarTypeConfig } from 'graphql';
 import type { Entry as StoreEntry, ClientReceipt, KeyCopy as StoreKeyCopy, EntryResult, GetManyResult, RangeResult, StoreWriteResult, CompareAndSetResult, TransactResult, BatchItemResult, ConsistencyOptions } from '../service/store.ts';
 import type { Sibling as StoreSibling } from '../causality/cell.ts';

@@ -1,6 +1,6 @@
 import { GraphQLError, GraphQLScalarType, Kind, type ValueNode, type VariableNode } from 'graphql';
 import { tooDeepError, maxNestingDepth } from './execution/json-variables.ts';
-import { RawJson, stringifyResult } from './execution/raw-json.ts';
+import { RawJson, stringifyResult } from '../json/raw.ts';
 import { parseDateTime } from '../runtime/date-time.ts';
 
 type Variables = Readonly<Record<string, unknown>> | null | undefined;

@@ -1,5 +1,5 @@
 import { badInput } from '../errors.ts';
-import { formatPath, namesIn } from '../merging/pointer.ts';
+import { formatPath, namesIn } from '../json/pointer.ts';
 
 export interface IndexDefinition {
   /** Starts every term of the index. It is never reused, so a recreated index cannot see old entries. */

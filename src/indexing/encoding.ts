@@ -1,4 +1,4 @@
-import { numberPattern } from '../merging/json-number.ts';
+import { numberPattern } from '../json/number.ts';
 
 /** A JSON number as its source text, for a value that a double cannot hold exactly. */
 export class ExactNumber {

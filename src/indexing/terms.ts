@@ -1,4 +1,4 @@
-import { namesIn } from '../merging/pointer.ts';
+import { namesIn } from '../json/pointer.ts';
 import { memoize } from '../runtime/memoize.ts';
 import { indexLimits, wildcard, type IndexDefinition } from './definition.ts';
 import {

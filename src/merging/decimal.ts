@@ -1,4 +1,4 @@
-import { numberPattern } from './json-number.ts';
+import { numberPattern } from '../json/number.ts';
 
 /** The number `digits * 10^-scale`. */
 interface Decimal {

@@ -5,7 +5,7 @@ import { covers } from '../causality/version-vector.ts';
 import { parseRetryableId } from '../causality/write-id.ts';
 import { isSameIncrement } from './counter.ts';
 import type { MergingDocument, Part } from './document.ts';
-import { elementsOf } from './json-tree.ts';
+import { elementsOf } from '../json/tree.ts';
 import type { Basis } from './put.ts';
 import { nodesOf, viewOf, type Node } from './view.ts';
 

@@ -4,9 +4,9 @@ import { addToTotal, addIdempotent, compactCounters } from './counter-changes.ts
 import { maxCounterDigits, isCountable } from './decimal.ts';
 import { DocumentEditor, isMarker, type EditContext, type PathValue } from './editor.ts';
 import type { MergingDocument } from './document.ts';
-import { parseTree } from './json-tree.ts';
+import { parseTree } from '../json/tree.ts';
 import { addElement, removeElement } from './list-changes.ts';
-import { ancestorsOf, formatPath } from './pointer.ts';
+import { ancestorsOf, formatPath } from '../json/pointer.ts';
 
 export interface Edit {
   readonly kind: EditKind;

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { isCountable } from './decimal.ts';
-import { elementsOf } from './json-tree.ts';
+import { elementsOf } from '../json/tree.ts';
 import type { Node } from './view.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { formatDot, type Dot } from '../causality/dot.ts';
 import type { DocumentEditor } from './editor.ts';
 import type { Part, PartOf } from './document.ts';
-import { canonicalText, elementsOf } from './json-tree.ts';
+import { canonicalText, elementsOf } from '../json/tree.ts';
 import { elementsAt, maxRank, ordersOf, ranksOf, removedFromBase } from './list.ts';
 import { setElementPath } from './fingerprints.ts';
 

@@ -1,6 +1,6 @@
 import { compareDots, formatDot } from '../causality/dot.ts';
 import type { Part, PartOf } from './document.ts';
-import { elementsOf } from './json-tree.ts';
+import { elementsOf } from '../json/tree.ts';
 
 /** The parts at the path of a list. `base` is the list that was last written whole, if it still exists. */
 export interface ListParts {

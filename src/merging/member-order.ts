@@ -6,8 +6,8 @@
  * document contains.
  */
 import type { Edit } from './edit.ts';
-import { canonicalText, equalityKey, objectText } from './json-tree.ts';
-import { namesIn } from './pointer.ts';
+import { canonicalText, equalityKey, objectText } from '../json/tree.ts';
+import { namesIn } from '../json/pointer.ts';
 
 /** A JSON value whose objects keep their member order. `JSON.parse` would move names such as "7" to the front. */
 type Ordered = string | Ordered[] | Map<string, Ordered>;

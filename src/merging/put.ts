@@ -3,7 +3,7 @@ import { addToTotal, compactCounters } from './counter-changes.ts';
 import { differenceOf, isCountable } from './decimal.ts';
 import { DocumentEditor, partsOf, type EditContext } from './editor.ts';
 import type { MergingDocument, Part } from './document.ts';
-import { pathCharsIn, parseTree } from './json-tree.ts';
+import { pathCharsIn, parseTree } from '../json/tree.ts';
 import { putElements, type WriterKnowledge } from './list-changes.ts';
 import { isCounter, isSet, positionsIn, type DocumentFingerprints } from './fingerprints.ts';
 import { kindOfText, nodesOf, viewOf, type Node } from './view.ts';

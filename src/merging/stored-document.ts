@@ -3,8 +3,8 @@ import { compareDots, formatDot, PI, type Dot } from '../causality/dot.ts';
 import type { StoredParts } from '../causality/stored-parts.ts';
 import { withDot, emptyVector } from '../causality/version-vector.ts';
 import type { MergingDocument, Part } from './document.ts';
-import { parseTree, type JsonTree } from './json-tree.ts';
-import { childPath } from './pointer.ts';
+import { parseTree, type JsonTree } from '../json/tree.ts';
+import { childPath } from '../json/pointer.ts';
 import { textOf, viewOf, type Node } from './view.ts';
 
 /**

@@ -2,9 +2,9 @@ import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import { counterValue } from './counter.ts';
 import { isCountable, sumOf } from './decimal.ts';
 import type { Part, PartOf } from './document.ts';
-import { byName, objectText } from './json-tree.ts';
+import { byName, objectText } from '../json/tree.ts';
 import { elementsAt, ordersOf } from './list.ts';
-import { lastNameOf, parentOf } from './pointer.ts';
+import { lastNameOf, parentOf } from '../json/pointer.ts';
 
 /** The visible value at one path. */
 export interface Node {

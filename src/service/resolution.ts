@@ -1,6 +1,6 @@
 import type { Sibling } from '../causality/cell.ts';
 import { differenceOf, isCountable } from '../merging/decimal.ts';
-import { byName, elementsOf, objectText, textOfTree, parseTree } from '../merging/json-tree.ts';
+import { byName, elementsOf, objectText, textOfTree, parseTree } from '../json/tree.ts';
 
 /** Reduces live versions, newest first, to one. Undefined leaves the conflict unresolved. */
 type ConflictResolver = (live: readonly [Sibling, ...Sibling[]]) => Sibling | undefined;

@@ -1,7 +1,7 @@
 import { assembleStore } from '../../src/assembly/store.ts';
 import { createEngine } from '../../src/graphql/engine.ts';
-import { rootSource } from '../../src/graphql/execution/json-source.ts';
-import { stringifyResult } from '../../src/graphql/execution/raw-json.ts';
+import { rootSource } from '../../src/json/source.ts';
+import { stringifyResult } from '../../src/json/raw.ts';
 import { parseExact } from '../../src/graphql/extensions/store/json.ts';
 import { parsePreferences } from '../../src/graphql/preferences.ts';
 import { createRequestContext } from '../../src/graphql/request-context.ts';

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { OperationTypeNode, parse, type OperationDefinitionNode } from 'graphql';
 import { compile } from '../../src/graphql/execution/compiled-document.ts';
 import { PlainResult } from '../../src/graphql/execution/plain-result.ts';
-import { RawJson, stringifyResult } from '../../src/graphql/execution/raw-json.ts';
+import { RawJson, stringifyResult } from '../../src/json/raw.ts';
 import { createExecutableSchema } from '../../src/graphql/schema.ts';
 import { anyCharacter } from '../support/any-character.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { buildSchema, execute, parse } from 'graphql';
 import { compile } from '../../src/graphql/execution/compiled-document.ts';
-import { RawJson, stringifyResult } from '../../src/graphql/execution/raw-json.ts';
+import { RawJson, stringifyResult } from '../../src/json/raw.ts';
 import { runCompiled } from '../../src/graphql/execution/run-compiled.ts';
 
 const document = parse('{ entry { __typename k: key siblings { count } } }');

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { buildSchema, parse } from 'graphql';
 import { compile } from '../../src/graphql/execution/compiled-document.ts';
-import { RawJson } from '../../src/graphql/execution/raw-json.ts';
+import { RawJson } from '../../src/json/raw.ts';
 import { inputsOf, sourceOnly, withoutInfo } from '../../src/graphql/execution/resolver-inputs.ts';
 import { runCompiled } from '../../src/graphql/execution/run-compiled.ts';
 import { entryResolvers } from '../../src/graphql/resolvers/entries.ts';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { join, type Cell } from '../../src/causality/cell.ts';
 import { decodeCell, encodeCell } from '../../src/causality/cell-codec.ts';
 import { joinDocuments, type MergingDocument } from '../../src/merging/document.ts';
-import { canonicalText } from '../../src/merging/json-tree.ts';
+import { canonicalText } from '../../src/json/tree.ts';
 import { documentOf, versionsOf } from '../../src/merging/merged-cell.ts';
 import { play, steps, valueOf, type Played, type Step } from '../merging/histories.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { emptyCell, join, type Cell } from '../../src/causality/cell.ts';
 import { joinDocuments, type MergingDocument } from '../../src/merging/document.ts';
-import { canonicalText } from '../../src/merging/json-tree.ts';
+import { canonicalText } from '../../src/json/tree.ts';
 import { documentOf, versionsOf } from '../../src/merging/merged-cell.ts';
 import { expectedAfter, operation } from './plain-json.ts';
 import { diverge, textIn, write, type Step } from './writes.ts';

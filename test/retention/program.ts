@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { getHeapSnapshot, queryObjects } from 'node:v8';
 import { json } from 'node:stream/consumers';
 import { buildSchema, parse } from 'graphql';
-import { rootSource } from '../../src/graphql/execution/json-source.ts';
+import { rootSource } from '../../src/json/source.ts';
 import { withRawJson } from '../../src/graphql/execution/json-variables.ts';
 import { SchemaCache } from '../../src/graphql/tenant-schemas/schema-cache.ts';
 

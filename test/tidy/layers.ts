@@ -12,7 +12,7 @@ export const layers: readonly (readonly string[])[] = [
   ['indexing'],
   ['transactions', 'models'],
   ['paxos', 'merging', 'rules'],
-  ['causality', 'placement'],
+  ['causality', 'placement', 'json'],
   ['runtime', 'errors.ts', 'config'],
   ['client'],
 ];

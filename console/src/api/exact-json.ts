@@ -3,7 +3,7 @@ import {
   memberSpans,
   rootSource,
   type JsonSource,
-} from '../../../src/graphql/execution/json-source.ts';
+} from '../../../src/json/source.ts';
 
 /**
  * The name that marks user data. Every console operation aliases fields of type JSON to `json` and names variables of

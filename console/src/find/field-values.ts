@@ -1,9 +1,4 @@
-import {
-  elementSpans,
-  memberSpans,
-  rootSource,
-  type Span,
-} from '../../../src/graphql/execution/json-source.ts';
+import { elementSpans, memberSpans, rootSource, type Span } from '../../../src/json/source.ts';
 import { namesIn } from '../indexes/field-paths.ts';
 
 const maxChars = 120;

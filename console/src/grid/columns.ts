@@ -1,4 +1,4 @@
-import { memberSpans, rootSource } from '../../../src/graphql/execution/json-source.ts';
+import { memberSpans, rootSource } from '../../../src/json/source.ts';
 import { namedTypeOf } from '../../../src/models/field-types.ts';
 import type { Field } from '../../../src/models/model.ts';
 import { fieldValue } from '../find/field-values.ts';

@@ -1,4 +1,4 @@
-import { memberAt, rootSource } from '../../../src/graphql/execution/json-source.ts';
+import { memberAt, rootSource } from '../../../src/json/source.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
 import { namesIn } from '../indexes/field-paths.ts';
 import { textOf } from '../keys/merge-json.ts';

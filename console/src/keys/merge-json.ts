@@ -3,7 +3,7 @@ import {
   memberSpans,
   rootSource,
   type JsonSource,
-} from '../../../src/graphql/execution/json-source.ts';
+} from '../../../src/json/source.ts';
 
 /**
  * Merges concurrent JSON values, given newest first. The result has the members and elements of all values, and the

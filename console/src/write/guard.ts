@@ -1,4 +1,4 @@
-import { rootSource, type JsonSource } from '../../../src/graphql/execution/json-source.ts';
+import { rootSource, type JsonSource } from '../../../src/json/source.ts';
 import type {
   ConflictPolicy,
   ConsistencyLevel,

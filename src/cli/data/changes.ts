@@ -1,4 +1,4 @@
-import { stringifyResult, type RawJson } from '../../graphql/execution/raw-json.ts';
+import { stringifyResult, type RawJson } from '../../json/raw.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import {

@@ -1,4 +1,4 @@
-import type { RawJson } from '../../graphql/execution/raw-json.ts';
+import type { RawJson } from '../../json/raw.ts';
 import { UsageError, repeatedFlag, type Flags } from '../args.ts';
 import { truncate } from '../output/printable.ts';
 import { parseJsonOrText } from './input-value.ts';

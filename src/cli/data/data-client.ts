@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { stringifyResult, type RawJson } from '../../graphql/execution/raw-json.ts';
+import { stringifyResult, type RawJson } from '../../json/raw.ts';
 import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';
 import { getGatewayAddress } from '../client/action.ts';
 import { sendRequest, newField, withNewFields } from '../client/graphql-client.ts';

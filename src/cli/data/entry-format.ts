@@ -1,4 +1,4 @@
-import { stringifyResult, type RawJson } from '../../graphql/execution/raw-json.ts';
+import { stringifyResult, type RawJson } from '../../json/raw.ts';
 import { plural } from '../../runtime/plural.ts';
 import type { Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';

@@ -1,5 +1,5 @@
-import { skipValue } from '../../graphql/execution/json-source.ts';
-import { RawJson } from '../../graphql/execution/raw-json.ts';
+import { skipValue } from '../../json/source.ts';
+import { RawJson } from '../../json/raw.ts';
 
 const valueMember = '"value":';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { RawJson } from '../../graphql/execution/raw-json.ts';
+import { RawJson } from '../../json/raw.ts';
 import { UsageError, stringFlag, type Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';
 import { checkInputFile } from '../file-paths.ts';

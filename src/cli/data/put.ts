@@ -1,4 +1,4 @@
-import type { RawJson } from '../../graphql/execution/raw-json.ts';
+import type { RawJson } from '../../json/raw.ts';
 import { plural } from '../../runtime/plural.ts';
 import { levels } from '../../service/levels.ts';
 import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';

@@ -1,6 +1,6 @@
 /** Checks the structure of valid JSON text. It works on the text, so it sees duplicate members and exact numbers. */
-import { elementSpans, skipValue, type Span } from '../../graphql/execution/json-source.ts';
-import { RawJson } from '../../graphql/execution/raw-json.ts';
+import { elementSpans, skipValue, type Span } from '../../json/source.ts';
+import { RawJson } from '../../json/raw.ts';
 import { truncate } from '../output/printable.ts';
 
 /** A value in a text. `path` is its place, such as `writes[0].put`; it is empty for the top level. */

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
-import { rootSource } from '../../graphql/execution/json-source.ts';
-import type { RawJson } from '../../graphql/execution/raw-json.ts';
-import { sameNumber } from '../../merging/json-number.ts';
+import { rootSource } from '../../json/source.ts';
+import type { RawJson } from '../../json/raw.ts';
+import { sameNumber } from '../../json/number.ts';
 import { transactionLimits } from '../../service/transactions/transaction-api.ts';
 import { UsageError, stringFlag, type Flags } from '../args.ts';
 import { standardStreams, type CliContext } from '../context.ts';

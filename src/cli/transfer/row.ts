@@ -1,4 +1,4 @@
-import { nestingDepth, rootSource } from '../../graphql/execution/json-source.ts';
+import { nestingDepth, rootSource } from '../../json/source.ts';
 import { checkKey } from '../../service/request/validation.ts';
 import { truncate } from '../output/printable.ts';
 import { FileError } from './decode.ts';

@@ -1,4 +1,4 @@
-import type { RawJson } from '../../graphql/execution/raw-json.ts';
+import type { RawJson } from '../../json/raw.ts';
 import { newField } from '../client/graphql-client.ts';
 import type { DataClient } from '../data/data-client.ts';
 

@@ -1,10 +1,5 @@
 import type { DocumentRequest } from '../../graphql/documents/document-admission.ts';
-import {
-  elementSpans,
-  memberAt,
-  rootSource,
-  type JsonSource,
-} from '../../graphql/execution/json-source.ts';
+import { elementSpans, memberAt, rootSource, type JsonSource } from '../../json/source.ts';
 import { HttpError } from '../body.ts';
 
 type JsonObject = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 import type { ExecutionResult } from 'graphql';
 import { PlainResult } from '../../graphql/execution/plain-result.ts';
-import { stringifyResult } from '../../graphql/execution/raw-json.ts';
+import { stringifyResult } from '../../json/raw.ts';
 
 /** Serializes a result, keeping JSON values verbatim. `extensions.http` is for the server and is left out. */
 export function formatResult(result: ExecutionResult): string {

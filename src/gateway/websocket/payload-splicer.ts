@@ -1,4 +1,4 @@
-import { stringifyResult } from '../../graphql/execution/raw-json.ts';
+import { stringifyResult } from '../../json/raw.ts';
 import { systemRandom } from '../../runtime/random.ts';
 
 /**

@@ -9,7 +9,7 @@ import type { SubscribePayload } from 'graphql-ws';
 import { badInput, StoreError } from '../../errors.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Engine, Selection } from '../../graphql/engine.ts';
-import { memberAt, rootSource } from '../../graphql/execution/json-source.ts';
+import { memberAt, rootSource } from '../../json/source.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
 import { createResultStream } from '../../graphql/execution/result-stream.ts';
 import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';

@@ -1,13 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../errors.ts';
-import {
-  memberSpans,
-  nestingDepth,
-  rootSource,
-  type JsonSource,
-} from '../../graphql/execution/json-source.ts';
+import { memberSpans, nestingDepth, rootSource, type JsonSource } from '../../json/source.ts';
 import { maxNestingDepth } from '../../graphql/execution/json-variables.ts';
-import { sameNumber } from '../../merging/json-number.ts';
+import { sameNumber } from '../../json/number.ts';
 
 export type Variables = Readonly<Record<string, unknown>>;
 

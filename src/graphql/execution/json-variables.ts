@@ -18,8 +18,8 @@ import {
   nestingDepth,
   type JsonSource,
   type Span,
-} from './json-source.ts';
-import { RawJson } from './raw-json.ts';
+} from '../../json/source.ts';
+import { RawJson } from '../../json/raw.ts';
 
 export interface RawVariables {
   readonly parsed: Readonly<Record<string, unknown>>;

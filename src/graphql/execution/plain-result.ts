@@ -1,6 +1,6 @@
 import type { ExecutionResult } from 'graphql';
 import type { ObjectPlan, ValuePlan } from './plan.ts';
-import { stringifyLeaf, RawJson } from './raw-json.ts';
+import { stringifyLeaf, RawJson } from '../../json/raw.ts';
 
 type Data = Record<string, unknown>;
 

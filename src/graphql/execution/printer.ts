@@ -1,6 +1,6 @@
 import type { GraphQLNamedType } from 'graphql';
 import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
-import { stringifyLeaf } from './raw-json.ts';
+import { stringifyLeaf } from '../../json/raw.ts';
 import { inputsOf } from './resolver-inputs.ts';
 
 /** Types that occur hundreds of times in a response. Their resolvers must be pure and synchronous. */

@@ -10,7 +10,7 @@ import type { CompiledOperation } from './compiled-document.ts';
 import { coerceVariables } from './compiled-variables.ts';
 import { PlainResult } from './plain-result.ts';
 import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
-import { RawJson } from './raw-json.ts';
+import { RawJson } from '../../json/raw.ts';
 import type { RequestContext } from '../request-context.ts';
 
 interface Path {

@@ -7,7 +7,7 @@ import {
   type GraphQLOutputType,
 } from 'graphql';
 import { isDate, isNativeError } from 'node:util/types';
-import { RawJson } from '../execution/raw-json.ts';
+import { RawJson } from '../../json/raw.ts';
 import { parseExact, stringifyExact } from './store/json.ts';
 
 type Values = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 import { badInput } from '../../errors.ts';
 import type { Claims, Rule } from '../../rules/rule.ts';
 import { maxTokenLength } from '../../tenancy/token-format.ts';
-import type { RawJson } from '../execution/raw-json.ts';
+import type { RawJson } from '../../json/raw.ts';
 import type { AccessRuleInput, QueryResolvers } from '../resolver-types.generated.ts';
 import { orUndefined } from './arguments.ts';
 

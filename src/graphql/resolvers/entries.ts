@@ -3,7 +3,7 @@ import { formatDot } from '../../causality/dot.ts';
 import { currentVersion, isInConflict, omittedValue, revisionOf } from '../../service/entry.ts';
 import type { RangeResult } from '../../service/store.ts';
 import { entryId } from './global-id.ts';
-import { RawJson } from '../execution/raw-json.ts';
+import { RawJson } from '../../json/raw.ts';
 import { sourceOnly, withoutInfo } from '../execution/resolver-inputs.ts';
 import type { Resolvers } from '../resolver-types.generated.ts';
 import { formatOptionalTime, formatTime, updatedAtOf } from './timestamps.ts';

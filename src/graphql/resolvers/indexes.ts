@@ -1,5 +1,5 @@
 import type { FindArguments } from '../../service/indexes/index-api.ts';
-import type { RawJson } from '../execution/raw-json.ts';
+import type { RawJson } from '../../json/raw.ts';
 import type {
   MutationResolvers,
   QueryFindArgs,

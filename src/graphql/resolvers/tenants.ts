@@ -3,7 +3,7 @@ import { levels, type LevelName } from '../../service/levels.ts';
 import { coversAll } from '../../tenancy/keyspace-patterns.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import type { Quota as StoredQuota } from '../../tenancy/tenant-record.ts';
-import { RawJson } from '../execution/raw-json.ts';
+import { RawJson } from '../../json/raw.ts';
 import { orUndefined } from './arguments.ts';
 import { tenantId } from './global-id.ts';
 import type {

@@ -1,5 +1,5 @@
 import type { Edit } from '../../merging/edit.ts';
-import { namesIn } from '../../merging/pointer.ts';
+import { namesIn } from '../../json/pointer.ts';
 import type { Field, FieldType, RecordShape } from '../model.ts';
 import { findRecordMisfit, unstoredDefault } from './check-record.ts';
 import {

@@ -1,7 +1,7 @@
 import type { DocumentSchema } from '../../coordinator/write/change.ts';
 import { StoreError } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
-import { namesIn } from '../../merging/pointer.ts';
+import { namesIn } from '../../json/pointer.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
 import {

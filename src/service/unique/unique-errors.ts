@@ -1,7 +1,7 @@
 import { badInput, StoreError } from '../../errors.ts';
 import { indexLimits, wildcard, type IndexDefinition } from '../../indexing/definition.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
-import { namesIn } from '../../merging/pointer.ts';
+import { namesIn } from '../../json/pointer.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 
 interface Subject {

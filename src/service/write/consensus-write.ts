@@ -20,7 +20,7 @@ import { policies } from '../policies.ts';
 import { editRecord } from '../records/record-edits.ts';
 import { HiddenConflict } from '../records/record-errors.ts';
 import { checkExistence, checkVersions } from '../records/record-state.ts';
-import { sameJson } from './same-json.ts';
+import { sameJson } from '../../json/equal.ts';
 import type { VerifiedExpectation, PreparedWrite, AppliedWrite } from './prepared-write.ts';
 import type { WriteGuard } from '../store.ts';
 import type { OutcomeRecord } from '../../causality/outcomes.ts';

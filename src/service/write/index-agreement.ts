@@ -5,7 +5,7 @@ import { isGlobalQuorum } from '../../coordinator/receipt.ts';
 import type { Change } from '../../coordinator/write/change.ts';
 import { StoreError } from '../../errors.ts';
 import { wildcard, type IndexDefinition } from '../../indexing/definition.ts';
-import { namesIn } from '../../merging/pointer.ts';
+import { namesIn } from '../../json/pointer.ts';
 import { indexesNeedingAgreement, mayNeedAgreement } from '../indexes/index-lookup.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 

@@ -8,7 +8,7 @@ import { commands } from '../../../src/cli/help.ts';
 import { checkDefinition } from '../../../src/cli/indexes/fields.ts';
 import { formatFields, formatIndexes, skipReasons } from '../../../src/cli/indexes/format.ts';
 import { createProgressLine } from '../../../src/cli/output/progress.ts';
-import { stringifyResult } from '../../../src/graphql/execution/raw-json.ts';
+import { stringifyResult } from '../../../src/json/raw.ts';
 import { skipReasons as allReasons } from '../../../src/indexing/encoding.ts';
 import { temporaryFiles } from '../rules/files.ts';
 

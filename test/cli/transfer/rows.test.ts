@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { jsonToCell } from '../../../src/cli/transfer/csv/cells.ts';
 import { csvFormat, jsonFormat } from '../../../src/cli/transfer/export/formats.ts';
 import { createRowReader } from '../../../src/cli/transfer/row-reader.ts';
-import { RawJson } from '../../../src/graphql/execution/raw-json.ts';
+import { RawJson } from '../../../src/json/raw.ts';
 
 const inPieces = async function* (bytes, size) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);

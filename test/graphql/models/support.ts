@@ -1,8 +1,8 @@
 import { execute, getOperationAST, parse, subscribe, validate } from 'graphql';
 import { assembleAccess } from '../../../src/assembly/access.ts';
-import { rootSource } from '../../../src/graphql/execution/json-source.ts';
+import { rootSource } from '../../../src/json/source.ts';
 import { withRawJson } from '../../../src/graphql/execution/json-variables.ts';
-import { stringifyResult } from '../../../src/graphql/execution/raw-json.ts';
+import { stringifyResult } from '../../../src/json/raw.ts';
 import { publicError } from '../../../src/graphql/mask-errors.ts';
 import { compileSchema } from '../../../src/graphql/models/compile/compile-schema.ts';
 import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';

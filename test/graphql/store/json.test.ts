@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { RawJson } from '../../../src/graphql/execution/raw-json.ts';
+import { RawJson } from '../../../src/json/raw.ts';
 import { parseExact, stringifyExact } from '../../../src/graphql/extensions/store/json.ts';
-import { sameJson } from '../../../src/service/write/same-json.ts';
+import { sameJson } from '../../../src/json/equal.ts';
 
 test.each([
   '9007199254740993',

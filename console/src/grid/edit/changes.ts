@@ -1,5 +1,5 @@
-import { memberSpans, rootSource } from '../../../../src/graphql/execution/json-source.ts';
-import { canonicalText } from '../../../../src/merging/json-tree.ts';
+import { memberSpans, rootSource } from '../../../../src/json/source.ts';
+import { canonicalText } from '../../../../src/json/tree.ts';
 import type { StateFragment } from '../../api/operations.generated.ts';
 import { namesIn } from '../../indexes/field-paths.ts';
 import { isObject, valueAt, versionsOf } from '../rows.ts';

@@ -1,6 +1,6 @@
-import { memberSpans, rootSource } from '../../../../src/graphql/execution/json-source.ts';
+import { memberSpans, rootSource } from '../../../../src/json/source.ts';
 import { differenceOf, isCountable } from '../../../../src/merging/decimal.ts';
-import { elementsOf, objectText } from '../../../../src/merging/json-tree.ts';
+import { elementsOf, objectText } from '../../../../src/json/tree.ts';
 import type { Field } from '../../../../src/models/model.ts';
 import { rootFields, typeNames } from '../../../../src/models/names.ts';
 import { RequestError } from '../../api/client.ts';

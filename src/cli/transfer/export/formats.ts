@@ -1,4 +1,4 @@
-import { RawJson, stringifyResult } from '../../../graphql/execution/raw-json.ts';
+import { RawJson, stringifyResult } from '../../../json/raw.ts';
 import { jsonToCell, escapeFormula } from '../csv/cells.ts';
 import { escapeInnerFormulas } from '../csv/inner-formulas.ts';
 import { oneLine } from '../json/one-line.ts';

@@ -1,5 +1,5 @@
 import { errorTable, type ErrorCode } from '../../../errors.ts';
-import { RawJson } from '../../../graphql/execution/raw-json.ts';
+import { RawJson } from '../../../json/raw.ts';
 import { forEachLimited } from '../../../runtime/limiter.ts';
 import { RejectedError, ConnectionError } from '../../client/graphql-client.ts';
 import { FileError } from '../decode.ts';

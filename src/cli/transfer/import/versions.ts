@@ -1,4 +1,4 @@
-import { canonicalText, textOfTree, parseTree, type JsonTree } from '../../../merging/json-tree.ts';
+import { canonicalText, textOfTree, parseTree, type JsonTree } from '../../../json/tree.ts';
 import { checkWriteOptions } from '../../../service/request/validation.ts';
 import { FileError } from '../decode.ts';
 import { oneLine } from '../json/one-line.ts';

@@ -1,9 +1,4 @@
-import {
-  elementSpans,
-  memberSpans,
-  rootSource,
-  type Span,
-} from '../../../graphql/execution/json-source.ts';
+import { elementSpans, memberSpans, rootSource, type Span } from '../../../json/source.ts';
 import { truncate } from '../../output/printable.ts';
 import { FileError } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';

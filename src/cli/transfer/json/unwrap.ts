@@ -1,10 +1,5 @@
-import {
-  elementSpans,
-  memberSpans,
-  rootSource,
-  type Span,
-} from '../../../graphql/execution/json-source.ts';
-import { objectText } from '../../../merging/json-tree.ts';
+import { elementSpans, memberSpans, rootSource, type Span } from '../../../json/source.ts';
+import { objectText } from '../../../json/tree.ts';
 import { FileError } from '../decode.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt } from '../row.ts';

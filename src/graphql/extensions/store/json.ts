@@ -1,8 +1,8 @@
 import { badInput } from '../../../errors.ts';
-import { sameNumber } from '../../../merging/json-number.ts';
-import { nestingDepth, rootSource } from '../../execution/json-source.ts';
+import { sameNumber } from '../../../json/number.ts';
+import { nestingDepth, rootSource } from '../../../json/source.ts';
 import { maxNestingDepth, tooDeepError } from '../../execution/json-variables.ts';
-import { RawJson } from '../../execution/raw-json.ts';
+import { RawJson } from '../../../json/raw.ts';
 
 /** A number that a double would round, as `JSON.rawJSON` returns it. `JSON.stringify` prints its digits. */
 export interface ExactNumber {

@@ -1,5 +1,5 @@
 import { canAccessKeyspace } from '../../../tenancy/keyspace-patterns.ts';
-import { RawJson } from '../../execution/raw-json.ts';
+import { RawJson } from '../../../json/raw.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { QueryResolvers } from '../../resolver-types.generated.ts';
 

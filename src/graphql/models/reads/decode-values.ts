@@ -1,13 +1,8 @@
 import type { Field, FieldType, RecordShape, ScalarName } from '../../../models/model.ts';
 import { parseDateTime } from '../../../runtime/date-time.ts';
 import { memoize } from '../../../runtime/memoize.ts';
-import {
-  elementSpans,
-  memberSpans,
-  rootSource,
-  type JsonSource,
-} from '../../execution/json-source.ts';
-import { RawJson } from '../../execution/raw-json.ts';
+import { elementSpans, memberSpans, rootSource, type JsonSource } from '../../../json/source.ts';
+import { RawJson } from '../../../json/raw.ts';
 
 /** The fields of a record or an embedded object, as GraphQL serializes them. Every field of the type is present. */
 export type Values = Readonly<Record<string, unknown>>;

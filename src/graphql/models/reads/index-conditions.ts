@@ -1,6 +1,6 @@
 import { badInput } from '../../../errors.ts';
 import type { Conditions } from '../../../indexing/selection.ts';
-import { stringifyLeaf } from '../../execution/raw-json.ts';
+import { stringifyLeaf } from '../../../json/raw.ts';
 
 export type Arguments = Readonly<Record<string, unknown>>;
 

@@ -1,8 +1,8 @@
 import type { Edit } from '../../../merging/edit.ts';
-import { objectText } from '../../../merging/json-tree.ts';
+import { objectText } from '../../../json/tree.ts';
 import type { Field, FieldType, RecordShape } from '../../../models/model.ts';
 import { memberOf, type Members } from '../../../models/validation/misfit.ts';
-import { stringifyLeaf } from '../../execution/raw-json.ts';
+import { stringifyLeaf } from '../../../json/raw.ts';
 
 /** Returns the JSON text of a new record, with its defaults. The same input always gives the same text. */
 export function encodeRecord(shape: RecordShape, input: Members): string {

@@ -1,7 +1,7 @@
 import { execute, parse } from 'graphql';
 import { assembleSchemas } from '../../../../src/assembly/schemas.ts';
 import { AuditLog } from '../../../../src/audit/audit-log.ts';
-import { stringifyResult } from '../../../../src/graphql/execution/raw-json.ts';
+import { stringifyResult } from '../../../../src/json/raw.ts';
 import { createRequestContext } from '../../../../src/graphql/request-context.ts';
 import { createExecutableSchema } from '../../../../src/graphql/schema.ts';
 import { Admission } from '../../../../src/quotas/admission.ts';

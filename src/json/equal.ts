@@ -1,4 +1,4 @@
-import { sameNumber, normalizeNumber } from '../../merging/json-number.ts';
+import { sameNumber, normalizeNumber } from './number.ts';
 
 /**
  * Returns whether two JSON texts are equal. Whitespace and member order are ignored, and numbers are compared by exact

@@ -1,4 +1,4 @@
-import { normalizeNumber } from './json-number.ts';
+import { normalizeNumber } from './number.ts';
 
 /**
  * A JSON value in which an object is a map of its members, sorted by name. Any other value is its canonical text, with

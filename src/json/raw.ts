@@ -1,4 +1,4 @@
-import { systemRandom } from '../../runtime/random.ts';
+import { systemRandom } from '../runtime/random.ts';
 
 /**
  * A JSON value as verbatim text. It passes through GraphQL unparsed, and `stringifyResult` splices it into the output.
