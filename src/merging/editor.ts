@@ -1,7 +1,8 @@
 import { compareDots, type Dot } from '../causality/dot.ts';
 import type { Part, PartOf, SeenTotal } from './document.ts';
 import { elementsOf, equalityKey, pathCharsIn, type JsonTree } from '../json/tree.ts';
-import { checkPathChars, parentOf, childPath } from '../json/pointer.ts';
+import { parentOf, childPath } from '../json/pointer.ts';
+import { checkPathChars } from './path-checks.ts';
 import { kindOfPart, kindOfText, type Kind } from './view.ts';
 
 export interface EditContext {

@@ -1,5 +1,5 @@
 import { elementSpans, memberSpans, rootSource, type Span } from '../../../src/json/source.ts';
-import { namesIn } from '../indexes/field-paths.ts';
+import { namesIn } from '../../../src/json/pointer.ts';
 
 const maxChars = 120;
 

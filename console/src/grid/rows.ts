@@ -1,6 +1,6 @@
 import { memberAt, rootSource } from '../../../src/json/source.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
-import { namesIn } from '../indexes/field-paths.ts';
+import { namesIn } from '../../../src/json/pointer.ts';
 import { textOf } from '../keys/merge-json.ts';
 
 export interface Row {

@@ -1,3 +1,5 @@
+import { childPath } from '../../../src/json/pointer.ts';
+
 /** Stands for the empty JSON Pointer, which selects the whole value. A blank input is more likely a mistake. */
 export const wholeValue = '""';
 
@@ -7,16 +9,6 @@ export function toPath(input: string): string {
 
 export function fieldLabel(path: string): string {
   return path === '' ? '(whole value)' : path;
-}
-
-/** Returns the member names in a JSON Pointer, outermost first. */
-export function namesIn(path: string): readonly string[] {
-  const segments = path.split('/').slice(1);
-  return segments.map((segment) => segment.replaceAll('~1', '/').replaceAll('~0', '~'));
-}
-
-export function childPath(parent: string, name: string): string {
-  return `${parent}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
 const maxDepth = 5;

@@ -21,7 +21,7 @@ import { applyEdits, type Edit } from '../../merging/edit.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
 import { documentOf, hasRoot, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
-import { checkPathChars } from '../../json/pointer.ts';
+import { checkPathChars } from '../../merging/path-checks.ts';
 import { applyPut } from '../../merging/put.ts';
 import { encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';

@@ -1,6 +1,6 @@
 import { badInput } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
-import { checkPointer } from '../../json/pointer.ts';
+import { checkPointer } from '../../merging/path-checks.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { UpdateArguments, WriteOptions } from '../store.ts';

@@ -1,7 +1,7 @@
 import { memberSpans, rootSource } from '../../../../src/json/source.ts';
 import { canonicalText } from '../../../../src/json/tree.ts';
 import type { StateFragment } from '../../api/operations.generated.ts';
-import { namesIn } from '../../indexes/field-paths.ts';
+import { namesIn } from '../../../../src/json/pointer.ts';
 import { isObject, valueAt, versionsOf } from '../rows.ts';
 
 /** New JSON texts by the path of a top-level field. Undefined removes the field, and the empty path is the whole value. */

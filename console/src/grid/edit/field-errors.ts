@@ -1,5 +1,5 @@
 import type { RequestError } from '../../api/client.ts';
-import { childPath, namesIn } from '../../indexes/field-paths.ts';
+import { childPath, namesIn } from '../../../../src/json/pointer.ts';
 import type { Source } from '../source.ts';
 
 /** Stands for the key among the paths of a form's fields. No path looks like it. */

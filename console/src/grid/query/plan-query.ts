@@ -1,7 +1,7 @@
 import type { Index } from '../../api/models.ts';
 import type { Conditions } from '../../find/index-query.ts';
 import { parseScalar } from '../../find/scalar.ts';
-import { namesIn } from '../../indexes/field-paths.ts';
+import { namesIn } from '../../../../src/json/pointer.ts';
 import type { Filter, GridQuery, Operator } from './grid-query.ts';
 
 /** A request that returns the grid's rows in order. */

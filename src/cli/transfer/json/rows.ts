@@ -1,3 +1,4 @@
+import { namesIn } from '../../../json/pointer.ts';
 import { elementSpans, memberSpans, rootSource, type Span } from '../../../json/source.ts';
 import { truncate } from '../../output/printable.ts';
 import { FileError } from '../decode.ts';
@@ -166,13 +167,12 @@ function jsonAt(text: string, member: string): string | undefined {
   const direct = memberSpans(text, root).get(member);
   if (direct || !member.startsWith('/')) return slice(text, direct);
   let span: Span | undefined = root;
-  for (const token of member.split('/').slice(1)) {
+  for (const token of namesIn(member)) {
     if (!span) break;
     const element: Span | undefined = /^(0|[1-9]\d*)$/.test(token)
       ? elementSpans(text, span)[Number(token)]
       : undefined;
-    span =
-      element ?? memberSpans(text, span).get(token.replaceAll('~1', '/').replaceAll('~0', '~'));
+    span = element ?? memberSpans(text, span).get(token);
   }
   return slice(text, span);
 }
