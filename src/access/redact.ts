@@ -2,7 +2,7 @@ import { emptyCell } from '../causality/cell.ts';
 import { StoreError, withoutStack } from '../errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { ClientReceipt, Entry } from '../service/store.ts';
-import { cutOffAdvice } from '../service/write/cut-off-advice.ts';
+import { cutOffAdvice } from '../service/write/writer.ts';
 
 /** Returns the entry of a key that was never written. A user sees this for every key that a rule on values hides. */
 export function absentEntry({ keyspace, key }: Pick<Entry, 'keyspace' | 'key'>): Entry {

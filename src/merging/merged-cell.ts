@@ -2,6 +2,7 @@ import { unreplacedVersions, type Cell, type Sibling } from '../causality/cell.t
 import { compareDots, type Dot } from '../causality/dot.ts';
 import { emptyDocument, joinDocuments, type MergingDocument } from './document.ts';
 import { withoutUndoneAttempts } from './duplicates.ts';
+import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { inOrderOf } from './member-order.ts';
 import { decodeDocument, hasInexactLists } from './stored-document.ts';
@@ -125,4 +126,8 @@ function orderedText(root: Node, versions: readonly Sibling[]): string {
     textOf(root),
     versions.map(({ value }) => value),
   );
+}
+
+export function documentFingerprints(cell: Cell): DocumentFingerprints {
+  return fingerprintDocument(viewOf(documentOf(versionsOf(cell), cell).parts).root);
 }

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { emptyCell, join, seenNothing, seenOf, type Cell } from '../../src/causality/cell.ts';
-import { documentFingerprints } from '../../src/service/write/documents.ts';
 import {
   withIdempotencyRecord,
   type Change,
@@ -8,7 +7,7 @@ import {
 } from '../../src/coordinator/write/change.ts';
 import { documentOrError } from '../../src/coordinator/write/compose-document.ts';
 import type { Edit } from '../../src/merging/edit.ts';
-import { mergedVersions } from '../../src/merging/merged-cell.ts';
+import { documentFingerprints, mergedVersions } from '../../src/merging/merged-cell.ts';
 
 /**
  * A step in a random history of one document on three replicas, which exchange states late, twice or out of order. The

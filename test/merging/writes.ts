@@ -1,10 +1,9 @@
 import { emptyCell, join, seenNothing, seenOf, type Cell } from '../../src/causality/cell.ts';
 import { decodeCell, encodeCell } from '../../src/causality/cell-codec.ts';
-import { documentFingerprints } from '../../src/service/write/documents.ts';
 import { withIdempotencyRecord } from '../../src/coordinator/write/change.ts';
 import { documentOrError } from '../../src/coordinator/write/compose-document.ts';
 import { StoreError } from '../../src/errors.ts';
-import { mergedVersions } from '../../src/merging/merged-cell.ts';
+import { documentFingerprints, mergedVersions } from '../../src/merging/merged-cell.ts';
 import { savedBy, type Operation } from './plain-json.ts';
 
 /** One operation, and the replica that mints it. The clocks of the three replicas differ by several steps. */

@@ -1,7 +1,7 @@
 import { seenNothing } from '../../src/causality/cell.ts';
 import { majorityPlanFor } from '../../src/service/transactions/chosen-cell.ts';
 import { newTransactionId } from '../../src/service/transactions/transaction-id.ts';
-import { createDocumentDraft } from '../../src/service/write/documents.ts';
+import { createDocumentDraft } from '../../src/service/write/evaluate.ts';
 import { finishIntent, prepareIntent } from '../../src/transactions/operations.ts';
 import { abort, commit } from '../../src/transactions/record.ts';
 import { transactionRules } from '../../src/transactions/rules.ts';
@@ -83,7 +83,11 @@ function operationOf(deps, keyspace, { value, expiresAtMs }) {
   const change = { ...content, seen: seenNothing, maxSiblings: 1, merging };
   const draftOf = (state) =>
     conflicts === 'MERGE'
-      ? createDocumentDraft(deps, state, { change, isWhole: true })
+      ? createDocumentDraft(
+          state,
+          { change, isWhole: true },
+          { nowMs: deps.clock.nowMs(), stamp: () => deps.hybridClock.tick() },
+        )
       : { version: { ...content, writtenAtUs: deps.hybridClock.tick() } };
   return { decide: (state) => ({ kind: 'write', result, draft: draftOf(state) }) };
 }

@@ -29,7 +29,7 @@ import { versionOf, type Change, type DocumentSchema, type MergingChange } from 
 /** The minting replica lacks writes that the writer has seen, or holds state that only a quorum can confirm. */
 export class QuorumReadRequiredError extends Error {}
 
-type DocumentChange = Change & { readonly merging: MergingChange };
+export type DocumentChange = Change & { readonly merging: MergingChange };
 
 export function mergesDocuments(change: Change): change is DocumentChange {
   return change.merging !== undefined;

@@ -12,7 +12,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../levels.ts';
 import { policies } from '../policies.ts';
 import { resolveLevel, type Side } from '../request/request-plan.ts';
-import { hasRegionalMinimum } from '../write/regional-consensus.ts';
+import { hasRegionalMinimum } from '../write/route.ts';
 
 /** The responses that one kind of request needs from the keys that share a set of replicas. */
 export interface Requirement extends Pick<Plan, 'need' | 'groups'> {

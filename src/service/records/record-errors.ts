@@ -15,12 +15,9 @@ export function notFoundError(ref: RecordRef, advice = 'Check the ID.'): StoreEr
   return new StoreError('NOT_FOUND', `${recordName(ref)} does not exist. ${advice}`, { ...ref });
 }
 
-/** The conflict with a record that the writer may not read. Like FORBIDDEN, it must not start another round. */
-export class HiddenConflict extends StoreError {}
-
-export function existsError(ref: RecordRef, isHidden = false): StoreError {
+export function existsError(ref: RecordRef): StoreError {
   const message = `${recordName(ref)} already exists. Update it, or create the record with another ID.`;
-  return new (isHidden ? HiddenConflict : StoreError)('CONFLICT', message, { ...ref });
+  return new StoreError('CONFLICT', message, { ...ref });
 }
 
 export function changedError(ref: RecordRef): StoreError {

@@ -43,26 +43,6 @@ export function checkModelWrite(
   throw badInput(message, 'context');
 }
 
-/** Returns whether the write creates a record under an ID that another writer could choose too. */
-export function claimsKey(record: RecordWrite | undefined): boolean {
-  return record?.action === 'create' && record.isKeyGenerated !== true;
-}
-
-/** Returns whether a typed mutation could lose another write unless it runs in a consensus round. */
-export function needsConsensus(keyspace: Keyspace, { record, context }: RecordArguments): boolean {
-  const { consensus, merges } = policies[keyspace.conflicts];
-  if (!record || !consensus) return false;
-  if (record.action === 'create') return claimsKey(record);
-  return context !== undefined || (record.action === 'update' && !merges);
-}
-
-/** Returns whether a typed mutation reads the record first when it runs without consensus. */
-export function readsRecord(keyspace: Keyspace, record: RecordWrite): boolean {
-  return (
-    record.action !== 'create' || (claimsKey(record) && !policies[keyspace.conflicts].consensus)
-  );
-}
-
 /** An update inherits the record's expiry, unless the model's default restarts it with every write. */
 export function keepsExpiry(keyspace: Keyspace, record: RecordWrite | undefined): boolean {
   return record?.action === 'update' && keyspace.defaultTtlSeconds === undefined;

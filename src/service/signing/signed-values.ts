@@ -1,7 +1,7 @@
 import { seenNothing, seenOf, type Seen } from '../../causality/cell.ts';
 import { decodeVector, encodeVector } from '../../causality/version-vector.ts';
 import { noFingerprints, type DocumentFingerprints } from '../../merging/fingerprints.ts';
-import { documentFingerprints } from '../write/documents.ts';
+import { documentFingerprints } from '../../merging/merged-cell.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { Signer } from './signer.ts';

@@ -4,11 +4,10 @@ import type { PlacedKey } from '../../coordinator/plan.ts';
 import { committedView } from '../../transactions/committed-view.ts';
 import { finishIntent, prepareIntent, type Lock } from '../../transactions/operations.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
-import { untilGuardDecides } from '../write/write-guard.ts';
 import { majorityPlanFor } from './chosen-cell.ts';
 import { clearIntent, learnVerdict } from './clear-intent.ts';
 import { LocalAttempt } from './local-attempt.ts';
-import type { LockedKey, Participant } from './participant.ts';
+import { untilGuardDecides, type LockedKey, type Participant } from './participant.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
 
 /** The time for finishing intents after the response. What remains is left to writers and the sweeper. */

@@ -14,7 +14,7 @@ import { waitingForIntents } from './waiting-consensus.ts';
 
 /** Lets the rest of the store read and write keys that transactions hold (docs/internals/transactions.md). */
 export interface Intents extends TransactionDeps {
-  /** Waits for intents. Every write of a consensus version to a user's key must go through it. */
+  /** Waits for intents. A round that can write to a user's key must go through it, or call `findLock` itself. */
   readonly consensus: Consensus;
   /** Returns the committed state of a key whose `cell` was read with `plan`. See `needsResolving`. */
   resolve(key: PlacedKey, cell: Cell, plan: Plan): Promise<Cell>;

@@ -1,6 +1,7 @@
 import type { Cell } from '../../causality/cell.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
+import { StoreError } from '../../errors.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import type { Evaluation } from '../../transactions/operations.ts';
 import type { WriteGuard } from '../store.ts';
@@ -28,4 +29,23 @@ export interface LockedKey {
   /** The key's state if the transaction commits. */
   readonly after: Cell;
   readonly receipt: Receipt;
+}
+
+/** Repeats a rejected evaluation for as long as the guard, if any, finds new inputs. */
+export async function untilGuardDecides<T>(
+  guard: Participant['guard'],
+  evaluate: () => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await evaluate();
+    } catch (error) {
+      if (!mayChangeWithLookups(error) || !(await guard?.refresh())) throw error;
+    }
+  }
+}
+
+/** Returns whether a guard that lacked an input could have caused the error. */
+export function mayChangeWithLookups(error: unknown): boolean {
+  return error instanceof StoreError && ['FORBIDDEN', 'CONFLICT', 'NOT_FOUND'].includes(error.code);
 }

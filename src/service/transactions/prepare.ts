@@ -4,10 +4,9 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
 import { nextExpiryMs } from '../cache/sizes.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
-import { untilGuardDecides } from '../write/write-guard.ts';
 import type { Attempt } from './attempt.ts';
 import { majorityPlanFor, readChosen } from './chosen-cell.ts';
-import type { LockedKey, Participant } from './participant.ts';
+import { untilGuardDecides, type LockedKey, type Participant } from './participant.ts';
 import { resolveIntent } from './resolve-intent.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
 

@@ -4,11 +4,11 @@ import { StoreError } from '../../errors.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
-import type { WriteDeps } from '../write/consensus-write.ts';
+import type { WriterDeps } from '../write/by-consensus.ts';
 import type { PrepareWriteDeps } from '../write/prepared-write.ts';
-import { untilGuardDecides } from '../write/write-guard.ts';
 import { compareAndSet } from '../write/writer.ts';
 import type { Intents } from './intents.ts';
+import { untilGuardDecides } from './participant.ts';
 import { readCommitted } from './prepare.ts';
 import { runTransaction, type TransactionResult } from './run-transaction.ts';
 import { newTransactionId, transactionIdFor } from './transaction-id.ts';
@@ -22,7 +22,7 @@ import { fingerprintOf, prepareStep } from './transaction-step.ts';
 
 /** The consensus of `coordinator` must wait for intents. */
 export interface TransactDeps extends TransactionScopeDeps, PrepareWriteDeps {
-  readonly coordinator: WriteDeps;
+  readonly coordinator: WriterDeps;
   readonly intents: Intents;
 }
 

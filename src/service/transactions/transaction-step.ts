@@ -8,7 +8,8 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { RequestScope } from '../request/request-scope.ts';
 import { checkEdits, checkValue } from '../request/validation.ts';
 import type { WriteGuard } from '../store.ts';
-import { createOperation, meetsExpectation } from '../write/consensus-write.ts';
+import { evaluateNow } from '../write/by-consensus.ts';
+import { meetsExpectation } from '../write/evaluate.ts';
 import {
   prepareWrite,
   verifyExpectation,
@@ -52,9 +53,20 @@ export function prepareStep(
     edits: write.kind === 'update' ? checkEdits(keyspace, write) : undefined,
     fingerprintExtras: ['transact', check?.expect],
   });
-  const operation = createOperation(deps.coordinator, prepared, expect);
+  const operation = writeOperation(deps.coordinator, { ...prepared, expect });
   const { guard } = write;
   return { keyspace, key: prepared.key, expect, hasCheck, write: prepared, guard, operation };
+}
+
+function writeOperation(deps: Deps, write: PreparedWrite): Participant['operation'] {
+  return {
+    decide(state) {
+      const step = evaluateNow(deps, write, state);
+      if (step.kind === 'refuse') throw step.error;
+      if (step.kind === 'sibling') throw new Error('a LINEARIZABLE write never becomes a sibling');
+      return step;
+    },
+  };
 }
 
 function checkOperation(
@@ -67,10 +79,9 @@ function checkOperation(
   const { keyspace, key, expect, guard } = step;
   return {
     decide(cell) {
-      const nowMs = clock.nowMs();
-      if (guard && !guard.canRead(toEntry(keyspace, key.ref.key, { cell, nowMs })))
-        throw guard.denial();
-      const applied = !expect || meetsExpectation(step, cell, expect, nowMs);
+      const entry = toEntry(keyspace, key.ref.key, { cell, nowMs: clock.nowMs() });
+      if (guard && !guard.canRead(entry)) throw guard.denial();
+      const applied = !expect || meetsExpectation(entry, expect);
       return { kind: 'answer', result: { applied } };
     },
   };

@@ -1,52 +1,67 @@
-import { registerOf } from '../../causality/cell.ts';
+import { registerOf, type Cell } from '../../causality/cell.ts';
 import type { Intent } from '../../causality/intent.ts';
 import type { Consensus } from '../../coordinator/agreement.ts';
-import { StoreError } from '../../errors.ts';
+import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import { clearIntent } from './clear-intent.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
 
-class KeyLocked extends StoreError {
+/** The outcome of an operation that cannot run yet, because of a transaction. */
+export interface Wait {
+  readonly kind: 'wait';
   /** Undefined if the operation only has to wait for the next round. */
   readonly intent: Intent | undefined;
+}
 
-  constructor(intent: Intent | undefined) {
-    super('CONTENDED', 'A transaction holds the key.');
-    this.intent = intent;
-  }
+export function findLock(state: Cell, ballot: number | undefined): Wait | undefined {
+  const register = registerOf(state);
+  if (register?.intent) return { kind: 'wait', intent: register.intent };
+  // Only the last write of a round is stored. Readers have seen this one already, so the change log must have it.
+  const isJustCommitted = register?.transaction !== undefined && register.dot.counter === ballot;
+  return isJustCommitted ? { kind: 'wait', intent: undefined } : undefined;
+}
+
+/** Throws CONTENDED at the deadline. */
+export async function waitForLock(
+  deps: TransactionDeps,
+  key: PlacedKey,
+  { intent, plan }: Wait & { readonly plan: Plan },
+): Promise<void> {
+  if (!intent) return;
+  const { clock } = deps.coordinator;
+  const startedUs = (clock.nowMs() - (clock.monotonicMs() - plan.startMs)) * 1_000;
+  await clearIntent(deps, key, { intent, plan, startedUs });
 }
 
 /** Returns a `Consensus` whose operations never see an intent: they wait for it, and then run again. */
 export function waitingForIntents(deps: TransactionDeps): Consensus {
-  const { consensus, clock } = deps.coordinator;
   return {
     async run(key, request) {
-      const { plan } = request;
       const unlocked = { ...request, operation: unlessLocked(request.operation) };
       for (;;) {
-        try {
-          return await consensus.run(key, unlocked);
-        } catch (error) {
-          if (!(error instanceof KeyLocked)) throw error;
-          if (!error.intent) continue;
-          const startedUs = (clock.nowMs() - (clock.monotonicMs() - plan.startMs)) * 1_000;
-          await clearIntent(deps, key, { intent: error.intent, plan, startedUs });
-        }
+        const round = await deps.coordinator.consensus.run(key, unlocked);
+        if (round.result.kind === 'ran') return { ...round, result: round.result.value };
+        await waitForLock(deps, key, { ...round.result, plan: request.plan });
       }
     },
   };
 }
 
-function unlessLocked<Result>(operation: Operation<Result>): Operation<Result> {
+function unlessLocked<Result>({
+  decide,
+  expects,
+  outcomeFor,
+  settlementFor,
+}: Operation<Result>): Operation<Wait | { readonly kind: 'ran'; readonly value: Result }> {
   return {
-    ...operation,
     decide(state, ballot) {
-      const register = registerOf(state);
-      if (register?.intent) throw new KeyLocked(register.intent);
-      // Only the last write of a round is stored. Readers have seen this one already, so the change log must have it.
-      if (register?.transaction !== undefined && register.dot.counter === ballot)
-        throw new KeyLocked(undefined);
-      return operation.decide(state, ballot);
+      const lock = findLock(state, ballot);
+      if (lock) return { kind: 'answer', result: lock };
+      const decision = decide(state, ballot);
+      return { ...decision, result: { kind: 'ran', value: decision.result } };
     },
+    expects,
+    outcomeFor: (result) => (result.kind === 'ran' ? outcomeFor?.(result.value) : undefined),
+    settlementFor: (result) => (result.kind === 'ran' ? settlementFor?.(result.value) : undefined),
   };
 }

@@ -1,10 +1,8 @@
 import { emptyCell, type Cell } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
-import type { ConsensusRequest, ConsensusResult } from '../../coordinator/agreement.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { StoreError } from '../../errors.ts';
-import type { Decision, Draft } from '../../paxos/proposer.ts';
-import type { Evaluation } from '../../transactions/operations.ts';
+import type { Draft } from '../../paxos/proposer.ts';
 import type { Index, IndexViolation } from '../indexes/index-api.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Intents } from '../transactions/intents.ts';
@@ -25,45 +23,15 @@ interface ClientKey {
   readonly key: PlacedKey;
 }
 
-/** Ends a round whose write needs claims, and so must run as a transaction. */
-class ClaimsRequired extends StoreError {
-  constructor() {
-    super('CONTENDED', 'The write changes a value of a unique index.');
-  }
-}
-
-/**
- * Runs a write to one key like `Consensus.run`, and enforces the keyspace's unique indexes. It takes one round unless
- * it changes the key's unique terms or their expiry.
- */
-export async function writeWithClaims<Result extends Evaluation>(
-  deps: UniqueDeps,
-  { keyspace, key }: ClientKey,
-  request: ConsensusRequest<Result>,
-): Promise<Omit<ConsensusResult<Result>, 'acceptedCells'>> {
-  const { intents, coordinator, claims } = deps;
-  const { operation, plan, writeId } = request;
-  const known = new KnownCatalog(keyspace, key);
-  const decide = (state: Cell, ballot?: number): Decision<Result> => {
-    const decision = known.mark(operation.decide(state, ballot));
-    if (decision.kind !== 'write' || !known.hasUniqueIndex) return decision;
-    const horizonMs = claims.horizonAt(coordinator.clock.nowMs());
-    const change = known.changeOf(state, cellOf(decision.draft));
-    if (changesClaims(change, horizonMs)) throw new ClaimsRequired();
-    return decision;
-  };
-  for (;;) {
-    try {
-      return await intents.consensus.run(key, { ...request, operation: { ...operation, decide } });
-    } catch (error) {
-      if (!(error instanceof ClaimsRequired)) throw error;
-    }
-    const parts = withClaims(deps, [{ keyspace, key, operation }]);
-    const { applied, keys } = await runTransaction(intents, { ...parts, plan, writeId });
-    const [written] = keys;
-    if (applied && written) return { ...written, result: written.result as Result };
-    // The key has changed and fails the write's expectation. Only a round can record that for an idempotency key.
-  }
+/** Returns whether a write changes the key's unique terms or their expiry, and so must run as a transaction. */
+export function needsClaims(
+  { claims, coordinator }: UniqueDeps,
+  catalog: KnownCatalog,
+  { state, draft }: { state: Cell; draft: Draft },
+): boolean {
+  if (!catalog.hasUniqueIndex) return false;
+  const horizonMs = claims.horizonAt(coordinator.clock.nowMs());
+  return changesClaims(catalog.changeOf(state, cellOf(draft)), horizonMs);
 }
 
 /** Returns the participants and dependents of a transaction that enforces the unique indexes of its keyspaces. */

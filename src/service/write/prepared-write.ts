@@ -22,8 +22,6 @@ import type { PlainEdits } from '../records/record-edits.ts';
 import {
   checkModelWrite,
   keepsExpiry,
-  needsConsensus,
-  readsRecord,
   shapeOf,
   type RecordWrite,
 } from '../records/record-write.ts';
@@ -58,6 +56,8 @@ export interface PreparedWrite {
    */
   readonly replacesCurrent: boolean;
   readonly guard: WriteGuard | undefined;
+  /** Set for a conditional write, which is always LINEARIZABLE. */
+  readonly expect?: VerifiedExpectation | undefined;
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   /** Reads the key at the write's level, with its session's guarantees. */
@@ -65,8 +65,6 @@ export interface PreparedWrite {
 }
 
 interface PreparedRecord extends RecordWrite {
-  /** True if the write runs in a consensus round at any level. */
-  readonly needsConsensus: boolean;
   /** If set, `change.value` is null until a round has computed it. */
   readonly plainEdits: PlainEdits | undefined;
 }
@@ -74,6 +72,8 @@ interface PreparedRecord extends RecordWrite {
 export interface AppliedWrite {
   readonly cell: Cell;
   readonly receipt: Receipt;
+  /** False if the write's expectation failed. */
+  readonly applied?: boolean;
   /** Undefined unless this request minted a version. */
   readonly held?: HeldStates;
   /** True if the response repeats that of an earlier attempt. */
@@ -165,7 +165,7 @@ function prepareRecord(
   if (!args.record) return undefined;
   const isPlain = edits && !policies[keyspace.conflicts].merges;
   const plainEdits = isPlain ? { edits, maxValueBytes: sizeLimitOf(keyspace, args) } : undefined;
-  return { ...args.record, needsConsensus: needsConsensus(keyspace, args), plainEdits };
+  return { ...args.record, plainEdits };
 }
 
 function sizeLimitOf({ maxValueBytes }: Keyspace, { maxDocumentBytes }: WriteOptions): number {
@@ -189,7 +189,11 @@ function replacesCurrent(
   keyspace: Keyspace,
   { args, value, edits }: Omit<WriteRequest, 'fingerprintExtras'>,
 ): boolean {
-  if (args.record) return readsRecord(keyspace, args.record);
+  const { record } = args;
+  // Without consensus, only a read can show that another writer has taken the ID.
+  if (record?.action === 'create')
+    return !record.isKeyGenerated && !policies[keyspace.conflicts].consensus;
+  if (record) return true;
   if (edits) return edits.some((edit) => needsCurrentValue(edit, args));
   return value === null ? args.context === undefined : args.overwrite === true;
 }

@@ -1,0 +1,402 @@
+import {
+  emptyCell,
+  join,
+  ordinaryPart,
+  pastOf,
+  registerOf,
+  seenOf,
+  unreplacedVersions,
+  type Cell,
+  type Seen,
+} from '../../causality/cell.ts';
+import { PI } from '../../causality/dot.ts';
+import { hasPendingResolution, isBeingResolved } from '../../causality/outcomes.ts';
+import { hasCandidates } from '../../causality/provisional.ts';
+import { includes, merge, withoutActor } from '../../causality/version-vector.ts';
+import { cellsOf, outcomeOf } from '../../coordinator/attempt.ts';
+import type { Deps } from '../../coordinator/deps.ts';
+import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
+import { read } from '../../coordinator/read/read.ts';
+import { callAll } from '../../coordinator/unknown-outcome/resolve.ts';
+import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer.ts';
+import type { Change, MergingChange } from '../../coordinator/write/change.ts';
+import { QuorumReadRequiredError } from '../../coordinator/write/compose-document.ts';
+import { writeLww } from '../../coordinator/write/write-lww.ts';
+import { write as mintAndForward, type WriteResult } from '../../coordinator/write/write.ts';
+import { StoreError } from '../../errors.ts';
+import { documentFingerprints } from '../../merging/merged-cell.ts';
+import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
+import { toEntry } from '../entry.ts';
+import { policies } from '../policies.ts';
+import { checkExistence, withKeptExpiry } from './evaluate.ts';
+import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
+import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
+import { needsState, ordinaryRouteOf, overlappingCount, type Route } from './route.ts';
+import {
+  globalMajority,
+  isGlobal,
+  isLocal,
+  localMajority,
+  nearestMajority,
+} from './write-quorums.ts';
+
+export interface QuorumDeps extends Deps {
+  readonly confirmer: AttemptConfirmer;
+}
+
+/** The result of the route's first read. */
+interface Found {
+  readonly cell: Cell;
+  /** The response to repeat, if the read found the write's first attempt. */
+  readonly repeated?: AppliedWrite | undefined;
+  /** Set if the cell may lack writes that were acknowledged at the write's level. */
+  readonly isLookUpOnly?: true;
+}
+
+/** Writes one ordinary version. Throws the errors of `read`, `write` and `writeLww`. */
+export function writeByQuorum(
+  deps: QuorumDeps,
+  write: PreparedWrite,
+  route: Route,
+): Promise<AppliedWrite> {
+  const writing = readAndStore(deps, write, route);
+  if (!write.key.regions || write.plan.scope) return writing;
+  // The route may have chosen a local quorum that the level does not require, and a move may have taken it away.
+  return writing.catch(async (error: unknown) => {
+    if (!(error instanceof StoreError) || error.code !== 'LEVEL_NOT_ALLOWED') throw error;
+    const moved = { ...write, key: await write.key.relocate() };
+    return readAndStore(deps, moved, ordinaryRouteOf(moved));
+  });
+}
+
+async function readAndStore(
+  deps: QuorumDeps,
+  write: PreparedWrite,
+  route: Route,
+): Promise<AppliedWrite> {
+  const { key, keyspace, record } = write;
+  const { consensus, merges } = policies[keyspace.conflicts];
+  const isLookUp = route.readFirst !== undefined && route.readFirst !== 'level';
+  const found = isLookUp ? await lookUp(deps, write, route) : undefined;
+  if (found?.repeated) return { ...found.repeated, isRepeated: true };
+  if (found && key.regions) checkCapacity(deps, write, found.cell);
+  // Such a write comes here only to repeat an earlier attempt, whose idempotency record has just expired.
+  if (consensus && route.raisedBy !== undefined && route.raisedBy !== 'rules')
+    throw new StoreError('CONTENDED', 'The record changed during the write. Retry it.');
+  const majorityCell = found?.isLookUpOnly ? undefined : found?.cell;
+  const nowMs = deps.clock.nowMs();
+  let current = needsState(write) ? await readState(deps, write, majorityCell) : majorityCell;
+  // A document's existence is checked when its dot is minted.
+  if (record && current && !merges)
+    current = await confirmExistence(deps, write, { route, found: current, nowMs });
+  return store(deps, write, route, { current, majorityCell, found: found?.cell, nowMs });
+}
+
+/** The states of a key that were read before a write. */
+interface PriorStates {
+  /** The state that the write builds on. */
+  readonly current: Cell | undefined;
+  /** The result of a read that overlaps with every write at this level. */
+  readonly majorityCell: Cell | undefined;
+  /** The state that the replicas probably hold. */
+  readonly found: Cell | undefined;
+  /** The one time at which they are evaluated. A record that is found alive must not lose its expiry. */
+  readonly nowMs: number;
+}
+
+async function store(
+  deps: Deps,
+  write: PreparedWrite,
+  { via, plan }: Route,
+  { current, majorityCell, found, nowMs }: PriorStates,
+): Promise<AppliedWrite> {
+  const { key, keyspace, retryable } = write;
+  const replaced = write.replacesCurrent ? current : undefined;
+  let { change } = write;
+  if (retryable && key.regions) change = { ...change, isRegional: true };
+  if (change.merging) {
+    const known = withoutUnchosen(current, majorityCell);
+    return writeDocument(deps, { key, plan, change, current: known, replaced });
+  }
+  if (replaced) change = extendToReplace(change, replaced);
+  if (current && change.keepExpiry)
+    change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));
+  if (via === 'quorum') return mintAndForward(deps, key, { plan, change });
+  // Only a global majority's look-up is certain to find an attempt that a read has returned.
+  if (change.isRegional && (plan.scope || !isGlobal(key, write.plan)))
+    change = { ...change, isProvisional: true };
+  const result = await writeLww(deps, key, { plan, change, expected: key.regions && found });
+  if (result.superseded === false) return result;
+  // A version with a later stamp won, so the response shows that version.
+  const winner = result.superseded === true ? await readOne(deps, write) : result.superseded;
+  return { ...result, cell: winner ? key.convergence.join(result.cell, winner) : result.cell };
+}
+
+/** Makes the route's first read. If the region's replicas cannot decide, a write with an idempotency key asks all. */
+async function lookUp(
+  deps: Deps,
+  write: PreparedWrite,
+  { readFirst }: Route,
+): Promise<Found | undefined> {
+  let nearby: Found | undefined;
+  if (readFirst === 'local') nearby = await lookUpLocally(deps, write);
+  else if (readFirst === 'overlap') nearby = await readOverlapping(deps, write);
+  else if (readFirst === 'localFirst') nearby = await lookUpBeforeForward(deps, write);
+  return nearby ?? (write.retryable && lookUpOnMajority(deps, write));
+}
+
+/** The write-back brings a first attempt to a quorum, so that a retry is as durable as its level promises. */
+async function lookUpOnMajority(deps: Deps, write: PreparedWrite): Promise<Found> {
+  const { key, retryable } = write;
+  const plan = globalMajority(key, write.plan);
+  const found = await read(deps, key, plan);
+  const recordIn = (cell: Cell) => retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
+  const record = recordIn(found.cell);
+  if (record?.ballot === undefined) return { cell: found.cell, repeated: record && found };
+  // Joins retain the record of a proposal that lost. Only a round can decide, and its accept makes the answer final.
+  const { result, cell, receipt } = await deps.consensus.run(key, {
+    plan,
+    operation: { decide: (state) => ({ kind: 'answer', result: recordIn(state) }) },
+    alwaysAccepts: true,
+  });
+  return { cell: found.cell, repeated: result && { cell, receipt } };
+}
+
+async function lookUpLocally(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
+  const { key, plan, retryable, change } = write;
+  const found = await read(deps, key, localMajority(plan));
+  const { cell } = found;
+  const first = retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
+  // Only a global majority knows whether a fence, or an attempt made by consensus, was chosen.
+  if (first?.ballot !== undefined || isBeingResolved(cell, change.writeId)) return undefined;
+  return { cell, repeated: first && found };
+}
+
+/** Needs no write-back, because the write itself takes what it builds on to a majority. */
+async function readOverlapping(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
+  const need = overlappingCount(write.key.replicationFactor);
+  const { cell } = await read(deps, write.key, { ...write.plan, need, writeBack: false });
+  const register = registerOf(cell);
+  const mayBeUnchosen = register !== undefined && unreplacedVersions(cell).includes(register);
+  return !mayBeUnchosen && isNewWrite(deps, write, cell) ? { cell } : undefined;
+}
+
+/** If this misses an attempt in another region, the forward step meets it, and the record collapses the two. */
+async function lookUpBeforeForward(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
+  const { key, plan } = write;
+  // The level does not depend on this region, so leave time to read the others.
+  const deadlineMs = (deps.clock.monotonicMs() + plan.deadlineMs) / 2;
+  try {
+    const { cell } = await read(deps, key, {
+      ...localMajority(plan),
+      writeBack: false,
+      deadlineMs,
+    });
+    return isNewWrite(deps, write, cell) ? { cell, isLookUpOnly: true } : undefined;
+  } catch (error) {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
+}
+
+/** Reports whether the cell shows no earlier attempt and no pending fence. Throws like `firstOutcome`. */
+function isNewWrite({ clock }: Deps, { retryable }: PreparedWrite, cell: Cell): boolean {
+  if (hasPendingResolution(cell)) return false;
+  return !retryable || firstOutcome(cell, retryable, clock.nowMs()) === undefined;
+}
+
+/** A refused write starts the confirmation itself, because no other write may be left to do so. */
+function checkCapacity(
+  { confirmer }: QuorumDeps,
+  { key, retryable }: PreparedWrite,
+  cell: Cell,
+): void {
+  if (!retryable) return;
+  // An LWW write returns only its own record, so `cell` is the one to check.
+  if (key.convergence.isLww) confirmer.confirmIfDue(key, cell);
+  try {
+    checkUnsharedRecords(cell);
+    checkRivals(cell);
+  } catch (error) {
+    confirmer.confirmIfDue(key, cell);
+    if (hasCandidates(cell)) confirmer.finalize(key, cell);
+    throw error;
+  }
+}
+
+/** Returns the key's current state. `majorityCell` comes from an earlier majority read. */
+async function readState(
+  deps: Deps,
+  { key, plan, change, level, readCurrent }: PreparedWrite,
+  majorityCell: Cell | undefined,
+): Promise<Cell> {
+  // At a session level, only the session's own read is certain to cover its token.
+  if (majorityCell && level.floor === 'none') return majorityCell;
+  let cell = await readCurrent();
+  if (!change.keepExpiry || isGlobal(key, plan)) return cell;
+  const nearest = nearestMajority(key, plan);
+  // The expiry is that of the version that the writer saw, which may be on other replicas or in another region.
+  for (const next of isLocal(key, nearest) ? [nearest, globalMajority(key, plan)] : [nearest]) {
+    if (key.convergence.reflects(cell, change.seen.context)) break;
+    cell = key.convergence.join(cell, (await read(deps, key, next)).cell);
+  }
+  return cell;
+}
+
+/**
+ * Checks the existence of a plain value's record, and returns the state that it checked. `found` was read at the
+ * write's level. Only a majority can show that a record is absent, and a creation needs one of all regions.
+ */
+async function confirmExistence(
+  deps: Deps,
+  write: PreparedWrite,
+  { route, found, nowMs }: { route: Route; found: Cell; nowMs: number },
+): Promise<Cell> {
+  const { keyspace, key, plan, guard } = write;
+  const entryOf = (cell: Cell) => toEntry(keyspace, key.ref.key, { cell, nowMs });
+  const majorityFor = route.raisedBy === 'chosenId' ? globalMajority : nearestMajority;
+  const isUnconfirmed = !isGlobal(key, plan) && entryOf(found).live.length === 0;
+  const cell = isUnconfirmed
+    ? key.convergence.join(found, (await read(deps, key, majorityFor(key, plan))).cell)
+    : found;
+  for (;;) {
+    const refusal = checkExistence(write, entryOf(cell));
+    if (!refusal) return cell;
+    if (!(await guard?.refresh())) throw refusal.error;
+  }
+}
+
+/** Reads the key from one replica. Returns undefined if none responds. */
+function readOne(deps: Deps, { key, plan }: PreparedWrite): Promise<Cell | undefined> {
+  const { startMs, deadlineMs } = plan;
+  return read(deps, key, { startMs, deadlineMs, need: 1, writeBack: false }).then(
+    ({ cell }) => cell,
+    () => undefined,
+  );
+}
+
+/**
+ * Ignores consensus versions that only a session's read found: one replica may hold a version that was never chosen.
+ */
+function withoutUnchosen(cell: Cell | undefined, onMajority: Cell | undefined): Cell | undefined {
+  if (!cell || !onMajority || cell === onMajority) return cell;
+  return join(onMajority, ordinaryPart(cell));
+}
+
+function extendToReplace(change: Change, cell: Cell): Change {
+  const { context, writeIds } = seenOf(cell);
+  const seen = {
+    context: merge(context, change.seen.context),
+    writeIds: [...new Set([...writeIds, ...change.seen.writeIds])],
+  };
+  return { ...change, seen };
+}
+
+/**
+ * Writes one version of a MERGE document. If the minting replica lacks state that the change depends on, reads a
+ * majority and retries with that state. A local write first tries the majority of its own region.
+ *
+ * Throws BAD_USER_INPUT if an edit does not fit the document, and the errors of `write` and `read`.
+ */
+async function writeDocument(
+  deps: Deps,
+  request: {
+    readonly key: PlacedKey;
+    readonly plan: Plan;
+    readonly change: Change;
+    /** The state that an `overwrite`, or a removal without a context, replaces. */
+    readonly replaced: Cell | undefined;
+    /** The state that was read before the write, if any; the minting replica may lack it. */
+    readonly current: Cell | undefined;
+  },
+): Promise<WriteResult> {
+  const { key, plan, replaced, current } = request;
+  let change = replaced ? rebaseOn(request.change, replaced) : request.change;
+  const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
+  const verifiesExpiry = isOnAnyQuorum(key, plan);
+  // Only a majority read shows that a consensus version was chosen.
+  if (current) change = withKnownState(change, isOnQuorum ? current : ordinaryPart(current));
+  else if (verifiesExpiry) change = { ...change, ...extendMerging(change, { verifiesExpiry }) };
+  let hasReadMajority = isOnQuorum && current !== undefined;
+  for (let next = change; ;) {
+    try {
+      return await mintAndForward(deps, key, { plan, change: next });
+    } catch (error) {
+      // The minting replica may have missed the record's creation.
+      const mayExist =
+        !hasReadMajority && error instanceof StoreError && error.code === 'NOT_FOUND';
+      if (!(error instanceof QuorumReadRequiredError) && !mayExist) throw error;
+      const readPlan = (hasReadMajority ? globalMajority : nearestMajority)(key, plan);
+      hasReadMajority = true;
+      const { cell } = await read(deps, key, readPlan);
+      if (isLocal(key, readPlan)) {
+        // One region cannot tell whether a consensus version was chosen, or whether the context is lost.
+        next = withKnownState(next, ordinaryPart(cell));
+        continue;
+      }
+      const missing = await findContext(deps, key, { seen: next.seen, cell, plan: readPlan });
+      next = withKnownState(next, join(cell, missing));
+      // Drop the context. Anything in it that is still missing is on no replica.
+      next = { ...next, seen: { ...next.seen, context: new Map() } };
+    }
+  }
+}
+
+function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {
+  return !plan.sloppy && (isGlobal(key, plan) || isLocal(key, plan));
+}
+
+function withKnownState(change: Change, cell: Cell): Change {
+  const found = join(cell, change.merging?.found ?? emptyCell);
+  return { ...change, ...extendMerging(change, { found }) };
+}
+
+/** Returns the change as if its writer had just read `cell`. */
+function rebaseOn(change: Change, cell: Cell): Change {
+  const seen = seenOf(ordinaryPart(cell));
+  const isPut = change.merging?.edits === 'PUT';
+  const basis = isPut ? { seen: seenOf(cell).context, ...documentFingerprints(cell) } : undefined;
+  return { ...change, seen, ...extendMerging(change, { found: ordinaryPart(cell), basis }) };
+}
+
+function extendMerging(
+  { merging }: Change,
+  overrides: Partial<MergingChange>,
+): { readonly merging?: MergingChange } {
+  return merging ? { merging: { ...merging, ...overrides } } : {};
+}
+
+/**
+ * Returns the ordinary writes that a MERGE writer has seen but `cell`, a majority's state, lacks. A write applies only
+ * its differences from them, so without them it would neither store what it kept nor remove what it omitted.
+ *
+ * Throws QUORUM_UNAVAILABLE if a replica that did not respond may hold them.
+ */
+async function findContext(
+  deps: Deps,
+  key: PlacedKey,
+  { seen, cell, plan }: { seen: Seen; cell: Cell; plan: Plan },
+): Promise<Cell> {
+  // A consensus version that a majority lacks was not chosen.
+  const wanted = withoutActor(withoutActor(seen.context, PI), CONSENSUS_ACTOR);
+  const isCovered = (cells: readonly Cell[]): boolean =>
+    includes(pastOf(cells.reduce(join, cell)), wanted);
+  if (isCovered([])) return emptyCell;
+  const round = await callAll(deps, key.targets, {
+    deadlineMs: plan.deadlineMs,
+    call: ({ replica }) => replica.read(key.ref, plan),
+    enough: (replies) => isCovered(replies.map((reply) => reply.cell)),
+  });
+  const cells = cellsOf(round.replies);
+  if (isCovered(cells) || cells.length === key.targets.length)
+    return ordinaryPart(cells.reduce(join, emptyCell));
+  throw new StoreError(
+    'QUORUM_UNAVAILABLE',
+    `Cannot write to keyspace "${key.keyspace}": no reachable replica has the version that the context was read from. Retry later, or read the key again and use the new context.`,
+    {
+      required: key.targets.length,
+      alive: cells.length,
+      perReplica: round.attempts.map((attempt) => outcomeOf(attempt)),
+    },
+  );
+}
