@@ -116,7 +116,8 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
 function decideChange(encounter: Encounter): Step {
   const { write, before } = encounter;
   const { guard, expect } = write;
-  const draft = (): Draft => createDraft(encounter);
+  let built: Draft | undefined;
+  const draft = (): Draft => (built ??= createDraft(encounter));
   if (guard && wouldTestHiddenValue(guard, encounter)) return refuse(guard.denial());
   const denial = guard && findDenial(guard, encounter, draft);
   // The loser of a CAS needs the state to try again, even if it could not have written over that state.
