@@ -8,8 +8,8 @@ import {
   resumeLink,
   typePolicies,
 } from '../../packages/client/src/quorate-link.ts';
-import { feedSubscription } from '../../packages/client/src/store/documents.ts';
-import { findSubscription } from '../../packages/client/src/store/find-documents.ts';
+import { feedSubscription } from '../../packages/client/src/keys/documents.ts';
+import { findSubscription } from '../../packages/client/src/keys/find-documents.ts';
 import { createManualGateway, sendThrough } from './links.ts';
 
 afterEach(() => void jest.useRealTimers());

@@ -1,4 +1,4 @@
-import { selects } from '../../packages/client/src/store/key-order.ts';
+import { selects } from '../../packages/client/src/sync/key-order.ts';
 import { parseExact } from '../../src/graphql/extensions/store/json.ts';
 import { positionIn, select } from '../../src/indexing/selection.ts';
 

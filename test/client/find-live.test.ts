@@ -1,5 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { Departures } from '../../packages/client/src/store/departures.ts';
+import { Departures } from '../../packages/client/src/keys/departures.ts';
 import { createTaskWorld, keysOf, listsSince, task } from './find-support.ts';
 import { finish, pass } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
-import { Departures } from '../../packages/client/src/store/departures.ts';
+import { Departures } from '../../packages/client/src/keys/departures.ts';
 import { createTaskWorld, keysOf } from './find-support.ts';
 import { finish, pass } from './world.ts';
 

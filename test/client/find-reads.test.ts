@@ -5,7 +5,7 @@ import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { find, signIn, signOut } from '../../packages/client/src/quorate-link.ts';
 import { isDenied, useFind } from '../../packages/client/src/react.ts';
-import { storeOf } from '../../packages/client/src/store/client-store.ts';
+import { storeOf } from '../../packages/client/src/keys/client-store.ts';
 import { tokenOf } from './fake-network.ts';
 import { createTaskWorld, keysOf, listsSince, openTasks, task } from './find-support.ts';
 import { finish, pass } from './world.ts';

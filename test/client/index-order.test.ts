@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { comparePositions, createMatcher } from '../../packages/client/src/store/index-order.ts';
+import { comparePositions, createMatcher } from '../../packages/client/src/sync/index-order.ts';
 import { positionIn, select } from '../../src/indexing/selection.ts';
 import { termAt } from '../../src/indexing/terms.ts';
 import { compareKeys } from '../../src/placement/key-order.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { numberAt } from '../../packages/client/src/store/json-pointer.ts';
-import { withChanges } from '../../packages/client/src/store/json.ts';
+import { numberAt } from '../../packages/client/src/sync/json-pointer.ts';
+import { withChanges } from '../../packages/client/src/sync/json.ts';
 
 test.each([
   ['', 3, 4],

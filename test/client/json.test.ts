@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { rebase } from '../../packages/client/src/store/json.ts';
+import { rebase } from '../../packages/client/src/sync/json.ts';
 
 test.each([
   ['different members', { a: 0, b: 0 }, { a: 1, b: 0 }, { a: 0, b: 1 }, { a: 1, b: 1 }],

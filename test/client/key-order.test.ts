@@ -4,7 +4,7 @@ import {
   compareKeys,
   selects,
   withoutMixedBounds,
-} from '../../packages/client/src/store/key-order.ts';
+} from '../../packages/client/src/sync/key-order.ts';
 
 test('keys sort by UTF-8 bytes, as on the gateway', () => {
   const key = fc.string({ unit: fc.constantFrom('a', 'é', '\uffff', '\ue000', '😀', '𐀀', '퟿') });

@@ -8,10 +8,10 @@ import {
   useOutbox,
   useRange,
 } from '../../packages/client/src/react.ts';
-import { KeyState } from '../../packages/client/src/store/key-state.ts';
-import { KeyStore } from '../../packages/client/src/store/key-store.ts';
-import { KeyspaceRules } from '../../packages/client/src/store/keyspace-rules.ts';
-import { Transport } from '../../packages/client/src/store/transport.ts';
+import { KeyState } from '../../packages/client/src/keys/key-state.ts';
+import { KeyStore } from '../../packages/client/src/keys/key-store.ts';
+import { KeyspaceRules } from '../../packages/client/src/keys/keyspace-rules.ts';
+import { Transport } from '../../packages/client/src/sync/transport.ts';
 import { tokenOf } from './fake-network.ts';
 import { createWorld, finish, pass } from './world.ts';
 

@@ -1,10 +1,10 @@
 import { InMemoryCache } from '@apollo/client';
 import { expect, test } from '@jest/globals';
-import { entryQuery, type EntryNode } from '../../packages/client/src/store/documents.ts';
+import { entryQuery, type EntryNode } from '../../packages/client/src/keys/documents.ts';
 import {
   singleValueState,
   addOptimisticUpdate,
-} from '../../packages/client/src/store/optimistic.ts';
+} from '../../packages/client/src/keys/optimistic.ts';
 import { possibleTypes, typePolicies } from '../../packages/client/src/cache/type-policies.ts';
 
 /** Watches the keys `a` and `b`, and counts notifications. */

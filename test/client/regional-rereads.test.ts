@@ -2,9 +2,9 @@ import { ApolloClient, ApolloLink, InMemoryCache } from '@apollo/client';
 import { expect, test } from '@jest/globals';
 import { of } from 'rxjs';
 import type { User } from '../../packages/client/src/identity/identity.ts';
-import { entryQuery } from '../../packages/client/src/store/documents.ts';
-import { readMajority } from '../../packages/client/src/store/majority-read.ts';
-import { Transport } from '../../packages/client/src/store/transport.ts';
+import { entryQuery } from '../../packages/client/src/keys/documents.ts';
+import { readMajority } from '../../packages/client/src/keys/majority-read.ts';
+import { Transport } from '../../packages/client/src/sync/transport.ts';
 
 /** Returns a transport whose link responds like a gateway in a region that is cut off. */
 function cutOff(defaultLevel: string) {

@@ -1,9 +1,9 @@
 import type { ApolloClient } from '@apollo/client';
-import type { RangeEntry, ReadReceipt, Version } from './store/documents.ts';
-import { findQuery } from './store/find-documents.ts';
-import { serializeFindArgs, type FindArgs, type FindOptions } from './store/find-options.ts';
-import { nextCursor, pageVariables } from './store/paging.ts';
-import { documentFor } from './store/receipt.ts';
+import type { RangeEntry, ReadReceipt, Version } from './keys/documents.ts';
+import { findQuery } from './keys/find-documents.ts';
+import { serializeFindArgs, type FindArgs, type FindOptions } from './keys/find-options.ts';
+import { nextCursor, pageVariables } from './keys/paging.ts';
+import { documentFor } from './keys/receipt.ts';
 
 export interface FindPageOptions extends FindOptions {
   /**

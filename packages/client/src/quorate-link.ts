@@ -10,7 +10,7 @@ export type { QuorateLinkOptions } from './links/link-chain.ts';
 export type { OutboxStorage, StoredWrite } from './outbox/outbox-storage.ts';
 export { isRepeatable } from './links/operation.ts';
 export { find, type FindPage, type FindPageOptions } from './find.ts';
-export type { ReadReceipt } from './store/documents.ts';
+export type { ReadReceipt } from './keys/documents.ts';
 export type { Transaction } from './transactions/attempt.ts';
 export type { RequestOptions } from './transactions/connection.ts';
 export type {

@@ -1,5 +1,5 @@
 export type { DeniedWrite, OutboxState } from './outbox/outbox.ts';
-export type { EntryState, Level, RangeEntry, ReadReceipt, Version } from './store/documents.ts';
+export type { EntryState, Level, RangeEntry, ReadReceipt, Version } from './keys/documents.ts';
 export { useCompareAndSet, type CompareAndSetEntry } from './react/use-compare-and-set.ts';
 export { useCounter, type Counter, type CounterOptions } from './react/use-counter.ts';
 export { useEntry, type LiveEntry } from './react/use-entry.ts';
@@ -12,12 +12,12 @@ export type { LiveRange } from './react/use-list.ts';
 export { useDraft, type Draft } from './react/use-draft.ts';
 export { isDenied } from './access.ts';
 export { ConflictError, IdentityError } from './errors.ts';
-export type { DocumentChange } from './store/json.ts';
-export type { Update, WriteOptions } from './store/pending-write.ts';
-export type { FindOptions } from './store/find-options.ts';
-export type { IndexValue } from './store/index-order.ts';
+export type { DocumentChange } from './sync/json.ts';
+export type { Update, WriteOptions } from './keys/pending-write.ts';
+export type { FindOptions } from './keys/find-options.ts';
+export type { IndexValue } from './sync/index-order.ts';
 
 /* eslint-disable @typescript-eslint/no-deprecated -- keeps the old names available */
 export type { Claim } from './react/use-compare-and-set.ts';
 export type { Present } from './react/use-presence.ts';
-export type { Shown } from './store/documents.ts';
+export type { Shown } from './keys/documents.ts';

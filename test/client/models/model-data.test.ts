@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { parse } from 'graphql';
-import { ModelData } from '../../../packages/client/src/models/data/model-data.ts';
-import { applyFirstPage } from '../../../packages/client/src/models/data/pages.ts';
+import { ModelData } from '../../../packages/client/src/sync/sync-data.ts';
+import { applyFirstPage } from '../../../packages/client/src/sync/pages.ts';
 import { Demand } from '../../../packages/client/src/models/live/demand.ts';
-import { findUnused } from '../../../packages/client/src/models/live/eviction.ts';
+import { findUnused } from '../../../packages/client/src/sync/eviction.ts';
 import { Catalog } from '../../../packages/client/src/models/schema/catalog.ts';
 import { listSpecOf } from '../../../packages/client/src/models/schema/list-spec.ts';
 import { looksGenerated } from '../../../packages/client/src/models/writes/pending-mutation.ts';

@@ -1,7 +1,7 @@
 import { gql } from '@apollo/client';
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
 import { connect } from '../../../packages/client/src/connect.ts';
-import { storeOf } from '../../../packages/client/src/store/client-store.ts';
+import { storeOf } from '../../../packages/client/src/keys/client-store.ts';
 import { startRealEdge } from '../../support/real-edge.ts';
 import { eventually } from '../../support/store.ts';
 import { mustSend, userToken } from '../../support/user-requests.ts';

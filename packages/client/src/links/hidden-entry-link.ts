@@ -5,7 +5,7 @@ import { entriesIn } from '../cache/denied-fields.ts';
 import { resetRevisions } from '../cache/type-policies.ts';
 import { membersOf } from '../models/schema/catalog.ts';
 import { selectedFields } from '../models/documents/selections.ts';
-import { readLevelQuery } from '../store/documents.ts';
+import { readLevelQuery } from '../keys/documents.ts';
 import type { UserContext } from './identity-link.ts';
 import { inheritedLevel, quorumCovering, type RereadLevel } from './named-level.ts';
 import { operationTypeOf, usesCache } from './operation.ts';

@@ -4,7 +4,7 @@ import { isUnauthenticated } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
-import type { Transport } from '../store/transport.ts';
+import type { Transport } from '../sync/transport.ts';
 import { Catalog, membersOf, type CatalogData } from './schema/catalog.ts';
 
 export interface CatalogDeps {

@@ -1,7 +1,7 @@
 import { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { asError } from '../errors.ts';
-import type { Transport } from '../store/transport.ts';
+import type { Transport } from '../sync/transport.ts';
 import type { Response } from './data/response-reader.ts';
 import type { Request } from './documents/selections.ts';
 

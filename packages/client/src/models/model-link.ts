@@ -10,7 +10,7 @@ import { operationTypeOf, usesCache } from '../links/operation.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import type { OutboxStorage } from '../outbox/outbox-storage.ts';
 import { splitStorage } from '../outbox/split-storage.ts';
-import { claimIntervalMs, storeOf } from '../store/client-store.ts';
+import { claimIntervalMs, storeOf } from '../keys/client-store.ts';
 import { addModelPolicies } from './cache/model-policies.ts';
 import { Watches } from './cache/watches.ts';
 import { selectedFields } from './documents/selections.ts';

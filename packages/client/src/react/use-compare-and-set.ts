@@ -1,9 +1,9 @@
 import type { ErrorLike } from '@apollo/client';
 import { useMemo } from 'react';
-import { writeDirectly } from '../store/direct-write.ts';
-import { sameJson } from '../store/json.ts';
-import type { WriteOptions } from '../store/pending-write.ts';
-import { expiryOf } from '../store/plan-write.ts';
+import { writeDirectly } from '../keys/direct-write.ts';
+import { sameJson } from '../sync/json.ts';
+import type { WriteOptions } from '../keys/pending-write.ts';
+import { expiryOf } from '../keys/plan-write.ts';
 import { useScopedState, type Done } from './use-outcome.ts';
 import { useKey } from './use-store.ts';
 

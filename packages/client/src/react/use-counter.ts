@@ -1,9 +1,9 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback } from 'react';
-import type { ReadReceipt } from '../store/documents.ts';
-import { numberAt } from '../store/json-pointer.ts';
-import { pointerOf } from '../store/json.ts';
-import type { WriteOptions } from '../store/pending-write.ts';
+import type { ReadReceipt } from '../keys/documents.ts';
+import { numberAt } from '../sync/json-pointer.ts';
+import { pointerOf } from '../sync/json.ts';
+import type { WriteOptions } from '../keys/pending-write.ts';
 import type { Done } from './use-outcome.ts';
 import { useKey, type EntryOptions } from './use-store.ts';
 

@@ -1,9 +1,9 @@
 import type { ErrorLike } from '@apollo/client';
 import { useMemo } from 'react';
-import type { ReadReceipt, Version } from '../store/documents.ts';
-import { toJson } from '../store/json.ts';
-import type { Snapshot } from '../store/key-state.ts';
-import type { WriteOptions } from '../store/pending-write.ts';
+import type { ReadReceipt, Version } from '../keys/documents.ts';
+import { toJson } from '../sync/json.ts';
+import type { Snapshot } from '../keys/key-state.ts';
+import type { WriteOptions } from '../keys/pending-write.ts';
 import { useScopedState, type Done } from './use-outcome.ts';
 import { useKey, type EntryOptions } from './use-store.ts';
 

@@ -1,8 +1,8 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback } from 'react';
-import type { ReadReceipt, Version } from '../store/documents.ts';
-import { toJson, type DocumentChange } from '../store/json.ts';
-import type { Update, WriteOptions } from '../store/pending-write.ts';
+import type { ReadReceipt, Version } from '../keys/documents.ts';
+import { toJson, type DocumentChange } from '../sync/json.ts';
+import type { Update, WriteOptions } from '../keys/pending-write.ts';
 import type { Done } from './use-outcome.ts';
 import { useKey, type EntryOptions } from './use-store.ts';
 

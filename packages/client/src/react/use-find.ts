@@ -1,7 +1,7 @@
 import { useMemo } from 'react';
-import { findQuery } from '../store/find-documents.ts';
-import { serializeFindArgs, type FindArgs, type FindOptions } from '../store/find-options.ts';
-import { documentFor } from '../store/receipt.ts';
+import { findQuery } from '../keys/find-documents.ts';
+import { serializeFindArgs, type FindArgs, type FindOptions } from '../keys/find-options.ts';
+import { documentFor } from '../keys/receipt.ts';
 import { useList, type LiveRange } from './use-list.ts';
 import { usePrefetched, useStore } from './use-store.ts';
 

@@ -1,8 +1,8 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback, useSyncExternalStore } from 'react';
 import { asError } from '../errors.ts';
-import type { RangeEntry, ReadReceipt } from '../store/documents.ts';
-import type { ListWatcher } from '../store/list-watcher.ts';
+import type { RangeEntry, ReadReceipt } from '../keys/documents.ts';
+import type { ListWatcher } from '../keys/list-watcher.ts';
 import { useScopedState, type Done } from './use-outcome.ts';
 import { useRefetch } from './use-store.ts';
 

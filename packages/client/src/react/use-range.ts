@@ -1,7 +1,7 @@
 import { useMemo } from 'react';
-import { rangeQuery, type Level } from '../store/documents.ts';
-import type { RangeArgs } from '../store/range-watcher.ts';
-import { documentFor, stalenessOf, type StalenessOptions } from '../store/receipt.ts';
+import { rangeQuery, type Level } from '../keys/documents.ts';
+import type { RangeArgs } from '../keys/range-watcher.ts';
+import { documentFor, stalenessOf, type StalenessOptions } from '../keys/receipt.ts';
 import { useList, type LiveRange } from './use-list.ts';
 import { usePrefetched, useStore } from './use-store.ts';
 

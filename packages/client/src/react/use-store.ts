@@ -1,17 +1,12 @@
 import type { OperationVariables, TypedDocumentNode } from '@apollo/client';
 import { skipToken, useApolloClient, useQuery } from '@apollo/client/react';
 import { useCallback, useInsertionEffect, useMemo, useSyncExternalStore } from 'react';
-import { storeOf } from '../store/client-store.ts';
-import { entryQuery, type Level } from '../store/documents.ts';
-import type { Snapshot } from '../store/key-state.ts';
-import type { Edit, WriteOptions } from '../store/pending-write.ts';
-import {
-  boundVariable,
-  documentFor,
-  stalenessOf,
-  type StalenessOptions,
-} from '../store/receipt.ts';
-import type { UserStore } from '../store/user-store.ts';
+import { storeOf } from '../keys/client-store.ts';
+import { entryQuery, type Level } from '../keys/documents.ts';
+import type { Snapshot } from '../keys/key-state.ts';
+import type { Edit, WriteOptions } from '../keys/pending-write.ts';
+import { boundVariable, documentFor, stalenessOf, type StalenessOptions } from '../keys/receipt.ts';
+import type { UserStore } from '../keys/user-store.ts';
 import { useOutcome, type Done } from './use-outcome.ts';
 
 /** Returns the store of the signed-in user. `name` identifies the data that the hook is about to show. */

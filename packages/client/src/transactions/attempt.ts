@@ -1,5 +1,5 @@
-import type { EntryKey } from '../store/documents.ts';
-import type { DocumentChange } from '../store/json.ts';
+import type { EntryKey } from '../keys/documents.ts';
+import type { DocumentChange } from '../sync/json.ts';
 import { labelOf, type ExpiryArguments } from './documents.ts';
 import type { ReadSet } from './read-set.ts';
 import { applyChanges, copyJson, WriteSet } from './write-set.ts';

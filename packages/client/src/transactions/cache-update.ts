@@ -1,7 +1,7 @@
 import type { ApolloCache } from '@apollo/client';
 import { isZeroRevision } from '../access.ts';
-import { existingStoreOf } from '../store/client-store.ts';
-import { entryFields, type EntryKey, type EntryNode } from '../store/documents.ts';
+import { existingStoreOf } from '../keys/client-store.ts';
+import { entryFields, type EntryKey, type EntryNode } from '../keys/documents.ts';
 import type { Connection } from './connection.ts';
 
 type Entries = readonly (EntryNode & EntryKey)[];

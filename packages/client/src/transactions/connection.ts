@@ -2,7 +2,7 @@ import type { ApolloClient, TypedDocumentNode } from '@apollo/client';
 import type { User } from '../identity/identity.ts';
 import { identityLinkOf } from '../links/identity-link.ts';
 import type { ResponseTextContext } from '../links/response-text.ts';
-import { Transport } from '../store/transport.ts';
+import { Transport } from '../sync/transport.ts';
 import { parseExact, supportsExactNumbers } from './exact-json.ts';
 
 export interface RequestOptions {

@@ -1,6 +1,6 @@
 import { gql, type TypedDocumentNode } from '@apollo/client';
-import { entryFields, type EntryKey, type EntryNode, type EntryState } from '../store/documents.ts';
-import type { DocumentChange } from '../store/json.ts';
+import { entryFields, type EntryKey, type EntryNode, type EntryState } from '../keys/documents.ts';
+import type { DocumentChange } from '../sync/json.ts';
 
 /** The condition of a check. See `Expectation` in the schema. */
 export type Expectation =

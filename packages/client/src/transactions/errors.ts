@@ -1,4 +1,4 @@
-import type { EntryKey } from '../store/documents.ts';
+import type { EntryKey } from '../keys/documents.ts';
 import { labelOf, type TransactRequest } from './documents.ts';
 
 /** Indicates that a transaction ran out of attempts or time because others kept writing its keys. It wrote nothing. */

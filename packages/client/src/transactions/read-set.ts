@@ -1,7 +1,7 @@
 import { isDenied } from '../access.ts';
 import { asError } from '../errors.ts';
-import type { EntryKey } from '../store/documents.ts';
-import { sameJson } from '../store/json.ts';
+import type { EntryKey } from '../keys/documents.ts';
+import { sameJson } from '../sync/json.ts';
 import type { Connection } from './connection.ts';
 import {
   idOf,

@@ -1,7 +1,7 @@
 import type { ApolloClient } from '@apollo/client';
 import { randomId } from '../random-id.ts';
-import type { EntryKey } from '../store/documents.ts';
-import { withPointers } from '../store/json.ts';
+import type { EntryKey } from '../keys/documents.ts';
+import { withPointers } from '../sync/json.ts';
 import { commit } from './commit.ts';
 import { Connection, type RequestOptions } from './connection.ts';
 import {

@@ -1,7 +1,7 @@
 import type { ApolloClient } from '@apollo/client';
 import { backoffMs } from '../backoff.ts';
 import { hasCode } from '../errors.ts';
-import type { EntryKey } from '../store/documents.ts';
+import type { EntryKey } from '../keys/documents.ts';
 import { Attempt, type Transaction } from './attempt.ts';
 import { commit } from './commit.ts';
 import { Connection, unlessAborted, type RequestOptions } from './connection.ts';

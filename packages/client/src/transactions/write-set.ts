@@ -1,7 +1,7 @@
-import type { EntryKey } from '../store/documents.ts';
-import { parsePointer } from '../store/json-pointer.ts';
-import { pointerOf, withChanges, type DocumentChange } from '../store/json.ts';
-import { expiryOf } from '../store/plan-write.ts';
+import type { EntryKey } from '../keys/documents.ts';
+import { parsePointer } from '../sync/json-pointer.ts';
+import { pointerOf, withChanges, type DocumentChange } from '../sync/json.ts';
+import { expiryOf } from '../keys/plan-write.ts';
 import { idOf, labelOf, type ExpiryArguments, type TransactionWrite } from './documents.ts';
 import { isExactNumber, parseExact, stringifyExact } from './exact-json.ts';
 

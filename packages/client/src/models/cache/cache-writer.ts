@@ -1,8 +1,8 @@
 import type { InMemoryCache } from '@apollo/client';
 import { parse, type DocumentNode } from 'graphql';
-import type { ListState } from '../data/list-state.ts';
-import type { Changes, ModelData } from '../data/model-data.ts';
-import type { RecordState } from '../data/record-state.ts';
+import type { ListState } from '../../sync/list-state.ts';
+import type { Changes, ModelData } from '../../sync/sync-data.ts';
+import type { RecordState } from '../../sync/record-state.ts';
 import { recordKey, type Values } from '../schema/catalog.ts';
 import { stateField } from './model-policies.ts';
 

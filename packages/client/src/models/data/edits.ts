@@ -1,4 +1,4 @@
-import { sameJson } from '../../store/json.ts';
+import { sameJson } from '../../sync/json.ts';
 import {
   membersOf,
   type Field,

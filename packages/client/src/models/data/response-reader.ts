@@ -3,9 +3,9 @@ import { isDenial, isZeroRevision } from '../../access.ts';
 import { named, project, valueOf, type Selected } from '../documents/selections.ts';
 import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
 import { listSpecOf, relatedListOf, type ListSpec } from '../schema/list-spec.ts';
-import type { ListState, Page, Row } from './list-state.ts';
-import type { ModelData } from './model-data.ts';
-import type { RecordState, Source } from './record-state.ts';
+import type { ListState, Page, Row } from '../../sync/list-state.ts';
+import type { ModelData } from '../../sync/sync-data.ts';
+import type { RecordState, Source } from '../../sync/record-state.ts';
 
 export interface Response {
   readonly data?: unknown;

@@ -1,7 +1,7 @@
 import type { Watch } from '../cache/watches.ts';
-import type { ListState } from '../data/list-state.ts';
-import type { ModelData } from '../data/model-data.ts';
-import type { RecordState } from '../data/record-state.ts';
+import type { ListState } from '../../sync/list-state.ts';
+import type { ModelData } from '../../sync/sync-data.ts';
+import type { RecordState } from '../../sync/record-state.ts';
 import { named, type Selected } from '../documents/selections.ts';
 import type { Catalog, Model } from '../schema/catalog.ts';
 import { listSpecOf, relatedListOf, type ListSpec } from '../schema/list-spec.ts';

@@ -1,8 +1,8 @@
 /** Keeps results from a gateway's memory from undoing what a live list has learned from its feed. */
 import { directiveOf } from '../../links/named-level.ts';
-import type { ListState } from '../data/list-state.ts';
-import type { ModelData } from '../data/model-data.ts';
-import type { RecordState } from '../data/record-state.ts';
+import type { ListState } from '../../sync/list-state.ts';
+import type { ModelData } from '../../sync/sync-data.ts';
+import type { RecordState } from '../../sync/record-state.ts';
 import { selectedFields, type Request, type Selected } from '../documents/selections.ts';
 
 export interface ReadResult {

@@ -4,7 +4,7 @@ import {
   type Conditions,
   type IndexValue,
   type Position,
-} from '../../store/index-order.ts';
+} from '../../sync/index-order.ts';
 import {
   listFieldOf,
   membersOf,

@@ -2,7 +2,7 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { keyspaceQuery, levelQuery, type EntryKey, type Level } from './documents.ts';
 import { isFromOlderGateway, olderDocument } from './older-gateway.ts';
 import type { WriteOptions } from './pending-write.ts';
-import type { Transport } from './transport.ts';
+import type { Transport } from '../sync/transport.ts';
 
 /** The keyspace settings that determine how a hook writes. */
 export interface WriteRules {

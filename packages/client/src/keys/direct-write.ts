@@ -3,7 +3,7 @@ import type { EntryKey } from './documents.ts';
 import type { KeyStore } from './key-store.ts';
 import { documentOf, type WriteRequest, type WriteResponse } from './mutations.ts';
 import { isFromOlderGateway, olderVariables } from './older-gateway.ts';
-import type { Transport } from './transport.ts';
+import type { Transport } from '../sync/transport.ts';
 
 /** Sends a write without queuing it in the outbox, and applies the response to the store. */
 export async function writeDirectly(

@@ -1,6 +1,6 @@
-import { recordKey, type Catalog, type Model, type Values } from '../schema/catalog.ts';
-import type { ListSpec } from '../schema/list-spec.ts';
-import { countersOf, withEdit, type RecordEdit } from './edits.ts';
+import { recordKey, type Catalog, type Model, type Values } from '../models/schema/catalog.ts';
+import type { ListSpec } from '../models/schema/list-spec.ts';
+import { countersOf, withEdit, type RecordEdit } from '../models/data/edits.ts';
 import { ListState, type Page, type Row } from './list-state.ts';
 import { RecordState, type Source } from './record-state.ts';
 

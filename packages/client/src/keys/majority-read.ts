@@ -9,8 +9,8 @@ import {
   type EntryNode,
   type Level,
 } from './documents.ts';
-import { compareKeys } from './key-order.ts';
-import type { Transport } from './transport.ts';
+import { compareKeys } from '../sync/key-order.ts';
+import type { Transport } from '../sync/transport.ts';
 
 type LevelVariable = { readonly consistency?: Level };
 

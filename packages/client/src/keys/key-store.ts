@@ -13,7 +13,7 @@ import { compareStates, KeyState } from './key-state.ts';
 import { readMajority } from './majority-read.ts';
 import { addOptimisticUpdate, deletedState, singleValueState } from './optimistic.ts';
 import { boundVariable, documentFor, type StalenessOptions } from './receipt.ts';
-import type { Transport } from './transport.ts';
+import type { Transport } from '../sync/transport.ts';
 
 export interface ReadOptions extends StalenessOptions {
   readonly consistency?: Level | undefined;

@@ -1,6 +1,6 @@
 /** Applies pages to the loaded part of a list. */
 import { edgeAfter, type ListState, type Page } from './list-state.ts';
-import type { ModelData } from './model-data.ts';
+import type { ModelData } from './sync-data.ts';
 
 /**
  * Applies a list's first page. A live list keeps its later pages, because its feed keeps them current. Any other list

@@ -1,4 +1,4 @@
-import { membersOf, recordKey, type Model, type Values } from '../schema/catalog.ts';
+import { membersOf, recordKey, type Model, type Values } from '../models/schema/catalog.ts';
 
 /** The origin of a piece of evidence about a record. Times are logical, from `ModelData.tick`. */
 export interface Source {

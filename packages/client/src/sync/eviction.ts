@@ -1,5 +1,5 @@
-import type { Changes, ModelData } from '../data/model-data.ts';
-import type { Demand } from './demand.ts';
+import type { Changes, ModelData } from './sync-data.ts';
+import type { Demand } from '../models/live/demand.ts';
 
 /** Longer than any request, so that no response can arrive that an evicted record would have shown to be stale. */
 const minIdleMs = 120_000;

@@ -4,10 +4,10 @@ import { asError, hasCode } from '../errors.ts';
 import { retryAfterMsOf } from '../links/retry-policy.ts';
 import { scheduleRetry } from '../network.ts';
 import { feedSubscription, type FeedEvent, type Selection } from './documents.ts';
-import { selects } from './key-order.ts';
+import { selects } from '../sync/key-order.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyStore } from './key-store.ts';
-import { errorOf, type Transport } from './transport.ts';
+import { errorOf, type Transport } from '../sync/transport.ts';
 
 /** The parts of a user's store that a watcher needs. */
 export interface WatcherHost {

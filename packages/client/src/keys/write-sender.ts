@@ -5,7 +5,7 @@ import { hasNetwork } from '../network.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import { expiredKeyError, safeRetryMs } from '../outbox/resending.ts';
 import type { EntryNode, Level } from './documents.ts';
-import { sameJson } from './json.ts';
+import { sameJson } from '../sync/json.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyStore } from './key-store.ts';
 import type { KeyspaceRules } from './keyspace-rules.ts';
@@ -13,7 +13,7 @@ import { documentOf, type WriteRequest, type WriteResponse } from './mutations.t
 import { isFromOlderGateway, olderVariables } from './older-gateway.ts';
 import type { PendingWrite } from './pending-write.ts';
 import { hasSeenAll, planWrite } from './plan-write.ts';
-import type { Transport } from './transport.ts';
+import type { Transport } from '../sync/transport.ts';
 import type { WriteJournal } from './write-journal.ts';
 
 export interface SenderDeps {

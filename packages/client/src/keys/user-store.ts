@@ -11,7 +11,7 @@ import { KeyStore, type ReadOptions } from './key-store.ts';
 import { KeyspaceRules } from './keyspace-rules.ts';
 import { RangeWatcher, type RangeArgs } from './range-watcher.ts';
 import { RowWatcher } from './row-watcher.ts';
-import { Transport } from './transport.ts';
+import { Transport } from '../sync/transport.ts';
 import type { Watcher, WatcherHost } from './watcher.ts';
 import { WriteJournal } from './write-journal.ts';
 import { WriteQueue } from './write-queue.ts';

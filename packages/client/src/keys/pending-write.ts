@@ -1,5 +1,5 @@
 import type { Level, EntryState, Version } from './documents.ts';
-import { toJson, withChanges, type DocumentChange } from './json.ts';
+import { toJson, withChanges, type DocumentChange } from '../sync/json.ts';
 import type { WriteRequest } from './mutations.ts';
 
 /** Computes the next value from the current value and any conflicting versions. It may run more than once. */

@@ -4,7 +4,7 @@ import { andThen, type Identity, type User } from '../identity/identity.ts';
 import { isTemporaryFailure } from '../outbox/resending.ts';
 import { randomId } from '../random-id.ts';
 import type { EntryKey } from './documents.ts';
-import { rebase, sameJson } from './json.ts';
+import { rebase, sameJson } from '../sync/json.ts';
 import type { KeyState, Snapshot } from './key-state.ts';
 import { isFromOlderGateway } from './older-gateway.ts';
 import {

@@ -5,7 +5,12 @@ import { Departures } from './departures.ts';
 import type { FeedEvent, RangePage, Version } from './documents.ts';
 import { findQuery, findSubscription, type FindResponse } from './find-documents.ts';
 import type { FindArgs } from './find-options.ts';
-import { comparePositions, createMatcher, type Matcher, type Position } from './index-order.ts';
+import {
+  comparePositions,
+  createMatcher,
+  type Matcher,
+  type Position,
+} from '../sync/index-order.ts';
 import type { KeyState } from './key-state.ts';
 import { ListWatcher } from './list-watcher.ts';
 import { pageVariables, type Paging } from './paging.ts';

@@ -1,5 +1,5 @@
 import { rangeQuery, type RangePage, type Selection, type Version } from './documents.ts';
-import { compareKeys, withoutMixedBounds } from './key-order.ts';
+import { compareKeys, withoutMixedBounds } from '../sync/key-order.ts';
 import { ListWatcher } from './list-watcher.ts';
 import { pageVariables, type Paging } from './paging.ts';
 import { documentFor } from './receipt.ts';

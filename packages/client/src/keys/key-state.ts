@@ -1,5 +1,5 @@
 import type { EntryKey, EntryNode, EntryState } from './documents.ts';
-import { sameJson } from './json.ts';
+import { sameJson } from '../sync/json.ts';
 import {
   viewOf,
   withEdit,

@@ -1,4 +1,4 @@
-import type { Selection } from './documents.ts';
+import type { Selection } from '../keys/documents.ts';
 
 /** Orders keys by their UTF-8 bytes, as the gateway does. */
 export function compareKeys(a: string, b: string): number {

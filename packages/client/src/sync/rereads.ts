@@ -1,20 +1,20 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { isDenied } from '../../access.ts';
-import { backoffMs, withJitter } from '../../backoff.ts';
-import { hasCode } from '../../errors.ts';
-import type { RereadLevel } from '../../links/named-level.ts';
-import { retryAfterMsOf } from '../../links/retry-policy.ts';
-import { scheduleRetry } from '../../network.ts';
-import { edgeAfter, type ListState, type Page, type Row } from '../data/list-state.ts';
-import type { ModelData } from '../data/model-data.ts';
-import { applyDenial, applyNextPage, applyReread } from '../data/pages.ts';
-import type { RecordState } from '../data/record-state.ts';
-import type { Response } from '../data/response-reader.ts';
-import { pageRequest, recordsRequest } from '../documents/requests.ts';
-import type { Request } from '../documents/selections.ts';
-import type { Model } from '../schema/catalog.ts';
-import type { ListSpec } from '../schema/list-spec.ts';
-import { rereadLevel } from './reread-levels.ts';
+import { isDenied } from '../access.ts';
+import { backoffMs, withJitter } from '../backoff.ts';
+import { hasCode } from '../errors.ts';
+import type { RereadLevel } from '../links/named-level.ts';
+import { retryAfterMsOf } from '../links/retry-policy.ts';
+import { scheduleRetry } from '../network.ts';
+import { edgeAfter, type ListState, type Page, type Row } from './list-state.ts';
+import type { ModelData } from './sync-data.ts';
+import { applyDenial, applyNextPage, applyReread } from './pages.ts';
+import type { RecordState } from './record-state.ts';
+import type { Response } from '../models/data/response-reader.ts';
+import { pageRequest, recordsRequest } from '../models/documents/requests.ts';
+import type { Request } from '../models/documents/selections.ts';
+import type { Model } from '../models/schema/catalog.ts';
+import type { ListSpec } from '../models/schema/list-spec.ts';
+import { rereadLevel } from '../models/live/reread-levels.ts';
 
 export interface ReadOptions {
   readonly kind: 'quorum' | 'read';

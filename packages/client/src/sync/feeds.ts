@@ -1,18 +1,18 @@
 import type { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { isZeroRevision } from '../../access.ts';
-import { backoffMs, withJitter } from '../../backoff.ts';
-import { feedRetryAfterMs } from '../../links/resume-policy.ts';
-import { scheduleRetry } from '../../network.ts';
-import type { ListState } from '../data/list-state.ts';
-import type { ModelData } from '../data/model-data.ts';
-import type { RecordState } from '../data/record-state.ts';
-import type { Response } from '../data/response-reader.ts';
-import { feedRequest } from '../documents/requests.ts';
-import type { Request } from '../documents/selections.ts';
-import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
-import type { ListSelection } from '../schema/list-spec.ts';
-import type { Demand } from './demand.ts';
+import { isZeroRevision } from '../access.ts';
+import { backoffMs, withJitter } from '../backoff.ts';
+import { feedRetryAfterMs } from '../links/resume-policy.ts';
+import { scheduleRetry } from '../network.ts';
+import type { ListState } from './list-state.ts';
+import type { ModelData } from './sync-data.ts';
+import type { RecordState } from './record-state.ts';
+import type { Response } from '../models/data/response-reader.ts';
+import { feedRequest } from '../models/documents/requests.ts';
+import type { Request } from '../models/documents/selections.ts';
+import { membersOf, type Catalog, type Model, type Values } from '../models/schema/catalog.ts';
+import type { ListSelection } from '../models/schema/list-spec.ts';
+import type { Demand } from '../models/live/demand.ts';
 
 export interface FeedDeps {
   readonly data: ModelData;

@@ -7,7 +7,7 @@ import {
   type PageVariables,
   type RangePage,
 } from './documents.ts';
-import type { Conditions } from './index-order.ts';
+import type { Conditions } from '../sync/index-order.ts';
 
 /** The entries that an index query covers. */
 export interface IndexSelection extends Conditions {

@@ -1,6 +1,6 @@
-import { comparePositions, type Position } from '../../store/index-order.ts';
-import type { Values } from '../schema/catalog.ts';
-import { createLocator, type ListSpec, type Locate } from '../schema/list-spec.ts';
+import { comparePositions, type Position } from './index-order.ts';
+import type { Values } from '../models/schema/catalog.ts';
+import { createLocator, type ListSpec, type Locate } from '../models/schema/list-spec.ts';
 import type { RecordState } from './record-state.ts';
 
 export interface Row {

@@ -1,7 +1,7 @@
 import { ConflictError } from '../errors.ts';
 import { randomId } from '../random-id.ts';
 import type { Level, EntryState } from './documents.ts';
-import { pointerOf, rebase, sameJson, withPointers, type DocumentChange } from './json.ts';
+import { pointerOf, rebase, sameJson, withPointers, type DocumentChange } from '../sync/json.ts';
 import type { WriteRules } from './keyspace-rules.ts';
 import type { WriteRequest } from './mutations.ts';
 import {

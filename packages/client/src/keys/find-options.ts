@@ -1,6 +1,6 @@
 import type { Level } from './documents.ts';
 import type { IndexSelection } from './find-documents.ts';
-import type { IndexValue } from './index-order.ts';
+import type { IndexValue } from '../sync/index-order.ts';
 import type { Paging } from './paging.ts';
 import { stalenessOf, type StalenessOptions } from './receipt.ts';
 
