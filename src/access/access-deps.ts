@@ -3,13 +3,13 @@ import type { Directory } from '../service/keyspaces/directory.ts';
 import type { TimeoutRules } from '../service/request/request-plan.ts';
 import type { SessionManager } from '../service/sessions/session-manager.ts';
 import type { Signer } from '../service/signing/signer.ts';
-import type { Store } from '../service/store.ts';
+import type { Store, StoreLayer } from '../service/store.ts';
 import type { TransactionRecords } from '../service/transactions/transaction-records.ts';
 import type { LookupCache } from './lookups/lookup-cache.ts';
 
 export interface AccessDeps {
   /** Serves the requests that the rules allow, within the tenant's quotas. */
-  readonly store: Store;
+  readonly store: StoreLayer;
   /** Serves the reads that the rules themselves need. Quotas do not apply to them. */
   readonly unlimitedStore: Pick<Store, 'get' | 'getMany' | 'range' | 'find'>;
   readonly directory: Pick<Directory, 'findRecent'>;

@@ -8,7 +8,7 @@ import type { Claims, Operation } from '../rules/rule.ts';
 import type { LookupResult, Requester } from '../rules/scope.ts';
 import { keyspaceNotFound } from '../service/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
-import type { Caller, ConsistencyOptions, Entry } from '../service/store.ts';
+import type { Call, Caller, ConsistencyOptions, Entry } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
 import { Lookups } from './lookups/lookups.ts';
@@ -70,6 +70,11 @@ export class UserRequest implements Requester {
   /** Returns the options for a store call, which gets the time that the rules have left. */
   remaining(options: ConsistencyOptions): ConsistencyOptions {
     return this.#limit?.apply(options) ?? options;
+  }
+
+  /** Like `remaining`, as the user's call. */
+  call(options: ConsistencyOptions): Call {
+    return { caller: this.caller, options: this.remaining(options) };
   }
 
   loadLookups(): Promise<void> {

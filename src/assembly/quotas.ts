@@ -1,14 +1,13 @@
 import type { AssembledStore } from './store.ts';
 import type { Config } from '../config/config.ts';
-import { delegate } from '../service/delegate.ts';
 import { mirroredKeyspaces } from '../service/keyspaces/mirrored-keyspaces.ts';
 import { withSignedWriteIds } from '../service/signing/signed-write-ids.ts';
+import { toStore } from '../service/store-layer.ts';
 import type { Store } from '../service/store.ts';
 import { Gossip } from '../gossip/gossip.ts';
 import { Admission } from '../quotas/admission.ts';
 import { DemandExchange } from '../quotas/demand-exchange.ts';
-import { limitStore } from '../quotas/limited-store.ts';
-import { meterScans } from '../quotas/metered-scans.ts';
+import { limitStore, meterScans } from '../quotas/limited-store.ts';
 import { GatewayBudget, byteLimitsFor, registerBudgetMetrics } from '../quotas/gateway-budget.ts';
 import { pushQuotaCheck } from '../quotas/push-quota.ts';
 import { StorageUsage } from '../quotas/storage-usage.ts';
@@ -72,7 +71,9 @@ export function openQuotas(deps: {
   const exchange = new DemandExchange({ clock, log, admission, gossip });
   const store = withSignedWriteIds(assembled.store, assembled.signer);
   const sizes = new StorageUsage({
-    ...{ clock, log, region: assembled.cluster.region },
+    clock,
+    log,
+    region: assembled.cluster.region,
     store: {
       keyspaces: async (caller) =>
         mirroredKeyspaces(assembled.directory, caller.tenant) ?? store.keyspaces(caller),
@@ -89,7 +90,7 @@ export function openQuotas(deps: {
       store: limitStore({ store, admission, sizes }),
       usage: new UsageReport({ clock, admission, exchange, sizes, store }),
     },
-    unlimitedStore: { ...delegate(store, ['get', 'getMany']), ...meterScans(store, admission) },
+    unlimitedStore: toStore({ ...store, scan: meterScans(store, admission) }),
     checkPush: pushQuotaCheck({ store, admission, sizes }),
     close: () => exchangeLoop.stop(),
   };

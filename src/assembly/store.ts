@@ -15,7 +15,7 @@ import type { Intents } from '../service/transactions/intents.ts';
 import type { Claims } from '../service/unique/claims.ts';
 import { ReadCache, type ReadCacheOptions } from '../service/cache/read-cache.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
-import { DataStore } from '../service/data-store.ts';
+import { createDataStore, type DataStore } from '../service/data-store.ts';
 import type { IndexBuilder, IndexBuildSettings } from '../service/indexes/index-builder.ts';
 import type { IndexManager } from '../service/indexes/index-manager.ts';
 import { Directory } from '../service/keyspaces/directory.ts';
@@ -163,8 +163,11 @@ function assembleWithTime(time: ClusterTime, options: StoreOptions): AssembledSt
       service.sweeper.stop();
       await withTimeout(clock, service.intents.idle(), drainTimeoutMs);
       await Promise.all([
-        ...[repair.loop.stop(), repair.retirer.stop(), deps.deletions.stop()],
-        ...[handoff.stop(), deps.hints.idle(drainTimeoutMs)],
+        repair.loop.stop(),
+        repair.retirer.stop(),
+        deps.deletions.stop(),
+        handoff.stop(),
+        deps.hints.idle(drainTimeoutMs),
       ]);
       for (const loop of loops) loop.stop();
       await Promise.all([deps.repair.idle(), directory.idle(), topology?.leave()]);
@@ -187,7 +190,7 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const indexing = assembleIndexes(deps, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
   const cache = new ReadCache(coordinator, options.readCache);
-  const store = new DataStore({ ...deps, ...indexing, cache, onIndexBuilding });
+  const store = createDataStore({ ...deps, ...indexing, cache, onIndexBuilding });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
   return { store, directory, signer, timeouts, ...indexing, sweeper, intents, cache };
 }

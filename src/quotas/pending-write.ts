@@ -1,5 +1,6 @@
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
-import type { KeyRef, TransactionWrite, UpdateArguments } from '../service/store.ts';
+import type { KeyRef, TransactionWrite, WriteRequest } from '../service/store.ts';
+import { transactionLimits } from '../service/transactions/transaction-api.ts';
 import { indexBytesOfValue } from './index-size.ts';
 import type { StorageSize } from './storage-usage.ts';
 
@@ -18,17 +19,48 @@ export interface SizedWrite extends PendingWrite {
 /** Approximate metadata size of a version: dot, write id and timestamp. */
 const versionOverheadBytes = 120;
 
-/** The values of the edits are an upper bound on how much the document grows. */
-export function pendingEdit({ keyspace, key, changes }: UpdateArguments): PendingWrite {
-  return { keyspace, key, value: changes.map((change) => change.value).join(''), isEdit: true };
+/** Returns the values that a request stores, or undefined if the storage quotas do not apply. They limit no deletion. */
+export function pendingWritesOf(request: WriteRequest): readonly PendingWrite[] | undefined {
+  switch (request.kind) {
+    case 'put':
+    case 'update':
+      return storedBy(request);
+    case 'compareAndSet':
+      return request.value === undefined ? undefined : [{ ...request, value: request.value }];
+    case 'putMany':
+      return request.items.flatMap(({ key, value }) =>
+        value === null ? [] : { keyspace: request.keyspace, key, value },
+      );
+    case 'transact': {
+      // The store refuses this many writes. Checking them here would cost reads and hide its error.
+      if (request.writes.length > transactionLimits.keys) return undefined;
+      const pending = request.writes.flatMap(storedBy);
+      return pending.length > 0 ? pending : undefined;
+    }
+    case 'delete':
+    case 'deleteMany':
+    case 'deleteRange':
+      return undefined;
+  }
 }
 
-/** Leaves out deletions, which no storage quota limits. */
-export function pendingWritesOf(writes: readonly TransactionWrite[]): PendingWrite[] {
-  return writes.flatMap((write) => {
-    if (write.kind === 'delete') return [];
-    return write.kind === 'put' ? write : pendingEdit(write);
-  });
+/** The values of edits are an upper bound on how much the document grows. */
+function storedBy(write: TransactionWrite): PendingWrite[] {
+  if (write.kind !== 'update') return write.kind === 'put' ? [write] : [];
+  const { keyspace, key, changes } = write;
+  return [{ keyspace, key, value: changes.map((change) => change.value).join(''), isEdit: true }];
+}
+
+/** Passes the quota on value size on to the store, because a merged document can be larger than the write. */
+export function withSizeLimit<R extends WriteRequest>(
+  request: R,
+  maxDocumentBytes: number | undefined,
+): R {
+  if (maxDocumentBytes === undefined || request.kind === 'compareAndSet') return request;
+  const limit = <Write extends object>(write: Write): Write => ({ ...write, maxDocumentBytes });
+  if (request.kind === 'putMany') return { ...request, items: request.items.map(limit) };
+  if (request.kind === 'transact') return { ...request, writes: request.writes.map(limit) };
+  return limit(request);
 }
 
 /** `indexed` is the write's keyspace, if the size of its indexes is limited. */

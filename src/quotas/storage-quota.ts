@@ -1,6 +1,6 @@
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import { policies } from '../service/policies.ts';
-import type { BatchItemResult, Caller, Entry, Store, TransactResult } from '../service/store.ts';
+import type { Caller, Data, Entry, ResultOf, StoreLayer, WriteRequest } from '../service/store.ts';
 import { StoreError } from '../errors.ts';
 import type { Quota } from '../tenancy/tenant-record.ts';
 import type { Admission } from './admission.ts';
@@ -8,7 +8,9 @@ import { indexBytesOfCell } from './index-size.ts';
 import {
   addressOf,
   growthOf,
+  pendingWritesOf,
   withIndexBytes,
+  withSizeLimit,
   type PendingWrite,
   type SizedWrite,
 } from './pending-write.ts';
@@ -16,13 +18,12 @@ import { checkLimit, limitExceeded, type QuotaRejection } from './rejection.ts';
 import type { StorageSize, StorageUsage } from './storage-usage.ts';
 
 interface StorageQuotaDeps {
-  readonly store: Store;
+  readonly store: StoreLayer;
   readonly admission: Admission;
   readonly sizes: StorageUsage;
 }
 
-type WriteResult =
-  { readonly entry: Entry } | { readonly results: readonly BatchItemResult[] } | TransactResult;
+type WriteResult = ResultOf<WriteRequest>;
 
 /** The writes of one request. */
 interface Batch<Item = PendingWrite> {
@@ -43,27 +44,23 @@ export class StorageQuota {
   }
 
   /**
-   * Runs `write` if `items` fit the tenant's quotas; otherwise rejects with LIMIT_EXCEEDED. A single write that
-   * overwrites at least as many bytes is allowed even at the limit.
+   * Sends a write if it fits the tenant's quotas; otherwise rejects with LIMIT_EXCEEDED. A single write that overwrites
+   * at least as many bytes is allowed even at the limit. So is each such write of a transaction, whose others must fit
+   * together.
    */
-  guardWrite<T extends WriteResult>(
-    caller: Caller,
-    items: readonly PendingWrite[],
-    write: () => Promise<T>,
-  ): Promise<T> {
-    return this.#guard({ caller, items, readsKeys: items.length === 1 }, write);
-  }
-
-  /** Like `guardWrite`, but each item has the exemption of a single write. The others must fit together. */
-  guardTransaction(
-    caller: Caller,
-    items: readonly PendingWrite[],
-    transact: () => Promise<TransactResult>,
-  ): Promise<TransactResult> {
-    return items.length === 0
-      ? transact()
-      : this.#guard({ caller, items, readsKeys: true }, transact);
-  }
+  readonly write: Data['write'] = (call, request) => {
+    const { store, admission } = this.#deps;
+    const { caller } = call;
+    const { quota } = admission.of(caller.tenant);
+    const { valueBytes, keys, storedBytes } = quota;
+    const isBounded = valueBytes !== undefined || keys !== undefined || storedBytes !== undefined;
+    const items = isBounded ? pendingWritesOf(request) : undefined;
+    if (!items) return store.write(call, request);
+    const readsKeys = items.length === 1 || request.kind === 'transact';
+    return this.#writeWithinQuota(quota, { caller, items, readsKeys }, () =>
+      store.write(call, withSizeLimit(request, valueBytes)),
+    );
+  };
 
   /** Rejects with LIMIT_EXCEEDED if the tenant has used up its stored bytes. */
   async checkStoredBytes(caller: Caller): Promise<void> {
@@ -71,13 +68,6 @@ export class StorageQuota {
     if (storedBytes === undefined) return;
     const batch = { caller, items: [], readsKeys: false };
     await this.#checkCapacity(batch, { storedBytes }, { keys: 0, bytes: 1 });
-  }
-
-  #guard<T extends WriteResult>(batch: Batch, write: () => Promise<T>): Promise<T> {
-    const { quota } = this.#deps.admission.of(batch.caller.tenant);
-    const { valueBytes, keys, storedBytes } = quota;
-    const isBounded = valueBytes !== undefined || keys !== undefined || storedBytes !== undefined;
-    return isBounded ? this.#writeWithinQuota(quota, batch, write) : write();
   }
 
   async #writeWithinQuota<T extends WriteResult>(
@@ -157,9 +147,8 @@ export class StorageQuota {
 
   async #replacesLargerValue(caller: Caller, item: SizedWrite): Promise<boolean> {
     const { keyspace, key, value, indexBytes } = item;
-    const { store } = this.#deps;
-    const result = await store
-      .get(caller, { keyspace, key }, { level: 'ONE' })
+    const result = await this.#deps.store
+      .read({ caller, options: { level: 'ONE' } }, { kind: 'get', keyspace, key })
       .catch(() => undefined);
     const live = result?.entry.live ?? [];
     const bytes = live.reduce((sum, version) => sum + Buffer.byteLength(version.value ?? ''), 0);
@@ -209,5 +198,6 @@ function unforeseenIndexBytes(
 function entriesOf(result: WriteResult): readonly Entry[] {
   if ('entry' in result) return [result.entry];
   if ('entries' in result) return result.entries;
+  if (!('results' in result)) return [];
   return result.results.flatMap((item) => ('result' in item ? item.result.entry : []));
 }

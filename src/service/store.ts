@@ -5,11 +5,6 @@ import type { Role } from '../config/config.ts';
 import type { Outcome, StoreError } from '../errors.ts';
 import type { Edit } from '../merging/edit.ts';
 import type { Claims } from '../rules/rule.ts';
-import type {
-  ConflictsArguments,
-  DeleteManyArguments,
-  DeleteRangeArguments,
-} from './bulk-arguments.ts';
 import type { ClusterStatus } from './cluster/cluster-status.ts';
 import type {
   FindArguments,
@@ -63,6 +58,12 @@ export interface ConsistencyOptions {
   readonly isUnlisted?: boolean | undefined;
   /** For the change feed, at QUORUM or ALL. The read finishes committed transactions, so its results are all logged. */
   readonly finishesIntents?: boolean | undefined;
+}
+
+/** Who sends a request, and with which options. */
+export interface Call {
+  readonly caller: Caller;
+  readonly options: ConsistencyOptions;
 }
 
 export interface JoinOptions {
@@ -139,6 +140,10 @@ export type BatchItemResult =
       /** The ID to pass to `resolveWrite`. Set if the outcome is UNKNOWN. */
       readonly writeId?: string;
     };
+export interface PutManyResult {
+  readonly results: readonly BatchItemResult[];
+  readonly session: string;
+}
 
 export interface KeyRef {
   readonly keyspace: string;
@@ -156,6 +161,28 @@ export interface RangeArguments extends PageArguments {
   readonly to?: string | undefined;
   readonly prefix?: string | undefined;
 }
+export interface ConflictsArguments {
+  readonly keyspace: string;
+  readonly prefix?: string | undefined;
+  /** The maximum number of conflicts to return. Default: 100. */
+  readonly first?: number | undefined;
+  readonly after?: string | undefined;
+}
+/** Takes either `prefix` or `from`/`to`. With neither, the range is the whole keyspace. */
+export interface DeleteRangeArguments {
+  readonly keyspace: string;
+  readonly prefix?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  /** The maximum number of keys to delete. Default: 500. */
+  readonly first?: number | undefined;
+  readonly after?: string | undefined;
+}
+export interface KeysArguments {
+  readonly keyspace: string;
+  readonly keys: readonly string[];
+}
+
 /**
  * Authorizes a write against the state that it replaces. A write with a guard runs as a consensus round at any level,
  * so no other guarded write can come between the check and the write.
@@ -262,146 +289,150 @@ export interface TransactResult extends GetManyResult {
   readonly writeId: string | undefined;
 }
 
-/** The part of `Store` that spans several keys atomically. Both methods run at LINEARIZABLE. */
-export interface Transactions {
-  /**
-   * Applies all writes if all checks hold, and otherwise none. A WRITE_UNCERTAIN error has the `keyspace`, `key` and
-   * `writeId` to pass to `resolveWrite`.
-   */
-  transact(
-    caller: Caller,
-    args: TransactArguments,
-    options: ConsistencyOptions,
-  ): Promise<TransactResult>;
-  /** Returns the keys as they all were at one moment, in the order of the request. */
-  snapshot(
-    caller: Caller,
-    args: { readonly keys: readonly KeyRef[] },
-    options: ConsistencyOptions,
-  ): Promise<GetManyResult>;
+type Operation<Args, Result> = { readonly args: Args; readonly result: Result };
+
+interface Reads {
+  get: Operation<KeyRef, EntryResult>;
+  /** Returns the result or error that `get` would give for each key, in order. */
+  getEach: Operation<KeysArguments, readonly (EntryResult | Error)[]>;
+  getMany: Operation<KeysArguments, GetManyResult>;
+  /** Returns the keys as they all were at one moment, in the order of the request. Runs at LINEARIZABLE. */
+  snapshot: Operation<{ readonly keys: readonly KeyRef[] }, GetManyResult>;
 }
 
-/**
- * The data API of the service layer, and the GraphQL layer's only access to data. Methods reject only with
- * `StoreError`.
- */
-export interface Store extends IndexAdministration, Transactions {
-  get(caller: Caller, args: KeyRef, options: ConsistencyOptions): Promise<EntryResult>;
-  /** Batches several `get` calls. Returns each key's result or error, in order. */
-  getEach(
-    caller: Caller,
-    args: { keyspace: string; keys: readonly string[] },
-    options: ConsistencyOptions,
-  ): Promise<readonly (EntryResult | Error)[]>;
-  getMany(
-    caller: Caller,
-    args: { keyspace: string; keys: readonly string[] },
-    options: ConsistencyOptions,
-  ): Promise<GetManyResult>;
-  range(caller: Caller, args: RangeArguments, options: ConsistencyOptions): Promise<RangeResult>;
+interface Scans {
+  range: Operation<RangeArguments, RangeResult>;
   /** Throws BAD_USER_INPUT for an unknown index, INDEX_BUILDING, and the errors of `range`. */
-  find(caller: Caller, args: FindArguments, options: ConsistencyOptions): Promise<RangeResult>;
-  /** Lists the keys with data that the index leaves out, at QUORUM. */
-  skippedKeys(caller: Caller, args: SkippedKeysArguments): Promise<SkippedKeyPage>;
+  find: Operation<FindArguments, RangeResult>;
   /** Lists the keys that have unreconciled concurrent values. */
-  conflicts(
-    caller: Caller,
-    args: ConflictsArguments,
-    options: ConsistencyOptions,
-  ): Promise<RangeResult>;
-  put(caller: Caller, args: PutArguments, options: ConsistencyOptions): Promise<StoreWriteResult>;
+  conflicts: Operation<ConflictsArguments, RangeResult>;
+}
+
+interface KeyWrites {
+  put: Operation<PutArguments, StoreWriteResult>;
   /** Requires a keyspace with `conflicts: MERGE`, unless the write is a typed mutation. */
-  update(
-    caller: Caller,
-    args: UpdateArguments,
-    options: ConsistencyOptions,
-  ): Promise<StoreWriteResult>;
-  delete(
-    caller: Caller,
-    args: DeleteArguments,
-    options: ConsistencyOptions,
-  ): Promise<StoreWriteResult>;
-  putMany(
-    caller: Caller,
-    args: PutManyArguments,
-    options: ConsistencyOptions,
-  ): Promise<{ results: readonly BatchItemResult[]; session: string }>;
-  deleteMany(
-    caller: Caller,
-    args: DeleteManyArguments,
-    options: ConsistencyOptions,
-  ): Promise<DeleteManyResult>;
-  deleteRange(
-    caller: Caller,
-    args: DeleteRangeArguments,
-    options: ConsistencyOptions,
-  ): Promise<DeleteRangeResult>;
-  compareAndSet(
-    caller: Caller,
-    args: CompareAndSetArguments,
-    options: ConsistencyOptions,
-  ): Promise<CompareAndSetResult>;
+  update: Operation<UpdateArguments, StoreWriteResult>;
+  delete: Operation<DeleteArguments, StoreWriteResult>;
+  /** Runs at LINEARIZABLE. */
+  compareAndSet: Operation<CompareAndSetArguments, CompareAndSetResult>;
+}
 
-  /** Returns each replica's copy of a key, without merging or repairing them. */
-  copies(
-    caller: Caller,
-    args: KeyRef,
-    options: Pick<ConsistencyOptions, 'timeoutMs' | 'responseSize'>,
-  ): Promise<readonly KeyCopy[]>;
-
+interface Writes extends KeyWrites {
+  putMany: Operation<PutManyArguments, PutManyResult>;
+  deleteMany: Operation<KeysArguments, DeleteManyResult>;
+  deleteRange: Operation<DeleteRangeArguments, DeleteRangeResult>;
   /**
-   * Determines the outcome of an uncertain write. NEVER means that the write is now fenced permanently. If this call
+   * Applies all writes if all checks hold, and otherwise none. Runs at LINEARIZABLE. A WRITE_UNCERTAIN error has the
+   * `keyspace`, `key` and `writeId` to pass to `resolveWrite`.
+   */
+  transact: Operation<TransactArguments, TransactResult>;
+}
+
+interface PastWrites {
+  /**
+   * Determines the outcome of an uncertain write. NEVER means that the write is now fenced permanently. If this request
    * fails, the outcome is still unknown.
    */
-  resolveWrite(
-    caller: Caller,
-    args: WriteRef,
-    options: Pick<ConsistencyOptions, 'timeoutMs' | 'waitedMs'>,
-  ): Promise<Resolution>;
+  resolveWrite: Operation<WriteRef, Resolution>;
   /** Replicates a past write, or the version that replaced it, to as many replicas as the level requires. */
-  awaitReplication(
-    caller: Caller,
-    args: WriteRef & { level: LevelName },
-    options: Pick<ConsistencyOptions, 'timeoutMs' | 'waitedMs'>,
-  ): Promise<ClientReceipt>;
+  awaitReplication: Operation<WriteRef & { readonly level: LevelName }, ClientReceipt>;
+}
 
-  keyspace(caller: Caller, name: string): Promise<Keyspace | undefined>;
+type Operations = Reads & Scans & Writes & PastWrites;
+export type Kind = keyof Operations;
+export type Request<K extends Kind = Kind> = {
+  [Each in K]: { readonly kind: Each } & Operations[Each]['args'];
+}[K];
+export type ResultOf<R extends { readonly kind: Kind }> = Operations[R['kind']]['result'];
+
+export type ReadRequest = Request<keyof Reads>;
+export type ScanRequest = Request<keyof Scans>;
+export type KeyWrite = Request<keyof KeyWrites>;
+export type WriteRequest = Request<keyof Writes>;
+export type ResolveRequest = Request<keyof PastWrites>;
+
+/** Access to keys and values. The kind of a request is data, so a layer wraps four methods however many kinds exist. */
+export interface Data {
+  readonly read: <R extends ReadRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
+  readonly scan: (call: Call, request: ScanRequest) => Promise<RangeResult>;
+  readonly write: <R extends WriteRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
+  readonly resolve: <R extends ResolveRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
+}
+
+/** Manages and inspects keyspaces, indexes and replicas. */
+export interface Catalog extends IndexAdministration {
+  readonly keyspace: (caller: Caller, name: string) => Promise<Keyspace | undefined>;
   /** With `mayBeStale`, a region that is cut off returns the keyspaces that it last knew instead of failing. */
-  keyspaces(caller: Caller, options?: { mayBeStale?: boolean }): Promise<readonly Keyspace[]>;
-  createKeyspace(
+  readonly keyspaces: (
+    caller: Caller,
+    options?: { mayBeStale?: boolean },
+  ) => Promise<readonly Keyspace[]>;
+  readonly createKeyspace: (
     caller: Caller,
     name: string,
     settings: Partial<KeyspaceSettings>,
-  ): Promise<Keyspace>;
-  updateKeyspace(caller: Caller, name: string, changes: KeyspaceChanges): Promise<Keyspace>;
+  ) => Promise<Keyspace>;
+  readonly updateKeyspace: (
+    caller: Caller,
+    name: string,
+    changes: KeyspaceChanges,
+  ) => Promise<Keyspace>;
   /** Returns false if the keyspace does not exist. */
-  dropKeyspace(caller: Caller, name: string): Promise<boolean>;
+  readonly dropKeyspace: (caller: Caller, name: string) => Promise<boolean>;
+  /** Lists the keys with data that the index leaves out, at QUORUM. */
+  readonly skippedKeys: (caller: Caller, args: SkippedKeysArguments) => Promise<SkippedKeyPage>;
+  /** Returns each replica's copy of a key, without merging or repairing them. */
+  readonly copies: (
+    caller: Caller,
+    args: KeyRef,
+    options: Pick<ConsistencyOptions, 'timeoutMs' | 'responseSize'>,
+  ) => Promise<readonly KeyCopy[]>;
+  readonly cluster: () => ClusterStatus;
+}
 
+export interface Tokens {
   /**
    * Merges session tokens into one. Throws BAD_USER_INPUT for an invalid token, and SESSION_UNSATISFIED if the result
    * is too large and cannot be shrunk.
    */
-  joinSessions(caller: Caller, tokens: readonly string[], options?: JoinOptions): Promise<string>;
-
+  readonly joinSessions: (
+    caller: Caller,
+    tokens: readonly string[],
+    options?: JoinOptions,
+  ) => Promise<string>;
   /** Returns the signed causal context to pass to the next put or delete of the entry's key. */
-  contextOf(entry: Entry, caller: Caller): string;
-  cluster(): ClusterStatus;
+  readonly contextOf: (entry: Entry, caller: Caller) => string;
 }
 
-/** The part of `Store` that manages indexes. */
+/** What each layer implements. It is a plain object whose methods do not use `this`, so a layer can spread another. */
+export interface StoreLayer extends Data, Catalog, Tokens {}
+
+/** One method for each kind of request. `store.get(caller, args, options)` sends a `get` to `store.read`. */
+export type Shorthands = {
+  readonly [K in Kind]: (
+    caller: Caller,
+    args: Operations[K]['args'],
+    options: ConsistencyOptions,
+  ) => Promise<Operations[K]['result']>;
+};
+
+/** The API of the service layer, and the GraphQL layer's only access to data. Methods reject only with `StoreError`. */
+export interface Store extends StoreLayer, Shorthands {}
+
+/** The part of `Catalog` that manages indexes. */
 export interface IndexAdministration {
   /** Starts the build, and waits briefly so that the index of a small keyspace is returned ready. */
-  createIndex(
+  readonly createIndex: (
     caller: Caller,
     keyspace: string,
     input: Pick<Index, 'name' | 'fields'>,
-  ): Promise<Index>;
+  ) => Promise<Index>;
   /** Returns false if the keyspace has no such index. */
-  dropIndex(caller: Caller, args: IndexRef): Promise<boolean>;
+  readonly dropIndex: (caller: Caller, args: IndexRef) => Promise<boolean>;
   /** Returns the fraction of the build that the reachable replicas have done, from 0 to 1. */
-  indexProgress(caller: Caller, args: IndexRef): Promise<number>;
+  readonly indexProgress: (caller: Caller, args: IndexRef) => Promise<number>;
   /** Returns the reasons that have a nonzero count. */
-  skippedCounts(caller: Caller, args: IndexRef): Promise<readonly SkippedCount[]>;
+  readonly skippedCounts: (caller: Caller, args: IndexRef) => Promise<readonly SkippedCount[]>;
   /** Recomputes the terms of one page of each replica, and compares them with its entries. */
-  verifyIndex(caller: Caller, args: VerifyArguments): Promise<IndexVerification>;
+  readonly verifyIndex: (caller: Caller, args: VerifyArguments) => Promise<IndexVerification>;
 }

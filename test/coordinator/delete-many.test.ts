@@ -1,5 +1,4 @@
 import { expect, jest, test } from '@jest/globals';
-import { DataStore } from '../../src/service/data-store.ts';
 import { StoreError } from '../../src/errors.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
@@ -137,9 +136,9 @@ test('a session does not see a range that it has deleted', async () => {
 
 test('a rejected later step does not undo the deletions of the first', async () => {
   const bench = await benchWith(names(150));
-  const putMany = Reflect.get(DataStore.prototype, 'putMany');
+  const { putMany } = bench.store;
   const steps = jest
-    .spyOn(DataStore.prototype, 'putMany')
+    .spyOn(bench.store, 'putMany')
     .mockImplementationOnce(putMany)
     .mockRejectedValue(new StoreError('LEVEL_NOT_ALLOWED', 'raised meanwhile'));
   const response = await bench

@@ -160,7 +160,7 @@ describe('tenant storage', () => {
     await socket.close();
   });
 
-  // Guard: `StorageQuota.guardWrite`. Without it, the sixth key would be written.
+  // Guard: `StorageQuota.write`. Without it, the sixth key would be written.
   test('at the key limit, rejects new keys but allows overwrites and frees space on delete', async () => {
     const headers = await tenant('bounded', 'keys: 5');
     for (let nth = 0; nth < 5; nth++) await told(ask(one, put(`key-${nth}`, '"value"'), headers));

@@ -26,7 +26,7 @@ function roomOver(count: () => Promise<SizePage>, caller = me) {
   };
   const none = {
     keyspaces: () => Promise.resolve([]),
-    get: async (_caller, { key }) => ({ entry: { live: key === 'k7' ? [{ value: '22' }] : [] } }),
+    read: async (_call, { key }) => ({ entry: { live: key === 'k7' ? [{ value: '22' }] : [] } }),
   } as unknown as Store;
   const sizes = new StorageUsage({
     clock,
@@ -35,18 +35,18 @@ function roomOver(count: () => Promise<SizePage>, caller = me) {
     gossipTables: [gossipTable],
   });
   const admission = new Admission({ clock, quotaOf: () => ({ keys: 5 }) });
-  const room = new StorageQuota({ store: none, admission, sizes });
   let written = 0;
   const write = (end: () => Promise<unknown> = () => Promise.resolve({} as StoreWriteResult)) => {
     written += 1;
-    const item = { keyspace: 'demo', key: `k${written}`, value: '1' };
-    return clock.settled(room.guardWrite(caller, [item], end));
+    const room = new StorageQuota({ store: { ...none, write: end }, admission, sizes });
+    const put = { kind: 'put', keyspace: 'demo', key: `k${written}`, value: '1' };
+    return clock.settled(room.write({ caller, options: {} }, put));
   };
   return { clock, sizes, write, countings: () => countings };
 }
 
 test('a write with an unknown outcome counts as growth, but a rejected write does not', async () => {
-  // Guard: `guardWrite` undoes growth only for outcome NONE. Otherwise unacknowledged writes could exceed the quota.
+  // Guard: `write` undoes growth only for outcome NONE. Otherwise unacknowledged writes could exceed the quota.
   const { sizes, write } = roomOver(() => Promise.resolve(empty));
   await write();
   const failing = (error: Error) => write(() => Promise.reject(error)).catch(() => undefined);

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { StoreError } from '../../src/errors.ts';
 import { Admission } from '../../src/quotas/admission.ts';
 import { GatewayBudget } from '../../src/quotas/gateway-budget.ts';
-import { meterScans } from '../../src/quotas/metered-scans.ts';
+import { meterScans } from '../../src/quotas/limited-store.ts';
 import { userLimitsOf } from '../../src/quotas/user-limits.ts';
 import type { Principal } from '../../src/tenancy/principal.ts';
 import type { Quota } from '../../src/tenancy/tenant-record.ts';
@@ -137,10 +137,11 @@ describe('one user cannot use up', () => {
     [999, [100, 'userRequestsPerSecond']],
   ])('the replicas with cheap requests that scan ten pages of %i rows', async (rows, expected) => {
     const { request, admission } = createGate({});
-    const { range } = meterScans({ range: async () => ({}) }, admission);
+    const range = meterScans({ scan: async () => ({}) }, admission);
     const scan = async () => {
       request(ada);
-      for (let page = 0; page < 10; page++) await range(ada, { first: rows }, {});
+      for (let page = 0; page < 10; page++)
+        await range({ caller: ada, options: {} }, { kind: 'range', first: rows });
     };
     expect(await exhaust(scan)).toEqual(expected);
   });

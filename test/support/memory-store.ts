@@ -23,6 +23,7 @@ import { badInput, StoreError } from '../../src/errors.ts';
 import type { Cell } from '../../src/causality/cell.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import type { ChangeEvent, Feed } from '../../src/feed/feed.ts';
+import { throughShorthands } from './through-shorthands.ts';
 
 /** A recorded store call, for tests of option precedence and batching. */
 export interface Call {
@@ -248,6 +249,7 @@ export function createMemoryStore(names: readonly string[] = ['demo', 'profiles'
     ...indexMethods(recordCall),
     cluster: () => ({ epoch: 1, partitions: 256, replicas: [] }),
   };
+  Object.assign(store, throughShorthands(store));
   return { store, feed, calls, failWith: (error) => void (failure = { error }), listeners };
 }
 

@@ -3,10 +3,11 @@ import { checkCount, checkKey } from '../../service/request/validation.ts';
 import type {
   ConsistencyOptions,
   DeleteManyResult,
+  DeleteRangeArguments,
   DeleteRangeResult,
   Entry,
+  KeysArguments,
 } from '../../service/store.ts';
-import type { DeleteManyArguments, DeleteRangeArguments } from '../../service/bulk-arguments.ts';
 import { deleteMany, deleteRange, type DeletionStore } from '../../service/write/deletions.ts';
 import type { UserRequest } from '../user-request.ts';
 import { readVisible } from './read-keys.ts';
@@ -16,7 +17,7 @@ import { writeKeys } from './write-keys.ts';
 /** A key that the user can neither read nor delete is ignored like an absent one, unless its name alone denies it. */
 export async function deleteKeys(
   request: UserRequest,
-  args: DeleteManyArguments,
+  args: KeysArguments,
   options: ConsistencyOptions,
 ): Promise<DeleteManyResult> {
   checkCount(args.keys.length, 'keys');
@@ -26,11 +27,7 @@ export async function deleteKeys(
     ({ size }) => size > 0,
   );
   const others = { ...args, keys: keys.filter((key) => !denied.has(key)) };
-  const result = await deleteMany(asUser(request), request.deps, [
-    request.caller,
-    others,
-    request.remaining(options),
-  ]);
+  const result = await deleteMany(asUser(request), request.deps, request.call(options), others);
   const failed = [...denied].map((key) =>
     failedItem(key, request.denial({ action: 'delete', key })),
   );
@@ -43,11 +40,7 @@ export function deleteVisibleRange(
   args: DeleteRangeArguments,
   options: ConsistencyOptions,
 ): Promise<DeleteRangeResult> {
-  return deleteRange(asUser(request), request.deps, [
-    request.caller,
-    args,
-    request.remaining(options),
-  ]);
+  return deleteRange(asUser(request), request.deps, request.call(options), args);
 }
 
 /** Returns the store that bulk deletions are built on, with the user's rules applied to each step. */

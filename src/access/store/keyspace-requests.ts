@@ -1,15 +1,13 @@
 import { requestTimes } from '../../service/request/request-plan.ts';
-import type { Caller, ConsistencyOptions, GetManyResult, KeyRef } from '../../service/store.ts';
+import type { Call, ConsistencyOptions, GetManyResult, KeyRef } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
 import { sessionAfterFilter } from './visible-session.ts';
 
-export interface UserCall {
+export interface UserCall extends Call {
   readonly deps: AccessDeps;
-  readonly caller: Caller;
-  readonly options: ConsistencyOptions;
 }
 
 /** The rules of each keyspace that a transaction or snapshot names, under one deadline. */

@@ -1,6 +1,5 @@
-import type { FindArguments } from '../../service/indexes/index-api.ts';
 import { checkPage } from '../../service/request/validation.ts';
-import type { ConsistencyOptions, RangeResult } from '../../service/store.ts';
+import type { ConsistencyOptions, RangeResult, Request } from '../../service/store.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { allowsEveryKey, planScan } from '../scan-plan.ts';
 import { scanIndex } from '../scan-ranges.ts';
@@ -16,10 +15,10 @@ import { sessionAfterFilter } from './visible-session.ts';
  */
 export async function findVisible(
   request: UserRequest,
-  args: FindArguments,
+  args: Request<'find'>,
   options: ConsistencyOptions,
 ): Promise<RangeResult> {
-  const { deps, caller } = request;
+  const { deps } = request;
   const { clock, random } = deps.coordinator;
   const { limit, reverse } = checkPage(args.first, args.last);
   const candidates = await request.settle(
@@ -27,7 +26,7 @@ export async function findVisible(
     (found) => !allowsEveryKey(found),
   );
   if (candidates.length === 0) throw request.denial({ action: 'read', isWholeKeyspace: true });
-  if (allowsEveryKey(candidates)) return deps.store.find(caller, args, request.remaining(options));
+  if (allowsEveryKey(candidates)) return deps.store.scan(request.call(options), args);
   const reads = new UnfilteredReads(request, options);
   const scanLimit = new IndexScanLimit(request, reads, reverse);
   // With a fixed size, one more hidden row would predictably cost one more round trip.
@@ -36,7 +35,8 @@ export async function findVisible(
     limit,
     batches: scanIndex(args, {
       firstBatchSize: Math.max(limit + 1, minFilteredBatchSize) + extraRows,
-      find: async (batch) => reads.record(await deps.store.find(caller, batch, reads.options())),
+      find: async (batch) =>
+        reads.record(await deps.store.scan(reads.call(), { ...batch, kind: 'find' })),
     }),
     isVisible: (entry) => request.allows('READ', entry),
     findStop: (batch, scanned) => scanLimit.findStop(batch, scanned),

@@ -1,6 +1,12 @@
 import type { Verdict } from '../../rules/decide.ts';
 import { checkCount, checkKey } from '../../service/request/validation.ts';
-import type { ConsistencyOptions, Entry, EntryResult, GetManyResult } from '../../service/store.ts';
+import type {
+  ConsistencyOptions,
+  Entry,
+  EntryResult,
+  GetManyResult,
+  Request,
+} from '../../service/store.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 import { UnfilteredReads } from './unfiltered-reads.ts';
@@ -12,13 +18,14 @@ const batchSize = 64;
 /** Throws FORBIDDEN if the key alone denies the read. A key that its value hides is returned as absent. */
 export async function getKey(
   request: UserRequest,
-  key: string,
+  read: Request<'get'>,
   options: ConsistencyOptions,
 ): Promise<EntryResult> {
-  const { deps, caller, keyspace } = request;
+  const { deps, keyspace } = request;
+  const { key } = read;
   const checking = checkKeys(request, [checkKey(key)]);
   if (checking instanceof Promise ? await checking : checking)
-    return deps.store.get(caller, { keyspace: keyspace.name, key }, request.remaining(options));
+    return deps.store.read(request.call(options), read);
   const { entries, ...result } = await readVisible(request, { keys: [key], options });
   return { ...result, entry: entries[0] ?? absentEntry({ keyspace, key }) };
 }
@@ -26,18 +33,13 @@ export async function getKey(
 /** Like `getKey`. One denied key fails the whole request. */
 export async function getKeys(
   request: UserRequest,
-  keys: readonly string[],
+  read: Request<'getMany'>,
   options: ConsistencyOptions,
 ): Promise<GetManyResult> {
-  const { deps, caller, keyspace } = request;
+  const { keys } = read;
   checkCount(keys.length, 'keys');
   for (const key of keys) checkKey(key, 'keys');
-  if (await checkKeys(request, keys))
-    return deps.store.getMany(
-      caller,
-      { keyspace: keyspace.name, keys },
-      request.remaining(options),
-    );
+  if (await checkKeys(request, keys)) return request.deps.store.read(request.call(options), read);
   return readVisible(request, { keys, options });
 }
 
@@ -70,13 +72,15 @@ export async function readVisible(
   request: UserRequest,
   { keys, options, isVisible = (entry) => request.allows('READ', entry) }: VisibleRead,
 ): Promise<GetManyResult> {
-  const { deps, caller, keyspace } = request;
+  const { deps, keyspace } = request;
   const reads = new UnfilteredReads(request, options);
   const remaining = [...new Set(keys)];
   const visible = new Map<string, Entry>();
   do {
     const batch = { keyspace: keyspace.name, keys: remaining.splice(0, batchSize) };
-    const { entries } = reads.record(await deps.store.getMany(caller, batch, reads.options()));
+    const { entries } = reads.record(
+      await deps.store.read(reads.call(), { ...batch, kind: 'getMany' }),
+    );
     const verdicts = await request.checkEach(entries, isVisible);
     for (const entry of entries.filter((_, index) => verdicts[index]))
       visible.set(entry.key, reads.release(entry));

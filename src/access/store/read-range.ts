@@ -37,7 +37,7 @@ export async function readVisibleRange(
   request: UserRequest,
   read: RangeRead,
 ): Promise<RangeResult> {
-  const { deps, caller, keyspace } = request;
+  const { deps, keyspace } = request;
   const { args, options, isForDeletion = false, filter = () => true } = read;
   const { limit, reverse } = checkPage(args.first, args.last);
   const requested = rangeBounds(args);
@@ -53,10 +53,10 @@ export async function readVisibleRange(
     reverse,
     firstBatchSize: Math.max(limit + 1, isDecided ? 0 : minFilteredBatchSize),
     async readPage(page) {
-      const pageArgs = { ...page, keyspace: keyspace.name };
-      const bypassesCache = !isDecided || options.bypassesCache;
-      const pageOptions = { ...reads.options(), bypassesCache };
-      return reads.record(await deps.store.range(caller, pageArgs, pageOptions));
+      const call = reads.call(!isDecided || options.bypassesCache === true);
+      return reads.record(
+        await deps.store.scan(call, { ...page, keyspace: keyspace.name, kind: 'range' }),
+      );
     },
   });
   const page = await fillPage(request, {

@@ -7,10 +7,13 @@ import type {
   DeleteManyResult,
   Entry,
   EntryResult,
+  GetManyResult,
+  PutManyResult,
   RangeResult,
   StoreResult,
   StoreWriteResult,
   TransactResult,
+  WriteRef,
 } from '../../service/store.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
 import { redactError, redactMessage, redactReceipt } from '../redact.ts';
@@ -42,6 +45,10 @@ export class Responses {
     return { entry, receipt: redactReceipt(receipt), session: this.token(session) };
   }
 
+  entries(result: GetManyResult): GetManyResult {
+    return { ...this.common(result), entries: result.entries };
+  }
+
   range(page: RangeResult): RangeResult {
     const { hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
     return {
@@ -54,9 +61,9 @@ export class Responses {
     };
   }
 
-  write<Result extends StoreWriteResult | CompareAndSetResult>(written: Written<Result>): Result {
-    const response: CompareAndSetResult = new UserWriteResponse(this, written);
-    return response as Result;
+  /** The response has the fields of every kind of write. Only a failed `compareAndSet` lacks a write ID. */
+  write(written: Written): StoreWriteResult & CompareAndSetResult {
+    return new UserWriteResponse(this, written) as StoreWriteResult & CompareAndSetResult;
   }
 
   item(item: BatchItemResult): BatchItemResult {
@@ -67,6 +74,10 @@ export class Responses {
     const error = { code, message: redactMessage(item.error), outcome };
     const { writeId } = item;
     return { key, error, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
+  }
+
+  batch({ results, session }: PutManyResult): PutManyResult {
+    return { results: results.map((item) => this.item(item)), session: this.token(session) };
   }
 
   deletion({ deleted, failed, session }: DeleteManyResult): DeleteManyResult {
@@ -94,9 +105,10 @@ export class Responses {
     return this.token(this.#signer.sign('userWriteId', this.#binding(), writeId));
   }
 
-  /** Returns the store's ID of a write. Throws BAD_USER_INPUT unless the ID was issued to this user. */
-  verifyWriteId(token: string): string {
-    return this.#signer.verify('userWriteId', this.#binding(), token, 'writeId');
+  /** Returns `ref` with the store's ID of the write. Throws BAD_USER_INPUT unless the ID was issued to this user. */
+  verify<Ref extends WriteRef>(ref: Ref): Ref {
+    const writeId = this.#signer.verify('userWriteId', this.#binding(), ref.writeId, 'writeId');
+    return { ...ref, writeId };
   }
 
   #binding(): readonly string[] {
@@ -131,10 +143,7 @@ class UserWriteResponse {
   readonly #result: StoreWriteResult | CompareAndSetResult;
   #session: string | undefined;
 
-  constructor(
-    responses: Responses,
-    { result, entry }: Written<StoreWriteResult | CompareAndSetResult>,
-  ) {
+  constructor(responses: Responses, { result, entry }: Written) {
     this.entry = entry;
     this.receipt = redactReceipt(result.receipt);
     this.applied = !('applied' in result) || result.applied;

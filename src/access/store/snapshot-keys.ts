@@ -1,5 +1,5 @@
 import { checkKey } from '../../service/request/validation.ts';
-import type { Entry, GetManyResult, KeyRef } from '../../service/store.ts';
+import type { Entry, GetManyResult, Request } from '../../service/store.ts';
 import { checkKeyCount } from '../../service/transactions/transaction-keys.ts';
 import { absentEntry } from '../redact.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
@@ -9,9 +9,10 @@ import { releaseEntry, unfilteredOptions } from './unfiltered-reads.ts';
 /** As in `getMany`, a key that its name denies fails the request, and one that its value hides is absent. */
 export async function snapshotKeys(
   call: UserCall,
-  keys: readonly KeyRef[],
+  read: Request<'snapshot'>,
 ): Promise<GetManyResult> {
   const { deps, caller, options } = call;
+  const { keys } = read;
   checkKeyCount(keys.length, 'keys');
   for (const { key } of keys) checkKey(key, 'keys');
   const requests = await KeyspaceRequests.start(call, keys);
@@ -22,9 +23,9 @@ export async function snapshotKeys(
     ),
   );
   if (!(await allInOrder(checking)).includes(false))
-    return deps.store.snapshot(caller, { keys }, requests.remaining(options));
+    return deps.store.read({ caller, options: requests.remaining(options) }, read);
   const unfiltered = requests.remaining(unfilteredOptions(options));
-  const result = await deps.store.snapshot(caller, { keys }, unfiltered);
+  const result = await deps.store.read({ caller, options: unfiltered }, read);
   const visible = await visibleAmong(requests, result.entries);
   const entries = result.entries.map((entry) =>
     visible.has(entry)

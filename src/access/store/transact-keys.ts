@@ -1,6 +1,5 @@
 import { StoreError } from '../../errors.ts';
-import { comparesElements } from '../../merging/edit.ts';
-import type { TransactArguments, TransactionWrite, TransactResult } from '../../service/store.ts';
+import type { TransactArguments, TransactResult } from '../../service/store.ts';
 import {
   transactionKeys,
   type TransactionKey,
@@ -11,12 +10,11 @@ import {
   createReadGuard,
   scopeIdempotencyKey,
   type AuthorizedWrite,
-  type IntendedWrite,
 } from './authorize-write.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
 import { isTransactionRetry } from './transaction-retry.ts';
 import { unfilteredOptions } from './unfiltered-reads.ts';
-import { expectationOf, visibleEntry, withoutContent } from './write-keys.ts';
+import { expectationOf, intendedWrite, visibleEntry, withoutContent } from './write-keys.ts';
 
 interface AuthorizedKey extends TransactionKey, AuthorizedWrite {
   /** Has the key's own lookups. Keys are prepared concurrently, and each guard must know whether its lookups changed. */
@@ -39,11 +37,11 @@ export async function transactKeys(
   const idempotencyKey = scopeIdempotencyKey(caller, args);
   const keys = await authorizeKeys(requests, named, idempotencyKey);
   const isReadable = keys.every((key) => key.isReadable);
+  const remaining = requests.remaining(isReadable ? options : unfilteredOptions(options));
   const result = await deps.store
-    .transact(
-      caller,
-      { ...withGuards(keys), idempotencyKey },
-      requests.remaining(isReadable ? options : unfilteredOptions(options)),
+    .write(
+      { caller, options: remaining },
+      { kind: 'transact', ...withGuards(keys), idempotencyKey },
     )
     .catch((error: unknown) => {
       // The error does not say which write caused it.
@@ -84,13 +82,6 @@ function authorizeKeys(
     return { ...key, ...authorized, request };
   });
   return allInOrder(authorizing);
-}
-
-function intendedWrite(write: TransactionWrite, isChecked: boolean): IntendedWrite {
-  if (write.kind !== 'update')
-    return { ...write, value: write.kind === 'put' ? write.value : null, isConditional: isChecked };
-  const isConditional = isChecked || write.changes.some(comparesElements);
-  return { ...write, value: undefined, isConditional };
 }
 
 const absentKeyAdvice =

@@ -2,7 +2,13 @@ import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { combineReceipts } from '../../coordinator/receipt.ts';
 import { shouldOmitValues, withoutValues } from '../../service/entry.ts';
 import { requestTimes, withTimeLeft } from '../../service/request/request-plan.ts';
-import type { ClientReceipt, ConsistencyOptions, Entry, StoreResult } from '../../service/store.ts';
+import type {
+  Call,
+  ClientReceipt,
+  ConsistencyOptions,
+  Entry,
+  StoreResult,
+} from '../../service/store.ts';
 import { withoutRepairCounts } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 
@@ -42,10 +48,11 @@ export class UnfilteredReads {
     return withoutRepairCounts({ ...combineReceipts(this.#receipts), level, overlapping });
   }
 
-  /** Returns the options for the next read. */
-  options(): ConsistencyOptions {
+  /** Returns the call for the next read. */
+  call(bypassesCache = true): Call {
     const leftMs = Math.floor(this.#deadlineMs - this.#nowMs());
-    return withTimeLeft(unfilteredOptions(this.#options), leftMs);
+    const options = withTimeLeft(unfilteredOptions(this.#options, bypassesCache), leftMs);
+    return { caller: this.#request.caller, options };
   }
 
   record<Result extends StoreResult>(result: Result): Result {
@@ -66,13 +73,16 @@ export class UnfilteredReads {
  * Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. A
  * cache hit or miss would show who else had read or written a hidden key.
  */
-export function unfilteredOptions(options: ConsistencyOptions): ConsistencyOptions {
+export function unfilteredOptions(
+  options: ConsistencyOptions,
+  bypassesCache = true,
+): ConsistencyOptions {
   return {
     ...options,
     omitValues: false,
     responseSize: undefined,
     isUnlisted: true,
-    bypassesCache: true,
+    bypassesCache,
   };
 }
 

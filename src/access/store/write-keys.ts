@@ -1,16 +1,17 @@
 import { badInput, StoreError } from '../../errors.ts';
+import { comparesElements } from '../../merging/edit.ts';
 import { failedItem } from '../../service/request/request-scope.ts';
 import { checkCount, checkWriteOptions } from '../../service/request/validation.ts';
 import type {
   BatchItemResult,
   CompareAndSetArguments,
-  CompareAndSetResult,
   ConsistencyOptions,
   Entry,
-  EntryResult,
   Expectation,
+  KeyWrite,
   PutManyArguments,
-  Store,
+  PutManyResult,
+  ResultOf,
 } from '../../service/store.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
@@ -19,43 +20,50 @@ import {
   isEmptyContext,
   type AuthorizedWrite,
   type IntendedWrite,
-  type WriteOverrides,
 } from './authorize-write.ts';
 
 /** The result of a write, and the entry that the user may see in its place. */
-export interface Written<Result extends EntryResult> {
-  readonly result: Result;
+export interface Written {
+  readonly result: ResultOf<KeyWrite>;
   readonly entry: Entry;
 }
 
-/** Authorizes a write, runs it with `send`, and hides its entry unless the user may read it. */
-export async function writeKey<Result extends EntryResult>(
+/** Authorizes a write, sends it, and hides its entry unless the user may read it. */
+export async function writeKey(
   request: UserRequest,
-  write: IntendedWrite,
-  send: (overrides: WriteOverrides) => Promise<Result>,
-): Promise<Written<Result>> {
-  const authorized = await authorizeWrite(request, write);
+  write: KeyWrite,
+  options: ConsistencyOptions,
+): Promise<Written> {
+  const authorized = await authorizeWrite(request, intendedWrite(write));
   const { overrides, isReadable } = authorized;
   try {
-    const result = await send(overrides);
+    const sent: KeyWrite =
+      write.kind === 'compareAndSet' && overrides.guard
+        ? { ...write, ...overrides, expect: expectationOf(request, write) }
+        : { ...write, ...overrides };
+    const result = await request.deps.store.write(request.call(options), sent);
     return { result, entry: isReadable ? result.entry : await visibleEntry(request, result.entry) };
   } catch (error) {
     throw error instanceof StoreError ? withoutContent(error, authorized) : error;
   }
 }
 
-export function compareAndSetKey(
-  request: UserRequest,
-  args: CompareAndSetArguments,
-  options: ConsistencyOptions,
-): Promise<Written<CompareAndSetResult>> {
-  const { deps, caller } = request;
-  const write = { ...args, value: args.value ?? null, isConditional: true };
-  return writeKey(request, write, ({ guard, idempotencyKey }) => {
-    const expect = guard ? expectationOf(request, args) : args.expect;
-    const overrides = { guard, idempotencyKey, expect };
-    return deps.store.compareAndSet(caller, { ...args, ...overrides }, request.remaining(options));
-  });
+/** Returns a write as the rules see it. `isChecked` is true if a transaction also checks its key. */
+export function intendedWrite(write: KeyWrite, isChecked = false): IntendedWrite {
+  switch (write.kind) {
+    case 'put':
+      return isChecked ? { ...write, isConditional: true } : write;
+    case 'update':
+      return {
+        ...write,
+        value: undefined,
+        isConditional: isChecked || write.changes.some(comparesElements),
+      };
+    case 'delete':
+      return { ...write, value: null, isConditional: isChecked };
+    case 'compareAndSet':
+      return { ...write, value: write.value ?? null, isConditional: true };
+  }
 }
 
 /** A deleted key may have looked as if it was never written, so its empty context means "still absent". */
@@ -111,17 +119,14 @@ export async function writeKeys(
   request: UserRequest,
   items: readonly Item[],
   options: ConsistencyOptions,
-): ReturnType<Store['putMany']> {
-  const { deps, caller, keyspace } = request;
+): Promise<PutManyResult> {
+  const { deps, keyspace } = request;
   checkCount(items.length, 'items');
   for (const item of items) checkWriteOptions(item);
   const checked = await Promise.all(items.map((item) => authorizeItem(request, item)));
   const allowed = checked.flatMap((item) => ('error' in item ? [] : item.write));
-  const sent = await deps.store.putMany(
-    caller,
-    { keyspace: keyspace.name, items: allowed },
-    request.remaining(options),
-  );
+  const batch = { kind: 'putMany', keyspace: keyspace.name, items: allowed } as const;
+  const sent = await deps.store.write(request.call(options), batch);
   const remaining = sent.results.values();
   const results = checked.map(async (item): Promise<BatchItemResult> => {
     if ('error' in item) return item;

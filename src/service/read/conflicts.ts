@@ -1,12 +1,11 @@
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { combineReceipts, type Receipt } from '../../coordinator/receipt.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { checkPage } from '../request/validation.ts';
 import { isInConflict } from '../entry.ts';
 import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
-import type { Caller, ConsistencyOptions, RangeResult, Store } from '../store.ts';
-import type { ConflictsArguments } from '../bulk-arguments.ts';
+import type { Call, ConflictsArguments, ConsistencyOptions, RangeResult } from '../store.ts';
 import { withoutBound } from '../cache/bound.ts';
+import { range, type RangeDeps } from './range.ts';
 
 const scanBatchSize = 1_000;
 const timeBudgetFraction = 0.5;
@@ -16,13 +15,13 @@ const timeBudgetFraction = 0.5;
  * page may still have `hasNextPage`. Throws the errors of `range`.
  */
 export async function findConflicts(
-  store: Pick<Store, 'range'>,
-  { coordinator, timeouts }: { coordinator: { readonly clock: Clock }; timeouts: TimeoutRules },
-  [caller, args, options]: readonly [Caller, ConflictsArguments, ConsistencyOptions],
+  deps: RangeDeps & { readonly timeouts: TimeoutRules },
+  { caller, options }: Call,
+  args: ConflictsArguments,
 ): Promise<RangeResult> {
-  const { clock } = coordinator;
+  const { clock } = deps.coordinator;
   const { limit } = checkPage(args.first, undefined);
-  const { startMs, deadlineMs } = requestTimes(options, clock, timeouts);
+  const { startMs, deadlineMs } = requestTimes(options, clock, deps.timeouts);
   const edges: RangeResult['edges'][number][] = [];
   const receipts: Receipt[] = [];
   let { after } = args;
@@ -35,7 +34,8 @@ export async function findConflicts(
       session,
       responseSize: undefined,
     };
-    const page = await store.range(caller, { ...args, first: scanBatchSize, after }, pageOptions);
+    const batch = { ...args, first: scanBatchSize, after };
+    const page = await range(deps, { caller, options: pageOptions }, batch);
     const { conflicts, hasMore, endCursor } = takeConflicts(page, limit - edges.length);
     edges.push(...conflicts);
     if (!options.omitValues)

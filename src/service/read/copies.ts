@@ -8,7 +8,7 @@ import { checkKey } from '../request/validation.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
-import type { Caller, ConsistencyOptions, KeyCopy, KeyRef } from '../store.ts';
+import type { Call, KeyCopy, KeyRef } from '../store.ts';
 
 export interface CopiesDeps {
   readonly coordinator: Deps;
@@ -25,7 +25,8 @@ export interface CopiesDeps {
  */
 export async function readCopies(
   { coordinator, cluster, directory, timeouts }: CopiesDeps,
-  [caller, args, options]: readonly [Caller, KeyRef, ConsistencyOptions],
+  { caller, options }: Call,
+  args: KeyRef,
 ): Promise<readonly KeyCopy[]> {
   const { clock } = coordinator;
   const { deadlineMs } = requestTimes(options, clock, timeouts);

@@ -11,7 +11,13 @@ import { readPageWithin } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
-import type { Index, PageArguments, SkippedKeyPage } from '../indexes/index-api.ts';
+import type {
+  FindArguments,
+  Index,
+  PageArguments,
+  SkippedKeyPage,
+  SkippedKeysArguments,
+} from '../indexes/index-api.ts';
 import { boundsBetween, IndexEdge, signPosition } from '../indexes/index-cursors.ts';
 import { checkUsable, entryPosition, findIndex, requireIndex } from '../indexes/index-lookup.ts';
 import type { Directory } from '../keyspaces/directory.ts';
@@ -22,7 +28,7 @@ import { withLevel } from '../request/request-plan.ts';
 import type { RequestScope } from '../request/request-scope.ts';
 import { checkPage } from '../request/validation.ts';
 import type { Signer } from '../signing/signer.ts';
-import type { Entry, RangeResult, Store } from '../store.ts';
+import type { Call, Caller, Entry, RangeResult } from '../store.ts';
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
 import type { Reader, ReadOptions } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
@@ -42,7 +48,8 @@ export interface FindDeps {
 /** Reads one page of an index. A session finds its own writes, and no entry is older than what it has seen. */
 export async function find(
   deps: FindDeps,
-  [caller, args, options]: Parameters<Store['find']>,
+  { caller, options }: Call,
+  args: FindArguments,
 ): Promise<RangeResult> {
   const { requests, signer, coordinator } = deps;
   const scope = await requests.start(caller, args.keyspace, {
@@ -93,7 +100,8 @@ function stillMatches(selection: Selection, entry: Entry): boolean {
 
 export async function listSkippedKeys(
   deps: FindDeps,
-  [caller, args]: Parameters<Store['skippedKeys']>,
+  caller: Caller,
+  args: SkippedKeysArguments,
 ): Promise<SkippedKeyPage> {
   const { minimumReadLevel } = await deps.directory.require(caller.tenant, args.keyspace);
   const isStronger = minimumReadLevel === 'ALL' || minimumReadLevel === 'EACH_QUORUM';

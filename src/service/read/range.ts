@@ -1,21 +1,18 @@
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { shouldOmitValues } from '../entry.ts';
 import { withLevel } from '../request/request-plan.ts';
-import type { RangeResult, Store } from '../store.ts';
+import type { Call, RangeArguments, RangeResult } from '../store.ts';
 import type { FindDeps } from './find.ts';
 import { readRange } from './range-page.ts';
 
+export type RangeDeps = Omit<FindDeps, 'directory' | 'onIndexBuilding'>;
+
 export async function range(
-  {
-    coordinator,
-    cluster,
-    signer,
-    cache,
-    reader,
-    requests,
-  }: Omit<FindDeps, 'directory' | 'onIndexBuilding'>,
-  [caller, args, options]: Parameters<Store['range']>,
+  deps: RangeDeps,
+  { caller, options }: Call,
+  args: RangeArguments,
 ): Promise<RangeResult> {
+  const { coordinator, cluster, signer, cache, reader, requests } = deps;
   const scope = await requests.start(caller, args.keyspace, {
     options,
     path: 'range',

@@ -1,45 +1,21 @@
 import { acknowledgedName, statesOutcome } from '../../causality/write-id.ts';
 import { StoreError } from '../../errors.ts';
-import { delegate } from '../delegate.ts';
-import { verifyWriteId, signWriteId } from './signed-values.ts';
-import type { Signer } from './signer.ts';
-import { withUnknownOutcome } from '../write/write-resolver.ts';
+import { toStore } from '../store-layer.ts';
 import type {
+  BatchItemResult,
   Caller,
   CompareAndSetResult,
-  DeleteManyResult,
-  BatchItemResult,
   KeyRef,
+  ResultOf,
   Store,
+  StoreLayer,
   StoreWriteResult,
   TransactResult,
-  WriteRef,
+  WriteRequest,
 } from '../store.ts';
-
-const methodsWithoutWriteIds = [
-  'createIndex',
-  'dropIndex',
-  'indexProgress',
-  'skippedCounts',
-  'verifyIndex',
-  'skippedKeys',
-  'find',
-  'get',
-  'getEach',
-  'getMany',
-  'snapshot',
-  'range',
-  'conflicts',
-  'copies',
-  'keyspace',
-  'keyspaces',
-  'createKeyspace',
-  'updateKeyspace',
-  'dropKeyspace',
-  'joinSessions',
-  'contextOf',
-  'cluster',
-] as const;
+import { withUnknownOutcome } from '../write/write-resolver.ts';
+import { signWriteId, verifyWriteId } from './signed-values.ts';
+import type { Signer } from './signer.ts';
 
 /**
  * Wraps a store so that outgoing write IDs are signed and bound to their tenant, keyspace and key, and incoming ones
@@ -49,57 +25,78 @@ const methodsWithoutWriteIds = [
  * that only IDs that were really issued can create one. The ID in a successful response is marked as acknowledged and
  * is never fenced.
  */
-export function withSignedWriteIds(store: Store, signer: Signer): Store {
-  const ids = createIdSigner(store, signer);
-  return {
-    ...delegate(store, methodsWithoutWriteIds),
-    put: (caller, args, options) =>
-      ids.runWrite(caller, args, () => store.put(caller, args, options)),
-    update: (caller, args, options) =>
-      ids.runWrite(caller, args, () => store.update(caller, args, options)),
-    delete: (caller, args, options) =>
-      ids.runWrite(caller, args, () => store.delete(caller, args, options)),
-    compareAndSet: (caller, args, options) =>
-      ids.runWrite(caller, args, () => store.compareAndSet(caller, args, options)),
-    // A transaction's write ID is bound to the key of its first write.
-    transact: (caller, args, options) =>
-      store.transact(caller, args, options).then(
-        (result) => signTransaction(signer, result),
-        async (error: unknown) => {
-          throw args.writes[0] ? await ids.signError(caller, args.writes[0], error) : error;
-        },
-      ),
-    async putMany(caller, args, options) {
-      const { results, session } = await store.putMany(caller, args, options);
-      const signedItems = results.map((item) => ids.signItem(caller, args.keyspace, item));
-      return { results: await Promise.all(signedItems), session };
+export function withSignedWriteIds(store: StoreLayer, signer: Signer): Store {
+  /** Leaves the ID out if the keyspace cannot be found, because the ID is bound to its storage name. */
+  async function signFailure(caller: Caller, { keyspace: name, key }: KeyRef, writeId: string) {
+    const keyspace = await store.keyspace(caller, name).catch(() => undefined);
+    return keyspace && { writeId: signWriteId(signer, { keyspace, key }, writeId) };
+  }
+
+  async function signError(caller: Caller, target: KeyRef | undefined, error: unknown) {
+    if (!target || !(error instanceof StoreError)) return error;
+    const { writeId, ...details } = error.details;
+    if (typeof writeId !== 'string') return error;
+    const signed = await signFailure(caller, target, writeId);
+    return new StoreError(error.code, error.message, { ...details, ...signed });
+  }
+
+  async function signBatch(caller: Caller, keyspace: string, batch: BatchResult) {
+    const sign = async (item: BatchItemResult): Promise<BatchItemResult> => {
+      if ('result' in item) return { ...item, result: signResponse(signer, item.result) };
+      const { writeId, ...rest } = item;
+      if (writeId === undefined) return item;
+      return { ...rest, ...(await signFailure(caller, { keyspace, key: item.key }, writeId)) };
+    };
+    return 'results' in batch
+      ? { results: await Promise.all(batch.results.map(sign)), session: batch.session }
+      : { ...batch, failed: await Promise.all(batch.failed.map(sign)) };
+  }
+
+  function signResult(caller: Caller, request: WriteRequest, result: ResultOf<WriteRequest>) {
+    if ('entry' in result) return signResponse(signer, result);
+    if ('entries' in result) return signTransaction(signer, result);
+    return 'keyspace' in request ? signBatch(caller, request.keyspace, result) : result;
+  }
+
+  return toStore({
+    ...store,
+    async write(call, request) {
+      try {
+        const result = await store.write(call, request);
+        return signResult(call.caller, request, result) as typeof result;
+      } catch (error) {
+        throw await signError(call.caller, keyOfWriteId(request), error);
+      }
     },
-    async deleteMany(caller, args, options) {
-      const result = await store.deleteMany(caller, args, options);
-      return signFailedItems(result, (item) => ids.signItem(caller, args.keyspace, item));
+    async resolve(call, request) {
+      const { keyspace: name, key } = request;
+      const keyspace = await store.keyspace(call.caller, name).catch((error: unknown) => {
+        throw withUnknownOutcome(error, request.writeId);
+      });
+      // Let the inner store report the missing keyspace.
+      if (!keyspace) return store.resolve(call, request);
+      const writeId = verifyWriteId(signer, { keyspace, key }, request.writeId);
+      const mayBeAcknowledged = !statesOutcome(writeId);
+      try {
+        return await store.resolve<typeof request>(call, {
+          ...request,
+          writeId,
+          mayBeAcknowledged,
+        });
+      } catch (error) {
+        throw await signError(call.caller, request, error);
+      }
     },
-    async deleteRange(caller, args, options) {
-      const result = await store.deleteRange(caller, args, options);
-      return signFailedItems(result, (item) => ids.signItem(caller, args.keyspace, item));
-    },
-    resolveWrite: (caller, args, options) =>
-      ids.runWithVerifiedId(caller, args, (unsigned) =>
-        store.resolveWrite(caller, unsigned, options),
-      ),
-    awaitReplication: (caller, args, options) =>
-      ids.runWithVerifiedId(caller, args, (unsigned) =>
-        store.awaitReplication(caller, { ...args, ...unsigned }, options),
-      ),
-  };
+  });
 }
 
-async function signFailedItems<T extends DeleteManyResult>(
-  result: T,
-  sign: (item: BatchItemResult) => Promise<BatchItemResult>,
-): Promise<T> {
-  return { ...result, failed: await Promise.all(result.failed.map(sign)) };
+/** A transaction's write ID is bound to the key of its first write. A batch has an ID for each item instead. */
+function keyOfWriteId(request: WriteRequest): KeyRef | undefined {
+  if (request.kind === 'transact') return request.writes[0];
+  return 'key' in request ? request : undefined;
 }
 
+type BatchResult = ResultOf<{ kind: 'putMany' | 'deleteMany' | 'deleteRange' }>;
 type WriteResponse = StoreWriteResult | CompareAndSetResult;
 
 /** Signs its write ID lazily. A class, because a getter on an object literal slows down every access to the object. */
@@ -140,74 +137,4 @@ function signTransaction(signer: Signer, result: TransactResult): TransactResult
   if (writeId === undefined || !entries[0]) return result;
   const signedId = signWriteId(signer, entries[0], acknowledgedName(writeId));
   return { ...result, session: result.session, writeId: signedId };
-}
-
-/** Returns undefined if the keyspace cannot be found, because the ID is bound to its storage name. */
-async function trySign(
-  { store, signer }: { store: Store; signer: Signer },
-  caller: Caller,
-  target: KeyRef,
-  writeId: string,
-): Promise<string | undefined> {
-  const keyspace = await store.keyspace(caller, target.keyspace).catch(() => undefined);
-  return keyspace && signWriteId(signer, { keyspace, key: target.key }, writeId);
-}
-
-function createIdSigner(store: Store, signer: Signer) {
-  async function signError(caller: Caller, target: KeyRef, error: unknown): Promise<unknown> {
-    if (!(error instanceof StoreError)) return error;
-    const { writeId, ...details } = error.details;
-    if (typeof writeId !== 'string') return error;
-    const signedId = await trySign({ store, signer }, caller, target, writeId);
-    const publicDetails = signedId === undefined ? details : { ...details, writeId: signedId };
-    return new StoreError(error.code, error.message, publicDetails);
-  }
-
-  async function signItem(
-    caller: Caller,
-    keyspace: string,
-    item: BatchItemResult,
-  ): Promise<BatchItemResult> {
-    if ('result' in item) return { ...item, result: signResponse(signer, item.result) };
-    const { writeId, ...rest } = item;
-    if (writeId === undefined) return item;
-    const signedId = await trySign({ store, signer }, caller, { keyspace, key: item.key }, writeId);
-    return signedId === undefined ? rest : { ...rest, writeId: signedId };
-  }
-
-  return {
-    async runWrite<T extends WriteResponse>(
-      caller: Caller,
-      target: KeyRef,
-      work: () => Promise<T>,
-    ): Promise<T> {
-      try {
-        return signResponse(signer, await work());
-      } catch (error) {
-        throw await signError(caller, target, error);
-      }
-    },
-
-    signError,
-    signItem,
-
-    async runWithVerifiedId<T>(
-      caller: Caller,
-      args: WriteRef,
-      work: (unsigned: WriteRef) => Promise<T>,
-    ): Promise<T> {
-      const { keyspace: name, key } = args;
-      const keyspace = await store.keyspace(caller, name).catch((error: unknown) => {
-        throw withUnknownOutcome(error, args.writeId);
-      });
-      // Let the inner store report the missing keyspace.
-      if (!keyspace) return work(args);
-      const writeId = verifyWriteId(signer, { keyspace, key }, args.writeId);
-      try {
-        return await work({ ...args, writeId, mayBeAcknowledged: !statesOutcome(writeId) });
-      } catch (error) {
-        throw await signError(caller, args, error);
-      }
-    },
-  };
 }

@@ -7,7 +7,7 @@ import { withLevel } from '../request/request-plan.ts';
 import { afterUnlistedReads } from '../request/request-scope.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
-import type { Entry, GetManyResult, KeyRef, Store } from '../store.ts';
+import type { Call, Entry, GetManyResult, KeyRef } from '../store.ts';
 import type { Dependents } from './prepare.ts';
 import { runTransaction } from './run-transaction.ts';
 import type { TransactDeps } from './transact.ts';
@@ -25,7 +25,8 @@ const maxPasses = 3;
 
 export async function snapshot(
   deps: SnapshotDeps,
-  [caller, args, options]: Parameters<Store['snapshot']>,
+  { caller, options }: Call,
+  args: { readonly keys: readonly KeyRef[] },
 ): Promise<GetManyResult> {
   checkKeyCount(args.keys.length, 'keys');
   if (args.keys.length === 0) throw badInput('Argument "keys" must not be empty.', 'keys');

@@ -7,16 +7,18 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../levels.ts';
 import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
 import type {
+  Call,
   Caller,
   ConsistencyOptions,
   DeleteManyResult,
+  DeleteRangeArguments,
   DeleteRangeResult,
   Entry,
   BatchItemResult,
+  KeysArguments,
   RangeResult,
   Store,
 } from '../store.ts';
-import type { DeleteManyArguments, DeleteRangeArguments } from '../bulk-arguments.ts';
 import { isDecidedByOverlap, localOverlap } from './local-overlap.ts';
 
 export type DeletionStore = Pick<Store, 'keyspace' | 'getMany' | 'range' | 'putMany' | 'contextOf'>;
@@ -41,7 +43,8 @@ const timeBudgetFraction = 0.5;
 export async function deleteMany(
   store: DeletionStore,
   timing: TimingDeps,
-  [caller, args, consistency]: readonly [Caller, DeleteManyArguments, ConsistencyOptions],
+  { caller, options: consistency }: Call,
+  args: KeysArguments,
 ): Promise<DeleteManyResult> {
   checkCount(args.keys.length, 'keys');
   const { keyspace, options } = await startRequest(store, timing, {
@@ -78,7 +81,8 @@ export async function deleteMany(
 export async function deleteRange(
   store: DeletionStore,
   timing: TimingDeps,
-  [caller, args, consistency]: readonly [Caller, DeleteRangeArguments, ConsistencyOptions],
+  { caller, options: consistency }: Call,
+  args: DeleteRangeArguments,
 ): Promise<DeleteRangeResult> {
   const { first = 500, ...bounds } = args;
   checkPage(first, undefined);

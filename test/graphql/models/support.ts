@@ -18,6 +18,7 @@ import { signSessionForEntry } from '../../../src/service/sessions/session-token
 import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
 import { simulated } from '../../feed/simulated.ts';
 import { memoryAudit } from '../../support/memory-records.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 export const baseSchema = createExecutableSchema();
 
@@ -75,7 +76,7 @@ function servicesOf({ assembled, feed }, changes) {
   ]);
   const access = assembleAccess({
     assembled,
-    store: { ...signed, ...Object.fromEntries(counted) },
+    store: throughShorthands({ ...signed, ...Object.fromEntries(counted) }),
   });
   const { clock } = assembled.deps;
   const services = {

@@ -1,7 +1,7 @@
 import type { AssembledStore } from '../../../src/assembly/store.ts';
 import { keyAt } from '../../../src/indexing/terms.ts';
 import type { CallOptions, CellRef, Replica, StoredCell } from '../../../src/replica/replica.ts';
-import { DataStore } from '../../../src/service/data-store.ts';
+import { createDataStore } from '../../../src/service/data-store.ts';
 import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
 import type { Store } from '../../../src/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
@@ -37,7 +37,7 @@ function withoutSecondRead(): Defects {
 /** Updates see a keyspace without indexes, so they skip the agreement. Replicas still index what they store. */
 function withoutAgreement({ store, deps, directory, ...rest }: AssembledStore): Store {
   const hide = (keyspace: Keyspace) => ({ ...keyspace, indexes: [], indexVersion: Infinity });
-  const unaware = new DataStore({
+  const unaware = createDataStore({
     ...rest,
     coordinator: deps,
     onIndexBuilding: rest.indexBuilder.wake,

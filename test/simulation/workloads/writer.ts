@@ -5,6 +5,7 @@ import type { Store } from '../../../src/service/store.ts';
 import { StoreError } from '../../../src/errors.ts';
 import { Client } from '../client.ts';
 import type { World } from '../world/world.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 export const caller = { tenant: 't' };
 
@@ -18,7 +19,9 @@ export class Writer extends Client {
   async send<T>(args: string, request: (store: Store) => Promise<T>): Promise<T | StoreError> {
     const gateway = this.gateway();
     const result = await gateway
-      .ask((store) => request(withSignedWriteIds(store, gateway.assembled.signer)))
+      .ask((store) =>
+        request(withSignedWriteIds(throughShorthands(store), gateway.assembled.signer)),
+      )
       .catch((error: unknown) => {
         if (error instanceof StoreError) return error;
         throw error;

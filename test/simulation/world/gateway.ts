@@ -17,6 +17,7 @@ import { changeSource } from './change-log.ts';
 import { Link } from './link.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 /** The gateway was killed, so the request's outcome is unknown. */
 export class GatewayKilled extends Error {}
@@ -109,7 +110,7 @@ export class Gateway {
     const guard = (store: Store): Store => {
       // Look-ups read from the assembled store, so a control must replace that too.
       const assembled = { ...this.assembled, store } as AssembledStore;
-      return assembleAccess({ assembled, store }).store;
+      return assembleAccess({ assembled, store: throughShorthands(store) }).store;
     };
     return (this.#guardedStore ??= this.#defects.access?.(guard, this.store) ?? guard(this.store));
   }

@@ -40,7 +40,5 @@ function writeRecord(
   const idempotencyKey = orUndefined(args.idempotencyKey);
   const generateId = () => newRecordId(context, { model: mutation.model.name, idempotencyKey });
   const write = { ...planWrite(mutation, args, generateId), idempotencyKey };
-  if (write.kind === 'put') return store.put(principal, write, options);
-  if (write.kind === 'update') return store.update(principal, write, options);
-  return store.delete(principal, write, options);
+  return store.write({ caller: principal, options }, write);
 }

@@ -1,0 +1,134 @@
+import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer.ts';
+import { StoreError } from '../../errors.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
+import type { RequestLifecycle } from '../request/request-lifecycle.ts';
+import { withLevel } from '../request/request-plan.ts';
+import { failedItem, type RequestScope } from '../request/request-scope.ts';
+import { checkCount, checkEdits, checkValue, checkWriteOptions } from '../request/validation.ts';
+import type { SessionManager } from '../sessions/session-manager.ts';
+import type { Session } from '../sessions/session.ts';
+import type {
+  BatchItemResult,
+  Call,
+  CompareAndSetArguments,
+  CompareAndSetResult,
+  PutManyArguments,
+  PutManyResult,
+  Request,
+  StoreWriteResult,
+} from '../store.ts';
+import { prepareWrite, verifyExpectation, type PrepareWriteDeps } from './prepared-write.ts';
+import { compareAndSet, writeVersion, type WriterDeps } from './writer.ts';
+
+/** The consensus of `coordinator` must wait for intents. */
+interface KeyWriteDeps extends PrepareWriteDeps {
+  readonly coordinator: WriterDeps;
+  readonly confirmer: AttemptConfirmer;
+  readonly cache: ReadCache;
+  readonly requests: RequestLifecycle;
+  readonly sessions: SessionManager;
+}
+
+type Write = Request<'put' | 'update' | 'delete'>;
+
+export async function writeOne(
+  deps: KeyWriteDeps,
+  { caller, options }: Call,
+  write: Write,
+): Promise<StoreWriteResult> {
+  const scope = await deps.requests.startWrite(caller, write, options);
+  const { result, addTo } = await apply(deps, scope, write);
+  return deps.requests.finish(scope, addTo(scope.session), result);
+}
+
+/** The items run concurrently, and each one fails alone. */
+export async function writeMany(
+  deps: KeyWriteDeps,
+  { caller, options }: Call,
+  { keyspace, items }: PutManyArguments,
+): Promise<PutManyResult> {
+  const { requests } = deps;
+  checkCount(items.length, 'items');
+  for (const item of items) checkWriteOptions(item);
+  const keys = items.map(({ key }) => key);
+  const scope = await requests.start(caller, keyspace, { options, path: 'write', keys });
+  let { session } = scope;
+  const results = await Promise.all(
+    items.map(async (item): Promise<BatchItemResult> => {
+      const { key, value } = item;
+      const write: Write =
+        value === null
+          ? { ...item, keyspace, kind: 'delete' }
+          : { ...item, keyspace, kind: 'put', value };
+      try {
+        const { result, addTo } = await apply(deps, scope, write);
+        session = addTo(session);
+        return { key, result: requests.finish(scope, session, result) };
+      } catch (error) {
+        if (!(error instanceof StoreError)) throw error;
+        return failedItem(key, error);
+      }
+    }),
+  );
+  return requests.finish(scope, session, { results });
+}
+
+/** Performs one write of a started request. `addTo` adds the write to a session. */
+async function apply(
+  deps: KeyWriteDeps,
+  requested: RequestScope,
+  write: Write,
+): Promise<{ result: Omit<StoreWriteResult, 'session'>; addTo: (session: Session) => Session }> {
+  const { keyspace, caller } = requested;
+  const prepared = prepareWrite(deps, requested, {
+    args: write,
+    value: write.kind === 'put' ? checkValue(keyspace, write.value) : null,
+    edits: write.kind === 'update' ? checkEdits(keyspace, write) : undefined,
+    fingerprintExtras: [],
+  });
+  const writing = writeVersion(deps.coordinator, prepared);
+  const written = await deps.cache.invalidateAfter(writing, caller, [write]);
+  const { cell, receipt, overwritten = 0, raisedTo } = written;
+  const scope = raisedTo
+    ? { ...requested, resolved: { ...requested.resolved, ...raisedTo } }
+    : requested;
+  deps.confirmer.confirmIfDue(prepared.key, cell);
+  const entry = deps.reader.entry({ keyspace, key: write.key }, cell);
+  const { writeId } = prepared.change;
+  return {
+    result: { entry, writeId, overwritten, receipt: withLevel(keyspace, scope.resolved, receipt) },
+    addTo: (session) => deps.requests.afterWrite(scope, session, { entry, writeId, receipt }),
+  };
+}
+
+export async function writeIfExpected(
+  deps: KeyWriteDeps,
+  { caller, options }: Call,
+  args: CompareAndSetArguments,
+): Promise<CompareAndSetResult> {
+  const { requests, sessions } = deps;
+  const linearizable = { ...options, level: 'LINEARIZABLE', replicas: undefined } as const;
+  const scope = await requests.startWrite(caller, args, linearizable);
+  const { keyspace, resolved, session } = scope;
+  const value = args.value === undefined ? null : checkValue(keyspace, args.value);
+  const prepared = prepareWrite(deps, scope, { args, value, fingerprintExtras: [args.expect] });
+  const expectation = verifyExpectation(deps.signer, keyspace, args);
+  const writing = compareAndSet(deps.coordinator, prepared, expectation);
+  const { cell, receipt, applied } = await deps.cache.invalidateAfter(writing, caller, [args]);
+  deps.confirmer.confirmIfDue(prepared.key, cell);
+  const entry = deps.reader.entry({ keyspace, key: args.key }, cell);
+  const { writeId } = prepared.change;
+  const after = applied
+    ? requests.afterWrite(scope, session, { entry, writeId, receipt })
+    : // A failed CAS counts as a read, so the session may inherit more dependencies than fit in a token.
+      await requests.fitSession(
+        scope,
+        sessions.afterRead(session, entry, { ...resolved, receipt }),
+      );
+  return requests.finish(scope, after, {
+    applied,
+    entry,
+    writeId: applied ? writeId : undefined,
+    receipt: withLevel(keyspace, resolved, receipt),
+  });
+}
