@@ -1,190 +1,128 @@
 import { badInput } from '../../../errors.ts';
+import type { PageArguments } from '../../../service/indexes/index-api.ts';
+import type { Kind, Shorthands } from '../../../service/store.ts';
+import { transactionLimits } from '../../../service/transactions/transaction-api.ts';
 import type { FieldArguments } from '../../consistency-options.ts';
-import { rangeArguments, writeOptions } from '../../resolvers/arguments.ts';
 import { ChangeFeed } from './change-feed.ts';
-import { checkOptions } from './checks.ts';
-import { toEntry, toFailures, toItem, toPage, toWrite } from './results.ts';
-import type { StoreScope } from './scope.ts';
-import { incrementEdit, shapes } from './shapes.ts';
+import { checkOptions, type Checked } from './checks.ts';
+import { toResponse, type Completed } from './results.ts';
+import type { StoreCall, StoreScope, Target } from './scope.ts';
+import { incrementEdit, shapes, type Method } from './shapes.ts';
 import type { QuorateStore } from './store-api.ts';
-import { transactionCalls } from './transaction-calls.ts';
 
 const defaultPageSize = 100;
 const defaultDeletionSize = 500;
 
+type ArgumentsOf<M extends Method> = Checked<(typeof shapes)[M]>;
+type RequestOf<M extends Method> = Omit<ArgumentsOf<M>, keyof FieldArguments>;
+
+/** Sends a method's request to the store. `args` are all the checked arguments, and `request` omits the call options. */
+type Send<M extends Method, Result> = (
+  target: Target,
+  request: RequestOf<M>,
+  args: ArgumentsOf<M>,
+) => Promise<Result>;
+
 /** The methods do not use `this`, so callers can destructure them. */
 export function createStore(scope: StoreScope): QuorateStore {
+  /** `describe` returns what the scope must know besides the arguments. */
+  const method =
+    <M extends Method, Result, Response>(
+      name: M,
+      send: Send<M, Result>,
+      respond: (completed: Completed<Result>) => Response,
+      describe?: (args: ArgumentsOf<M>) => Partial<StoreCall>,
+    ) =>
+    async (options: unknown): Promise<Response> => {
+      const args = checkOptions<(typeof shapes)[M]>(shapes[name], options);
+      const call = { method: name, args, ...describe?.(args) } as StoreCall;
+      return respond(
+        await scope.run(call, (target) => send(target, withoutCallOptions(args), args)),
+      );
+    };
+  const { entry, entries, page, write, batch, deletion, rangeDeletion } = toResponse;
   return {
-    ...reads(scope),
-    ...keyWrites(scope),
-    ...bulkWrites(scope),
-    ...consensusCalls(scope),
-    ...transactionCalls(scope),
+    get: method('get', (to, request) => to.get(to.caller, request, to.consistency), entry),
+    getMany: method('getMany', sendAs('getMany'), entries, keyCount),
+    snapshot: method('snapshot', sendAs('snapshot'), entries, (args) => ({
+      ...linearizable(args),
+      ...keyCount(args),
+    })),
+    range: method('range', sendAs('range'), page, pageSize),
+    find: method('find', sendAs('find'), page, pageSize),
+    put: method('put', sendAs('put'), write),
+    update: method('update', sendAs('update'), write),
+    increment: method('increment', sendIncrement, write),
+    delete: method('delete', sendAs('delete'), write),
+    compareAndSet: method(
+      'compareAndSet',
+      sendAs('compareAndSet'),
+      toResponse.comparison,
+      linearizable,
+    ),
+    putMany: method('putMany', sendAs('putMany'), batch, ({ items }) => ({ size: items.length })),
+    deleteMany: method('deleteMany', sendAs('deleteMany'), deletion, keyCount),
+    deleteRange: method('deleteRange', sendAs('deleteRange'), rangeDeletion, describeRangeDeletion),
+    transact: method('transact', sendTransaction, toResponse.transaction, describeTransaction),
+    resolveWrite: method(
+      'resolveWrite',
+      ({ store, caller, consistency: { timeoutMs } }, request) =>
+        store.resolveWrite(caller, request, { timeoutMs }),
+      ({ result }) => result,
+    ),
+    awaitReplication: method(
+      'awaitReplication',
+      ({ store, caller, consistency: { timeoutMs } }, request, { consistency: level }) =>
+        store.awaitReplication(caller, { ...request, level }, { timeoutMs }),
+      ({ result, view }) => view.receiptOf(result),
+    ),
     changes: (options) => new ChangeFeed(scope, checkOptions(shapes.changes, options)),
   };
 }
 
-function reads(scope: StoreScope): Pick<QuorateStore, 'get' | 'getMany' | 'range' | 'find'> {
-  return {
-    async get(options) {
-      const args = checkOptions(shapes.get, options);
-      const { result, session, view } = await scope.run(
-        { method: 'get', args },
-        ({ get, caller, consistency }) => get(caller, withoutCallOptions(args), consistency),
-      );
-      const receipt = view.receiptOf(result.receipt);
-      return { entry: toEntry(result.entry, view), receipt, session };
-    },
-    async getMany(options) {
-      const args = checkOptions(shapes.getMany, options);
-      const { result, session, view } = await scope.run(
-        { method: 'getMany', args, size: args.keys.length },
-        ({ store, caller, consistency }) =>
-          store.getMany(caller, withoutCallOptions(args), consistency),
-      );
-      const receipt = view.receiptOf(result.receipt);
-      return { entries: result.entries.map((entry) => toEntry(entry, view)), receipt, session };
-    },
-    async range(options) {
-      const args = checkOptions(shapes.range, options);
-      const { result, session, view } = await scope.run(
-        { method: 'range', args, size: args.first ?? args.last ?? defaultPageSize },
-        ({ store, caller, consistency }) => store.range(caller, rangeArguments(args), consistency),
-      );
-      return { ...toPage(result, view), session };
-    },
-    async find(options) {
-      const args = checkOptions(shapes.find, options);
-      const { result, session, view } = await scope.run(
-        { method: 'find', args, size: args.first ?? args.last ?? defaultPageSize },
-        ({ store, caller, consistency }) =>
-          store.find(caller, withoutCallOptions(args), consistency),
-      );
-      return { ...toPage(result, view), session };
-    },
+/** Sends the arguments unchanged, as a request of this kind. */
+function sendAs<K extends Kind>(kind: K) {
+  return ({ store, caller, consistency }: Target, request: Parameters<Shorthands[K]>[1]) => {
+    const shorthands: Shorthands = store;
+    return shorthands[kind](caller, request, consistency);
   };
 }
 
-function keyWrites(
-  scope: StoreScope,
-): Pick<QuorateStore, 'put' | 'update' | 'increment' | 'delete'> {
-  return {
-    async put(options) {
-      const args = checkOptions(shapes.put, options);
-      const { result, session, view } = await scope.run(
-        { method: 'put', args },
-        ({ store, caller, consistency }) =>
-          store.put(caller, withoutCallOptions(args), consistency),
-      );
-      return { ...toWrite(result, view), session };
-    },
-    async update(options) {
-      const args = checkOptions(shapes.update, options);
-      const { result, session, view } = await scope.run(
-        { method: 'update', args },
-        ({ store, caller, consistency }) =>
-          store.update(caller, withoutCallOptions(args), consistency),
-      );
-      return { ...toWrite(result, view), session };
-    },
-    async increment(options) {
-      const args = checkOptions(shapes.increment, options);
-      const { keyspace, key } = args;
-      const request = { keyspace, key, changes: [incrementEdit(args)], ...writeOptions(args) };
-      const { result, session, view } = await scope.run(
-        { method: 'increment', args },
-        ({ store, caller, consistency }) => store.update(caller, request, consistency),
-      );
-      return { ...toWrite(result, view), session };
-    },
-    async delete(options) {
-      const args = checkOptions(shapes.delete, options);
-      const { result, session, view } = await scope.run(
-        { method: 'delete', args },
-        ({ store, caller, consistency }) =>
-          store.delete(caller, withoutCallOptions(args), consistency),
-      );
-      return { ...toWrite(result, view), session };
-    },
-  };
+function sendIncrement(to: Target, { path, by, ...request }: RequestOf<'increment'>) {
+  return sendAs('update')(to, { ...request, changes: [incrementEdit({ path, by })] });
 }
 
-function bulkWrites(
-  scope: StoreScope,
-): Pick<QuorateStore, 'putMany' | 'deleteMany' | 'deleteRange'> {
-  return {
-    async putMany(options) {
-      const args = checkOptions(shapes.putMany, options);
-      const { result, session, view } = await scope.run(
-        { method: 'putMany', args, size: args.items.length },
-        ({ store, caller, consistency }) =>
-          store.putMany(caller, withoutCallOptions(args), consistency),
-      );
-      return { results: result.results.map((item) => toItem(item, view)), session };
-    },
-    async deleteMany(options) {
-      const args = checkOptions(shapes.deleteMany, options);
-      const { result, session, view } = await scope.run(
-        { method: 'deleteMany', args, size: args.keys.length },
-        ({ store, caller, consistency }) =>
-          store.deleteMany(caller, withoutCallOptions(args), consistency),
-      );
-      return { deleted: result.deleted, failed: toFailures(result.failed, view), session };
-    },
-    async deleteRange(options) {
-      const args = checkOptions(shapes.deleteRange, options);
-      // Otherwise a variable that is undefined by mistake would delete everything.
-      if ((args.prefix ?? args.from ?? args.to) === undefined) {
-        const message =
-          'deleteRange needs "prefix", "from" or "to". To delete every key, pass an empty prefix.';
-        throw badInput(message, 'prefix');
-      }
-      const { result, session, view } = await scope.run(
-        { method: 'deleteRange', args, size: args.first ?? defaultDeletionSize },
-        ({ store, caller, consistency }) =>
-          store.deleteRange(caller, rangeArguments(args), consistency),
-      );
-      const { deleted, hasNextPage, endCursor = null } = result;
-      return { deleted, failed: toFailures(result.failed, view), hasNextPage, endCursor, session };
-    },
-  };
+function sendTransaction(to: Target, request: RequestOf<'transact'>) {
+  const { checks = [], writes = [], idempotencyKey } = request;
+  return sendAs('transact')(to, { checks, writes, idempotencyKey });
 }
 
-function consensusCalls(
-  scope: StoreScope,
-): Pick<QuorateStore, 'compareAndSet' | 'resolveWrite' | 'awaitReplication'> {
-  return {
-    async compareAndSet(options) {
-      const args = checkOptions(shapes.compareAndSet, options);
-      const { result, session, view } = await scope.run(
-        { method: 'compareAndSet', args: { ...args, consistency: 'LINEARIZABLE' } },
-        ({ store, caller, consistency }) =>
-          store.compareAndSet(caller, withoutCallOptions(args), consistency),
-      );
-      const { applied, writeId = null } = result;
-      const receipt = view.receiptOf(result.receipt);
-      return { applied, entry: toEntry(result.entry, view), writeId, receipt, session };
-    },
-    async resolveWrite(options) {
-      const args = checkOptions(shapes.resolveWrite, options);
-      const { result } = await scope.run(
-        { method: 'resolveWrite', args },
-        ({ store, caller, consistency: { timeoutMs } }) =>
-          store.resolveWrite(caller, withoutCallOptions(args), { timeoutMs }),
-      );
-      return result;
-    },
-    async awaitReplication(options) {
-      const args = checkOptions(shapes.awaitReplication, options);
-      const request = { ...withoutCallOptions(args), level: args.consistency };
-      const { result, view } = await scope.run(
-        { method: 'awaitReplication', args },
-        ({ store, caller, consistency: { timeoutMs } }) =>
-          store.awaitReplication(caller, request, { timeoutMs }),
-      );
-      return view.receiptOf(result);
-    },
-  };
+function keyCount({ keys }: { readonly keys: readonly unknown[] }): Partial<StoreCall> {
+  return { size: keys.length };
+}
+
+function pageSize({ first, last }: PageArguments): Partial<StoreCall> {
+  return { size: first ?? last ?? defaultPageSize };
+}
+
+function linearizable(args: StoreCall['args']): Partial<StoreCall> {
+  return { args: { ...args, consistency: 'LINEARIZABLE' } };
+}
+
+function describeRangeDeletion(args: ArgumentsOf<'deleteRange'>): Partial<StoreCall> {
+  if ((args.prefix ?? args.from ?? args.to) !== undefined)
+    return { size: args.first ?? defaultDeletionSize };
+  // Otherwise a variable that is undefined by mistake would delete everything.
+  const message =
+    'deleteRange needs "prefix", "from" or "to". To delete every key, pass an empty prefix.';
+  throw badInput(message, 'prefix');
+}
+
+function describeTransaction(args: ArgumentsOf<'transact'>): Partial<StoreCall> {
+  const { checks = [], writes = [], session, timeoutMs } = args;
+  const keys = [...checks, ...writes];
+  const size = Math.min(keys.length, transactionLimits.keys);
+  return { ...linearizable({ keys, session, timeoutMs }), size };
 }
 
 const callOptions: readonly string[] = [

@@ -9,9 +9,9 @@ import { authorizeKeyspace } from '../../guard.ts';
 import { createReadBatcher } from '../../read-loader.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { stateOf, type OperationState } from './operation-state.ts';
-import type { View } from './results.ts';
+import type { Completed, View } from './results.ts';
 import { costOf, plainView, recordCost, subscribe, tokenOf, withMeter } from './scope.ts';
-import type { Completed, OpenFeed, StoreCall, StoreScope, Target } from './scope.ts';
+import type { OpenFeed, StoreCall, StoreScope, Target } from './scope.ts';
 import type { Method } from './shapes.ts';
 
 const rules: Readonly<Record<Method, FieldRule>> = {

@@ -11,6 +11,57 @@ export interface View {
   readonly receiptOf: (receipt: service.ClientReceipt) => Receipt;
 }
 
+export interface Completed<Result> {
+  readonly result: Result;
+  /** Use this instead of the result's own token. Empty for a method that returns none. */
+  readonly session: string;
+  readonly view: View;
+}
+
+/** Converts each kind of result. A value has the type `never`, which fits the type that the caller names. */
+export const toResponse = {
+  entry: ({ result, session, view }: Completed<service.EntryResult>) => ({
+    entry: toEntry<never>(result.entry, view),
+    receipt: view.receiptOf(result.receipt),
+    session,
+  }),
+  entries: ({ result, session, view }: Completed<service.GetManyResult>) => ({
+    entries: result.entries.map((entry) => toEntry<never>(entry, view)),
+    receipt: view.receiptOf(result.receipt),
+    session,
+  }),
+  page: ({ result, session, view }: Completed<service.RangeResult>) => ({
+    ...toPage<never>(result, view),
+    session,
+  }),
+  write: ({ result, session, view }: Completed<service.StoreWriteResult>) => ({
+    ...toWrite<never>(result, view),
+    session,
+  }),
+  comparison: (completed: Completed<service.CompareAndSetResult>) => {
+    const { applied, writeId = null } = completed.result;
+    return { applied, writeId, ...toResponse.entry(completed) };
+  },
+  batch: ({ result, session, view }: Completed<service.PutManyResult>) => ({
+    results: result.results.map((item) => toItem<never>(item, view)),
+    session,
+  }),
+  deletion: ({ result, session, view }: Completed<service.DeleteManyResult>) => ({
+    deleted: result.deleted,
+    failed: result.failed.map((item) => toItem(item, view)).filter((item) => item.error !== null),
+    session,
+  }),
+  rangeDeletion: (completed: Completed<service.DeleteRangeResult>) => {
+    const { hasNextPage, endCursor = null } = completed.result;
+    return { ...toResponse.deletion(completed), hasNextPage, endCursor };
+  },
+  transaction: (completed: Completed<service.TransactResult>) => {
+    const { applied, transactionId = null, writeId = null } = completed.result;
+    const failed = completed.result.failed.map(({ keyspace, key }) => ({ keyspace, key }));
+    return { applied, failed, transactionId, writeId, ...toResponse.entries(completed) };
+  },
+};
+
 /** Computes `context` and `siblings` on first use, because signing and parsing are expensive and often not needed. */
 export function toEntry<T>(entry: service.Entry, view: View): Entry<T> {
   const current = currentVersion(entry);
@@ -39,7 +90,7 @@ export function toEntry<T>(entry: service.Entry, view: View): Entry<T> {
   };
 }
 
-export function toPage<T>(page: service.RangeResult, view: View): Omit<Page<T>, 'session'> {
+function toPage<T>(page: service.RangeResult, view: View): Omit<Page<T>, 'session'> {
   const edges = page.edges.map((edge) => ({
     node: toEntry<T>(edge.entry, view),
     get cursor() {
@@ -59,20 +110,16 @@ export function toPage<T>(page: service.RangeResult, view: View): Omit<Page<T>, 
   };
 }
 
-export function toWrite<T>(
+function toWrite<T>(
   { entry, writeId, overwritten, receipt }: service.StoreWriteResult,
   view: View,
 ): Omit<WrittenItem<T>, 'key' | 'error'> {
   return { entry: toEntry(entry, view), writeId, overwritten, receipt: view.receiptOf(receipt) };
 }
 
-export function toItem<T>(item: service.BatchItemResult, view: View): WrittenItem<T> | FailedItem {
+function toItem<T>(item: service.BatchItemResult, view: View): WrittenItem<T> | FailedItem {
   const { key } = item;
   if ('result' in item) return { key, error: null, ...toWrite<T>(item.result, view) };
   const { error, writeId = null } = item;
   return { key, error, writeId, entry: null, overwritten: null, receipt: null };
-}
-
-export function toFailures(items: readonly service.BatchItemResult[], view: View): FailedItem[] {
-  return items.map((item) => toItem(item, view)).filter((item) => item.error !== null);
 }

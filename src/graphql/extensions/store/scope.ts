@@ -9,7 +9,7 @@ import type {
 import { tenantNameOf, type Principal } from '../../../tenancy/principal.ts';
 import type { FieldArguments } from '../../consistency-options.ts';
 import type { Services } from '../../request-context.ts';
-import type { View } from './results.ts';
+import type { Completed, View } from './results.ts';
 import type { Method } from './shapes.ts';
 
 /** One call of a method, with checked arguments. */
@@ -29,13 +29,6 @@ export interface Target {
   readonly get: Store['get'];
   readonly caller: Principal;
   readonly consistency: ConsistencyOptions;
-}
-
-export interface Completed<Result> {
-  readonly result: Result;
-  /** Use this instead of the result's own token. Empty for a method that returns none. */
-  readonly session: string;
-  readonly view: View;
 }
 
 export interface OpenFeed {
