@@ -75,7 +75,7 @@ export function withoutStack(create: () => StoreError): StoreError {
 export function badInput(
   message: string,
   field: string,
-  details: { limit?: unknown; value?: unknown } = {},
+  details: { limit?: unknown; value?: unknown; givesDocumentSize?: true } = {},
 ): StoreError {
   return new StoreError('BAD_USER_INPUT', message, { field, ...details });
 }

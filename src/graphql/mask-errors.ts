@@ -119,7 +119,9 @@ export function findStoreError(error: unknown): StoreError | undefined {
 
 export function extensionsOf(storeError: StoreError): Record<string, unknown> {
   const { code, outcome, retryable, details } = storeError;
-  return { ...details, code, outcome, retryable };
+  // `givesDocumentSize` is for the access rules, not for clients.
+  const { givesDocumentSize, ...extensions } = details;
+  return { ...extensions, code, outcome, retryable };
 }
 
 /** Advice for common mistakes, by the end of the message that graphql-js reports for them. */

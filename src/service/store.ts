@@ -139,6 +139,8 @@ export type BatchItemResult =
       readonly error: { code: string; message: string; outcome: Outcome };
       /** The ID to pass to `resolveWrite`. Set if the outcome is UNKNOWN. */
       readonly writeId?: string;
+      /** Set if the message has the size of a merged document, which only a reader of the key may learn. */
+      readonly givesDocumentSize?: true;
     };
 export interface PutManyResult {
   readonly results: readonly BatchItemResult[];

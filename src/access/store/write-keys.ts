@@ -95,21 +95,16 @@ export function withoutContent(
   { overrides, isReadable }: AuthorizedWrite,
 ): StoreError {
   const { code, details } = error;
-  const { field } = details;
+  const { field, limit, givesDocumentSize } = details;
   if (isReadable || code !== 'BAD_USER_INPUT') return error;
-  if (field === 'value' && givesSize(error)) {
-    const { limit } = details;
-    return badInput(`The value would be too large (limit ${String(limit)} bytes).`, field, {
+  // The size of a merged document includes the parts that its writer may not read.
+  if (givesDocumentSize === true) {
+    return badInput(`The value would be too large (limit ${String(limit)} bytes).`, 'value', {
       limit,
     });
   }
   if (field !== 'path' || overrides.guard) return error;
   return badInput('A path is invalid, or its change does not fit the document.', field);
-}
-
-/** The size of a merged document includes the parts that its writer may not read. */
-function givesSize({ code, message }: { code: string; message: string }): boolean {
-  return code === 'BAD_USER_INPUT' && message.includes('would be too large');
 }
 
 type Item = PutManyArguments['items'][number];
@@ -135,7 +130,7 @@ export async function writeKeys(
     if (item.isReadable) return written;
     if ('error' in written) {
       const error = { ...written.error, message: 'The value would be too large.' };
-      return givesSize(written.error) ? { ...written, error } : written;
+      return written.givesDocumentSize ? { ...written, error } : written;
     }
     const { receipt, session, writeId, overwritten, entry } = written.result;
     const visible = await visibleEntry(item.request, entry);

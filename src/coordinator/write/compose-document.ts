@@ -202,5 +202,5 @@ function checkSize(value: string, { keyspace, maxValueBytes: limit }: MergingCha
   const bytes = Buffer.byteLength(value);
   if (bytes <= limit) return;
   const message = `Cannot write to keyspace "${keyspace}": the document would be too large (${bytes} bytes; limit ${limit}). Split it across several keys.`;
-  throw badInput(message, 'value', { limit, value: bytes });
+  throw badInput(message, 'value', { limit, value: bytes, givesDocumentSize: true });
 }

@@ -92,11 +92,12 @@ export function failedItem(
   key: string,
   { code, message, outcome, details }: StoreError,
 ): Extract<BatchItemResult, { error: unknown }> {
-  const writeId = details['writeId'];
+  const { writeId, givesDocumentSize } = details;
   return {
     key,
     error: { code, message, outcome },
     ...(typeof writeId === 'string' ? { writeId } : {}),
+    ...(givesDocumentSize === true ? { givesDocumentSize } : {}),
   };
 }
 
