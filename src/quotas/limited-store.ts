@@ -37,7 +37,11 @@ export function limitStore(deps: LimitStoreDeps): Store {
   const scan = meterScans(store, admission);
 
   /** Rejects with LEVEL_NOT_ALLOWED. Reporting a missing keyspace is left to the store. */
-  async function checkAllowedLevel({ caller, options }: Call, request: Request, side: Side) {
+  async function checkAllowedLevel(
+    { caller, options }: Call,
+    request: Request,
+    side: Side,
+  ): Promise<void> {
     const { allowedLevels } = admission.of(caller.tenant).quota;
     // `resolveWrite` completes a request that was already admitted.
     if (!allowedLevels || request.kind === 'resolveWrite') return;

@@ -62,8 +62,7 @@ export function withSignedWriteIds(store: StoreLayer, signer: Signer): Store {
     ...store,
     async write(call, request) {
       try {
-        const result = await store.write(call, request);
-        return signResult(call.caller, request, result) as typeof result;
+        return signResult(call.caller, request, await store.write(call, request));
       } catch (error) {
         throw await signError(call.caller, keyOfWriteId(request), error);
       }
