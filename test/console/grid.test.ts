@@ -8,7 +8,7 @@ import {
   shortTime,
 } from '../../console/src/grid/columns.ts';
 import { applyChanges, findClash } from '../../console/src/grid/edit/changes.ts';
-import { editorOf, parseDraft, plainText, toDraft } from '../../console/src/grid/edit/drafts.ts';
+import { editorOf, parseDraft, plainText, toDraft } from '../../console/src/data/drafts.ts';
 import { inputOf, readForm } from '../../console/src/grid/edit/row-draft.ts';
 import { move } from '../../console/src/grid/movement.ts';
 import { fromSearch, toSearch, withFilter } from '../../console/src/grid/query/grid-query.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { serializeMessage, serializeRequest } from '../../console/src/api/exact-json.ts';
-import { fieldValue } from '../../console/src/find/field-values.ts';
+import { fieldValue } from '../../console/src/data/field-values.ts';
 import {
   findProblems,
   fitToFields,
@@ -9,9 +9,9 @@ import {
   toConditions,
   toSearch,
   withEqual,
-} from '../../console/src/find/index-query.ts';
-import { pageArguments, toPage } from '../../console/src/find/paging.ts';
-import { parseScalar } from '../../console/src/find/scalar.ts';
+} from '../../console/src/keys/index-query.ts';
+import { pageArguments, toPage } from '../../console/src/data/paged-list.ts';
+import { parseScalar } from '../../console/src/data/conditions.ts';
 import { linkTo, parseRoute } from '../../console/src/shell/route.ts';
 import { defaultRangeLevel, levelsFor } from '../../console/src/write/levels.ts';
 

@@ -5,8 +5,8 @@ import { useChanges } from '../api/use-changes.ts';
 import { useQuery } from '../api/use-query.ts';
 import { buildPollMs } from '../indexes/use-indexes.ts';
 import { defaultRangeLevel } from '../write/levels.ts';
-import { toConditions, type IndexQuery } from './index-query.ts';
-import { pageArguments, toPage } from './paging.ts';
+import { toConditions, type IndexQuery } from '../keys/index-query.ts';
+import { pageArguments, toPage } from '../data/paged-list.ts';
 
 /**
  * Keeps one page of an index query up to date. Any event, including EntryLeft, refetches the page, because only the

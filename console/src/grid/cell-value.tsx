@@ -1,6 +1,6 @@
 import { UserText } from '../ui/user-text.tsx';
 import { appliesTo, cellOf, shortTime, type Column } from './columns.ts';
-import { plainText } from './edit/drafts.ts';
+import { plainText } from '../data/drafts.ts';
 import { versionsOf, type Row } from './rows.ts';
 
 /** A cell shows less than this, and a value can be a megabyte long. */

@@ -1,7 +1,7 @@
 import { memberSpans, rootSource } from '../../../src/json/source.ts';
 import { namedTypeOf } from '../../../src/models/field-types.ts';
 import type { Field } from '../../../src/models/model.ts';
-import { fieldValue } from '../find/field-values.ts';
+import { fieldValue } from '../data/field-values.ts';
 import { childPath, namesIn } from '../../../src/json/pointer.ts';
 import { isObject, valueAt } from './rows.ts';
 import type { Source } from './source.ts';

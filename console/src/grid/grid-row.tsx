@@ -4,7 +4,7 @@ import { linkTo } from '../shell/route.ts';
 import { formatDuration, plural } from '../ui/format.ts';
 import { RelativeTime } from '../ui/relative-time.tsx';
 import { UserText } from '../ui/user-text.tsx';
-import { expiryOfKey } from '../write/expiry.ts';
+import { expiryOfKey } from '../data/expiry.ts';
 import { CellValue } from './cell-value.tsx';
 import { appliesTo, type Column } from './columns.ts';
 import { lostWrites, versionsOf, type Row } from './rows.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren, Ref } from 'preact';
 import { useRef } from 'preact/hooks';
-import { expiryOfKey } from '../write/expiry.ts';
+import { expiryOfKey } from '../data/expiry.ts';
 import type { Column } from './columns.ts';
 import { SortHeader } from './grid-header.tsx';
 import { GridRow, type RowActions } from './grid-row.tsx';

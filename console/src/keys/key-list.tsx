@@ -1,6 +1,6 @@
 import type { Index, Keyspace } from '../api/models.ts';
-import type { IndexQuery } from '../find/index-query.ts';
-import { IndexSearch } from '../find/index-search.tsx';
+import type { IndexQuery } from './index-query.ts';
+import { IndexSearch } from './index-search.tsx';
 import { useIndexes } from '../indexes/use-indexes.ts';
 import { linkTo, navigate } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';

@@ -1,4 +1,4 @@
-import { fromSearch, toSearch } from '../find/index-query.ts';
+import { fromSearch, toSearch } from './index-query.ts';
 import { NoKeyspaces } from '../keyspaces/no-keyspaces.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { linkTo, navigate } from '../shell/route.ts';

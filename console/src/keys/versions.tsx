@@ -2,9 +2,9 @@ import { useMemo } from 'preact/hooks';
 import type { Keyspace } from '../api/models.ts';
 import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
 import { RelativeTime } from '../ui/relative-time.tsx';
-import { expiryOfVersion, type Expiry } from '../write/expiry.ts';
-import { useWrite } from '../write/use-write.ts';
-import { WriteError } from '../write/write-error.tsx';
+import { expiryOfVersion, type Expiry } from '../data/expiry.ts';
+import { useWrite } from '../data/editor.ts';
+import { WriteError } from '../data/write-error.tsx';
 import { mergeJson } from './merge-json.ts';
 import { Value } from './value.tsx';
 

@@ -1,6 +1,6 @@
 import type { StateFragment } from '../api/operations.generated.ts';
 import { Value } from '../keys/value.tsx';
-import type { Guard } from './guard.ts';
+import type { Guard } from '../data/guard.ts';
 
 /** Warnings for the guards that read before writing and can therefore lose a race. */
 const remainingRisks: Readonly<Partial<Record<Guard, string>>> = {

@@ -1,6 +1,6 @@
 import type { Keyspace } from '../api/models.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
-import { expiryOfKey, type Expiry } from './expiry.ts';
+import { expiryOfKey, type Expiry } from '../data/expiry.ts';
 
 export interface ExpiryDraft {
   readonly seconds: string;

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import type { Keyspace } from '../api/models.ts';
 import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
-import { formatJson } from '../keys/format-json.ts';
+import { formatJson } from '../../../src/json/format.ts';
 import { NewerState, RaceWarning } from './concurrent-writes.tsx';
 import { ExpiryField, expiryOf } from './expiry-field.tsx';
-import { guardOf, hasChanged } from './guard.ts';
+import { guardOf, hasChanged } from '../data/guard.ts';
 import { LevelSelect } from './level-select.tsx';
 import { waitsForOne } from './levels.ts';
-import { useWrite } from './use-write.ts';
+import { useWrite } from '../data/editor.ts';
 import { validateValue, ValueField } from './value-field.tsx';
-import { WriteError } from './write-error.tsx';
+import { WriteError } from '../data/write-error.tsx';
 
 export interface WriteOutcome {
   readonly keyspace: string;

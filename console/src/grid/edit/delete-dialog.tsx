@@ -1,7 +1,7 @@
 import { Value } from '../../keys/value.tsx';
 import { UserText } from '../../ui/user-text.tsx';
 import { RaceWarning } from '../../write/concurrent-writes.tsx';
-import { guardOf } from '../../write/guard.ts';
+import { guardOf } from '../../data/guard.ts';
 import { ModalForm } from '../modal-form.tsx';
 import { versionsOf, type Row } from '../rows.ts';
 import { writeLevelOf, type Source } from '../source.ts';

@@ -4,8 +4,8 @@ import { printFieldType } from '../../../../src/models/field-types.ts';
 import { TextField } from '../../ui/text-field.tsx';
 import { UserText } from '../../ui/user-text.tsx';
 import type { Source } from '../source.ts';
-import { DraftInput } from './draft-input.tsx';
-import { plainText, type Editor } from './drafts.ts';
+import { DraftInput } from '../../data/draft-input.tsx';
+import { plainText, type Editor } from '../../data/drafts.ts';
 import { hintOf, newFieldId, type Input, type NewField } from './row-draft.ts';
 
 interface DraftFieldProps {

@@ -5,7 +5,7 @@ import type { Field } from '../../../../src/models/model.ts';
 import { rootFields, typeNames } from '../../../../src/models/names.ts';
 import { RequestError } from '../../api/client.ts';
 import { TypedDocumentString, type StateFragment } from '../../api/operations.generated.ts';
-import type { RecordMutation } from '../../write/key-writer.ts';
+import type { RecordMutation } from '../../data/key-writer.ts';
 import { valueAt, versionsOf } from '../rows.ts';
 import type { Source } from '../source.ts';
 import { applyChanges, type Changes } from './changes.ts';

@@ -2,8 +2,8 @@ import { childPath } from '../../../../src/json/pointer.ts';
 import { cellOf, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import type { Changes } from './changes.ts';
-import { describeField, describeJson, editorOf, parseField, toDraft } from './drafts.ts';
-import type { Editor, Parsed } from './drafts.ts';
+import { describeField, describeJson, editorOf, parseField, toDraft } from '../../data/drafts.ts';
+import type { Editor, Parsed } from '../../data/drafts.ts';
 
 /** One input of the row form, or the editor of one cell. */
 export interface Input {

@@ -3,7 +3,7 @@ import type { StateFragment } from '../../api/operations.generated.ts';
 import { focusInvalid, TextField } from '../../ui/text-field.tsx';
 import { UserText } from '../../ui/user-text.tsx';
 import { RaceWarning } from '../../write/concurrent-writes.tsx';
-import { guardOf } from '../../write/guard.ts';
+import { guardOf } from '../../data/guard.ts';
 import { appliesTo, type Column } from '../columns.ts';
 import { ModalForm } from '../modal-form.tsx';
 import { isObject, versionsOf, type Row } from '../rows.ts';

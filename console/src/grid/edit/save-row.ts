@@ -1,6 +1,6 @@
 import type { StateFragment } from '../../api/operations.generated.ts';
-import { hasChanged } from '../../write/guard.ts';
-import type { KeyWriter, Rejection, Write } from '../../write/key-writer.ts';
+import { hasChanged } from '../../data/guard.ts';
+import type { KeyWriter, Rejection, Write } from '../../data/key-writer.ts';
 import { versionsOf } from '../rows.ts';
 import { writeLevelOf, type Source } from '../source.ts';
 import { applyChanges, findClash } from './changes.ts';

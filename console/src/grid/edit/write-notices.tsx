@@ -1,8 +1,8 @@
 import type { StateFragment } from '../../api/operations.generated.ts';
 import { KeyLink } from '../../keys/key-link.tsx';
 import { UserText } from '../../ui/user-text.tsx';
-import { hasChanged } from '../../write/guard.ts';
-import { WriteFailure } from '../../write/write-error.tsx';
+import { hasChanged } from '../../data/guard.ts';
+import { WriteFailure } from '../../data/write-error.tsx';
 import { JsonValue } from '../cell-value.tsx';
 import type { Column } from '../columns.ts';
 import { valueAt, versionsOf } from '../rows.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Column } from '../columns.ts';
-import { editorOfType, parseDraft, plainText, type Editor } from '../edit/drafts.ts';
+import { editorOfType, parseDraft, plainText, type Editor } from '../../data/drafts.ts';
 import { DraftField } from '../edit/form-fields.tsx';
 import { ModalForm } from '../modal-form.tsx';
 import type { Source } from '../source.ts';

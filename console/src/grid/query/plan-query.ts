@@ -1,6 +1,6 @@
 import type { Index } from '../../api/models.ts';
-import type { Conditions } from '../../find/index-query.ts';
-import { parseScalar } from '../../find/scalar.ts';
+import type { Conditions } from '../../keys/index-query.ts';
+import { parseScalar } from '../../data/conditions.ts';
 import { namesIn } from '../../../../src/json/pointer.ts';
 import type { Filter, GridQuery, Operator } from './grid-query.ts';
 

@@ -6,7 +6,7 @@ import {
 } from '../../api/operations.generated.ts';
 import { useChanges } from '../../api/use-changes.ts';
 import { useQuery } from '../../api/use-query.ts';
-import { pageArguments, toPage, type Page } from '../../find/paging.ts';
+import { pageArguments, toPage, type Page } from '../../data/paged-list.ts';
 import { buildPollMs } from '../../indexes/use-indexes.ts';
 import type { Row } from '../rows.ts';
 import type { Scan } from './plan-query.ts';

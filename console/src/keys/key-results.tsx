@@ -5,16 +5,16 @@ import { isViewingAsUser } from '../api/user-session.ts';
 import { BuildProgress } from '../indexes/build-progress.tsx';
 import { fieldLabel } from '../indexes/field-paths.ts';
 import { buildPollMs, useProgress } from '../indexes/use-indexes.ts';
-import { KeyRows } from '../keys/key-rows.tsx';
-import { ViewChanges } from '../keys/view-changes.tsx';
+import { KeyRows } from './key-rows.tsx';
+import { ViewChanges } from './view-changes.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { Pager } from '../ui/pager.tsx';
 import { UserText } from '../ui/user-text.tsx';
 import { Receipt } from '../write/receipt.tsx';
-import { fieldValue } from './field-values.ts';
+import { fieldValue } from '../data/field-values.ts';
 import { toSearch, type IndexQuery } from './index-query.ts';
-import type { Page } from './paging.ts';
-import { useFind } from './use-find.ts';
+import type { Page } from '../data/paged-list.ts';
+import { useFind } from '../find/use-find.ts';
 
 interface FindResultsProps {
   readonly keyspace: Keyspace;

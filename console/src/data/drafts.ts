@@ -1,8 +1,8 @@
-import { printFieldType } from '../../../../src/models/field-types.ts';
-import type { Field, FieldType, RecordShape } from '../../../../src/models/model.ts';
-import { parseScalar } from '../../find/scalar.ts';
-import { formatJson } from '../../keys/format-json.ts';
-import { escapeInvisible, invisibleChars } from '../../ui/invisible-chars.ts';
+import { printFieldType } from '../../../src/models/field-types.ts';
+import type { Field, FieldType, RecordShape } from '../../../src/models/model.ts';
+import { parseScalar } from './conditions.ts';
+import { formatJson } from '../../../src/json/format.ts';
+import { escapeInvisible, invisibleChars } from '../ui/invisible-chars.ts';
 
 /** The way in which a field is typed. `any` reads JSON if the text looks like it, and otherwise a string. */
 export type Editor =

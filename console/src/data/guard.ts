@@ -4,7 +4,7 @@ import type {
   ConsistencyLevel,
   StateFragment,
 } from '../api/operations.generated.ts';
-import { formatJson } from '../keys/format-json.ts';
+import { formatJson } from '../../../src/json/format.ts';
 import { parseMembers, textOf } from '../keys/merge-json.ts';
 
 /**

@@ -5,7 +5,7 @@ import { useAction } from '../api/use-action.ts';
 import { KeyLink } from '../keys/key-link.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { isUncertain, type Write } from './key-writer.ts';
-import type { WriteState } from './use-write.ts';
+import type { WriteState } from './editor.ts';
 
 export function WriteError({ writeState }: { readonly writeState: WriteState }) {
   const { error, rejection, lastWrite, reset } = writeState;

@@ -1,7 +1,7 @@
 import type { ConsistencyLevel } from '../api/operations.generated.ts';
 import { fieldLabel } from '../indexes/field-paths.ts';
 import { levelNames } from '../write/levels.ts';
-import { parseScalar } from './scalar.ts';
+import { parseScalar } from '../data/conditions.ts';
 
 /** An index query as it is typed and kept in the URL. An empty string is an input that was left blank. */
 export interface IndexQuery {

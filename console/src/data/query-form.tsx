@@ -11,8 +11,8 @@ import {
   fitToFields,
   withEqual,
   type IndexQuery,
-} from './index-query.ts';
-import { parseScalar } from './scalar.ts';
+} from '../keys/index-query.ts';
+import { parseScalar } from './conditions.ts';
 
 interface QueryFormProps {
   readonly keyspace: Keyspace;

@@ -2,9 +2,9 @@ import { useState } from 'preact/hooks';
 import type { Index, Keyspace } from '../api/models.ts';
 import { linkTo, navigate } from '../shell/route.ts';
 import { UserText } from '../ui/user-text.tsx';
-import { FindResults } from './find-results.tsx';
+import { FindResults } from './key-results.tsx';
 import { findProblems, toSearch, type IndexQuery } from './index-query.ts';
-import { QueryForm } from './query-form.tsx';
+import { QueryForm } from '../data/query-form.tsx';
 
 interface IndexSearchProps {
   readonly keyspace: Keyspace;
