@@ -33,6 +33,64 @@ export function rootSource(text: string): JsonSource {
   return { text, span: { start: skipSpace(text, 0), end } };
 }
 
+export function textOf({ text, span }: JsonSource): string {
+  return text.slice(span.start, span.end);
+}
+
+/** Returns the text of each member of an object, or an empty map for other values. */
+export function memberTexts(json: string): ReadonlyMap<string, string> {
+  const { text, span } = rootSource(json);
+  const members = [...memberSpans(text, span)];
+  return new Map(members.map(([name, { start, end }]) => [name, text.slice(start, end)]));
+}
+
+/** Returns the text of each element of an array, or an empty list for other values. */
+export function elementTexts(json: string): readonly string[] {
+  const { text, span } = rootSource(json);
+  return elementSpans(text, span).map(({ start, end }) => text.slice(start, end));
+}
+
+/** Yields every scalar, member name and punctuation mark, without the whitespace between them. */
+export function* tokensOf(text: string): Generator<string> {
+  for (let start = skipSpace(text, 0); start < text.length;) {
+    const end = '{}[],:'.includes(text.charAt(start)) ? start + 1 : skipValue(text, start);
+    yield text.slice(start, end);
+    start = skipSpace(text, end);
+  }
+}
+
+/**
+ * Parses a GraphQL response, but replaces each member called `name` with `wrap` of its text, or with null if it is
+ * null. Those members are cut out before the rest is parsed, so they keep their exact numbers and duplicate keys.
+ */
+export function parseKeepingText(
+  response: string,
+  name: string,
+  wrap: (text: string) => unknown,
+): unknown {
+  const label = `"${name}":`;
+  const kept: string[] = [];
+  let rest = '';
+  let copied = 0;
+  for (
+    let at = response.indexOf(label);
+    at >= 0;
+    at = response.indexOf(label, Math.max(copied, at + 1))
+  ) {
+    // An escaped quote is part of a longer name.
+    if (isEscaped(response, at)) continue;
+    const start = skipSpace(response, at + label.length);
+    rest += response.slice(copied, start) + String(kept.length);
+    copied = skipValue(response, start);
+    kept.push(response.slice(start, copied));
+  }
+  return JSON.parse(rest + response.slice(copied), (member, value: unknown) => {
+    const text = member === name ? kept[value as number] : undefined;
+    if (text === undefined) return value;
+    return text === 'null' ? null : wrap(text);
+  });
+}
+
 /** Returns the nested member at `path`, or undefined if a step is missing or not an object. */
 export function memberAt(source: JsonSource, path: readonly string[]): JsonSource | undefined {
   let current: JsonSource | undefined = source;

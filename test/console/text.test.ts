@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { parseResponse, serializeRequest } from '../../console/src/api/exact-json.ts';
 import { arcPath, toRuns } from '../../console/src/cluster/arcs.ts';
+import { isSameJson } from '../../console/src/data/versions.ts';
 import { formatJson } from '../../src/json/format.ts';
 import { mergeJson } from '../../console/src/keys/merge-json.ts';
 import { escapeInvisible } from '../../console/src/ui/invisible-chars.ts';
@@ -18,6 +19,39 @@ describe('user values', () => {
     });
     const request = serializeRequest('q', { key: 'k"', json: exact, context: undefined });
     expect(request).toBe(`{"query":"q","variables":{"key":"k\\"","json":${exact}}}`);
+  });
+
+  test('are found only under their own name, at any depth', () => {
+    const name = fc.constantFrom('json', 'a"json', '"json":', '\\', 'other');
+    const { value } = fc.letrec((tie) => ({
+      value: fc.oneof(
+        { maxDepth: 4 },
+        name,
+        fc.constant(null),
+        fc.array(tie('value'), { maxLength: 3 }),
+        tie('object'),
+      ),
+      object: fc.dictionary(name, tie('value'), { noNullPrototype: true }),
+    }));
+    const asText = (key, each) => (key === 'json' && each !== null ? JSON.stringify(each) : each);
+    fc.assert(
+      fc.property(value, (data) => {
+        expect(parseResponse(JSON.stringify(data))).toEqual(
+          JSON.parse(JSON.stringify(data, asText)),
+        );
+      }),
+    );
+  });
+
+  test.each([
+    ['{"a":[1, "\\u0078"],"b":{}}', ' { "b": { }, "a": [1,"x"] }', true],
+    ['{"a":9007199254740993}', '{"a":9007199254740992}', false],
+    ['1.0', '1', false],
+    ['{"a":1}', '{"a":1,"b":null}', false],
+    ['{}', '[]', false],
+    ['null', undefined, false],
+  ])('%s is the same as %s: %s', (a, b, expected) => {
+    expect([isSameJson(a, b), isSameJson(b, a)]).toEqual([expected, expected]);
   });
 
   test('are formatted by changing only whitespace', () => {

@@ -1,9 +1,4 @@
-import {
-  elementSpans,
-  memberSpans,
-  rootSource,
-  type JsonSource,
-} from '../../../src/json/source.ts';
+import { parseKeepingText } from '../../../src/json/source.ts';
 
 /**
  * The name that marks user data. Every console operation aliases fields of type JSON to `json` and names variables of
@@ -16,29 +11,7 @@ const rawJsonField = 'json';
  * members.
  */
 export function parseResponse(text: string): unknown {
-  const parsed: unknown = JSON.parse(text);
-  return text.includes(`"${rawJsonField}":`) ? parseValue(rootSource(text)) : parsed;
-}
-
-function parseValue({ text, span }: JsonSource): unknown {
-  const firstChar = text[span.start];
-  if (firstChar === '{') {
-    const entries = [...memberSpans(text, span)].map(([name, childSpan]): [string, unknown] => [
-      name,
-      name === rawJsonField
-        ? toRawJson(text.slice(childSpan.start, childSpan.end))
-        : parseValue({ text, span: childSpan }),
-    ]);
-    return Object.fromEntries(entries);
-  }
-  if (firstChar === '[')
-    return elementSpans(text, span).map((childSpan) => parseValue({ text, span: childSpan }));
-  return JSON.parse(text.slice(span.start, span.end)) as unknown;
-}
-
-/** Maps the text `null`, which marks a deletion, to null. */
-function toRawJson(source: string): string | null {
-  return source === 'null' ? null : source;
+  return parseKeepingText(text, rawJsonField, (json) => json);
 }
 
 /** Serializes a request body, inserting variables of type JSON verbatim. */

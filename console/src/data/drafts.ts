@@ -1,8 +1,8 @@
 import { printFieldType } from '../../../src/models/field-types.ts';
 import type { Field, FieldType, RecordShape } from '../../../src/models/model.ts';
 import { parseScalar } from './conditions.ts';
-import { formatJson } from '../../../src/json/format.ts';
 import { escapeInvisible, invisibleChars } from '../ui/invisible-chars.ts';
+import { isSameJson } from './versions.ts';
 
 /** The way in which a field is typed. `any` reads JSON if the text looks like it, and otherwise a string. */
 export type Editor =
@@ -42,14 +42,9 @@ export function editorOf(
   if (json === undefined || ['null', '""', '[]'].includes(json)) return editor;
   const draft = toDraft(editor, json);
   const parsed = parseDraft(editor, draft);
-  const isKept = 'json' in parsed && formatJson(parsed.json ?? '') === normalized(json);
+  const isKept = 'json' in parsed && isSameJson(parsed.json, json);
   // A text area turns a carriage return into a line feed.
   return isKept && !draft.includes('\r') ? editor : { kind: 'json' };
-}
-
-/** Escapes the strings in JSON text as `JSON.stringify` does, and leaves its numbers alone. */
-function normalized(json: string): string {
-  return formatJson(json).replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
 }
 
 /** Returns a string without quotes if that cannot be mistaken for another value, and otherwise the JSON text. */

@@ -1,11 +1,10 @@
-import { rootSource, type JsonSource } from '../../../src/json/source.ts';
+import { memberTexts } from '../../../src/json/source.ts';
 import type {
   ConflictPolicy,
   ConsistencyLevel,
   StateFragment,
 } from '../api/operations.generated.ts';
-import { formatJson } from '../../../src/json/format.ts';
-import { parseMembers, textOf } from '../keys/merge-json.ts';
+import { hasChanged, isObject, isSameJson } from './versions.ts';
 
 /**
  * The strategy that stops a write from destroying versions that the user has not seen.
@@ -33,13 +32,6 @@ export function guardOf(conflicts: ConflictPolicy, level: ConsistencyLevel): Gua
 
 type Versions = Pick<StateFragment, 'siblings'>;
 
-/** Compares live versions, because the revision also increases on consensus rounds that write nothing. */
-export function hasChanged(baseState: Versions | undefined, current: Versions): boolean {
-  const describe = (state: Versions | undefined): string =>
-    (state?.siblings ?? []).map(({ writtenAt, json }) => `${writtenAt} ${json}`).join('\n');
-  return describe(baseState) !== describe(current);
-}
-
 interface Attempt {
   /** The state that the user saw, or undefined if the page did not show the key. */
   readonly baseState: Versions | undefined;
@@ -53,33 +45,28 @@ export function wouldOverwrite(guard: 'check-members' | 'check-key', attempt: At
   const { baseState, current, json } = attempt;
   if (!hasChanged(baseState, current)) return false;
   const [base, theirs, ours] = [baseState?.siblings[0]?.json, current.siblings[0]?.json, json].map(
-    (text) => (typeof text === 'string' ? rootSource(text) : undefined),
+    (text) => text ?? undefined,
   );
   // The key already has this write's value, for example from an earlier attempt.
-  if (isSame(ours, theirs)) return false;
+  if (isSameJson(ours, theirs)) return false;
   if (guard === 'check-key') return true;
   // A MERGE delete removes only what its context has seen.
   return ours !== undefined && hasMemberConflict(base, ours, theirs);
 }
 
-type Member = JsonSource | undefined;
+type Member = string | undefined;
 
 /** Returns whether both sides changed the same member of `base` to different values. */
 function hasMemberConflict(base: Member, ours: Member, theirs: Member): boolean {
-  if (isSame(base, ours) || isSame(base, theirs) || isSame(ours, theirs)) return false;
-  const [baseMembers, ourMembers, theirMembers] = [base, ours, theirs].map(membersOf);
-  if (!ourMembers || !theirMembers) return true;
+  if (isSameJson(base, ours) || isSameJson(base, theirs) || isSameJson(ours, theirs)) return false;
+  if (!isObject(ours) || !isObject(theirs)) return true;
+  const membersOf = (json: Member) => memberTexts(json ?? '{}');
+  const [baseMembers, ourMembers, theirMembers] = [
+    membersOf(base),
+    membersOf(ours),
+    membersOf(theirs),
+  ];
   return [...new Set([...ourMembers.keys(), ...theirMembers.keys()])].some((name) =>
-    hasMemberConflict(baseMembers?.get(name), ourMembers.get(name), theirMembers.get(name)),
+    hasMemberConflict(baseMembers.get(name), ourMembers.get(name), theirMembers.get(name)),
   );
-}
-
-function membersOf(value: Member): ReadonlyMap<string, JsonSource> | undefined {
-  if (!value) return undefined;
-  return value.text[value.span.start] === '{' ? parseMembers(value) : undefined;
-}
-
-/** Compares source text, ignoring whitespace. Parsing would round large numbers. */
-function isSame(a: Member, b: Member): boolean {
-  return a && b ? formatJson(textOf(a)) === formatJson(textOf(b)) : a === b;
 }

@@ -3,7 +3,8 @@ import { namedTypeOf } from '../../../src/models/field-types.ts';
 import type { Field } from '../../../src/models/model.ts';
 import { fieldValue } from '../data/field-values.ts';
 import { childPath, namesIn } from '../../../src/json/pointer.ts';
-import { isObject, valueAt } from './rows.ts';
+import { isObject } from '../data/versions.ts';
+import { valueAt } from './rows.ts';
 import type { Source } from './source.ts';
 
 export interface Column {

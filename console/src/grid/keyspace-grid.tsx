@@ -1,6 +1,7 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { Caller } from '../api/models.ts';
 import { isViewingAsUser } from '../api/user-session.ts';
+import { versionsOf } from '../data/versions.ts';
 import { hasRole, mayWrite } from '../shell/roles.ts';
 import { linkTo, navigate } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
@@ -14,7 +15,7 @@ import { toSearch, type GridQuery } from './query/grid-query.ts';
 import { PlanNotice } from './query/plan-notice.tsx';
 import { planQuery, type Scan } from './query/plan-query.ts';
 import { useRows } from './query/use-rows.ts';
-import { versionsOf, type Row } from './rows.ts';
+import type { Row } from './rows.ts';
 import { readLevelOf, writeLevelOf, type Source } from './source.ts';
 import { Toolbar } from './toolbar.tsx';
 

@@ -1,27 +1,15 @@
-import { memberAt, rootSource } from '../../../src/json/source.ts';
+import { memberAt, rootSource, textOf } from '../../../src/json/source.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
 import { namesIn } from '../../../src/json/pointer.ts';
-import { textOf } from '../keys/merge-json.ts';
 
 export interface Row {
   readonly key: string;
   readonly current: StateFragment;
 }
 
-type Versions = Pick<StateFragment, 'siblings' | 'inConflict'>;
-
-/** Returns a row's JSON texts: one, unless it is in conflict. In a MERGE keyspace, later siblings are writes that lost. */
-export function versionsOf({ siblings, inConflict }: Versions): readonly string[] {
-  return siblings.slice(0, inConflict ? undefined : 1).flatMap(({ json }) => json ?? []);
-}
-
 /** Counts the concurrent writes to one field that lost in a MERGE keyspace. The key view shows them. */
-export function lostWrites({ siblings, inConflict }: Versions): number {
+export function lostWrites({ siblings, inConflict }: StateFragment): number {
   return inConflict ? 0 : Math.max(0, new Set(siblings.map(({ json }) => json)).size - 1);
-}
-
-export function isObject(json: string): boolean {
-  return json.trimStart().startsWith('{');
 }
 
 /** Returns the exact JSON text at a path, or undefined if it is missing. The empty path selects the whole value. */

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Keyspace } from '../api/models.ts';
 import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
+import { versionsOf } from '../data/versions.ts';
 import { ConfirmButton } from '../ui/confirm-button.tsx';
 import { RaceWarning } from '../write/concurrent-writes.tsx';
 import { guardOf } from '../data/guard.ts';
@@ -116,8 +117,7 @@ function editLabel({ exists, inConflict }: StateFragment): string {
 }
 
 /** Returns the editor's initial text: the value, or a merge of the conflicting versions. */
-function initialDraft({ siblings, inConflict }: StateFragment): string {
-  // In a MERGE keyspace the first sibling is the document, and the others are writes that lost.
-  const texts = siblings.slice(0, inConflict ? undefined : 1).flatMap(({ json }) => json ?? []);
+function initialDraft(state: StateFragment): string {
+  const texts = versionsOf(state);
   return texts.length === 0 ? '' : formatJson(mergeJson(texts));
 }

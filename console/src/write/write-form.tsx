@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import type { Keyspace } from '../api/models.ts';
 import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
-import { formatJson } from '../../../src/json/format.ts';
+import { hasChanged, isSameJson } from '../data/versions.ts';
 import { NewerState, RaceWarning } from './concurrent-writes.tsx';
 import { ExpiryField, expiryOf } from './expiry-field.tsx';
-import { guardOf, hasChanged } from '../data/guard.ts';
+import { guardOf } from '../data/guard.ts';
 import { LevelSelect } from './level-select.tsx';
 import { waitsForOne } from './levels.ts';
 import { useWrite } from '../data/editor.ts';
@@ -93,9 +93,7 @@ function useBaseState({ keyspace, state, onWritten }: WriteFormProps, key: strin
     if (result.kind === 'rejected') return;
     const { current, receipt } = result;
     // A second write replaces the user's own first write, unless both can be kept as siblings.
-    const isOwn = current.siblings.every(
-      ({ json }) => formatJson(json ?? '') === formatJson(write.json ?? ''),
-    );
+    const isOwn = current.siblings.every(({ json }) => isSameJson(json ?? '', write.json ?? ''));
     const isReplaced = isOwn && guardOf(keyspace.conflicts, write.level) !== 'siblings';
     setBase({ key: write.key, state: isReplaced ? current : undefined });
     const { inConflict, exists } = current;

@@ -10,9 +10,8 @@ import {
   type GatewayAddress,
 } from '../client/graphql-client.ts';
 import type { Bounds } from './bounds.ts';
-import { entryFields, type EntryData } from './data-client.ts';
+import { parseWithRawValues, entryFields, type EntryData } from './data-client.ts';
 import { parseEvents } from './event-stream.ts';
-import { parseWithRawValues } from './exact-json.ts';
 
 /** Declares `keys` and the index arguments only if they are used, because older gateways lack them. */
 function changesQuery({ keys, index }: WatchTarget): string {

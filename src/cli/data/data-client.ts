@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { stringifyResult, type RawJson } from '../../json/raw.ts';
+import { RawJson, stringifyResult } from '../../json/raw.ts';
+import { parseKeepingText } from '../../json/source.ts';
 import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';
 import { getGatewayAddress } from '../client/action.ts';
 import { sendRequest, newField, withNewFields } from '../client/graphql-client.ts';
 import { withRetries } from '../client/retry.ts';
 import type { CliContext } from '../context.ts';
 import { levelNames } from '../specs/options.ts';
-import { parseWithRawValues } from './exact-json.ts';
 
 export interface SiblingData {
   readonly value: RawJson | null;
@@ -120,4 +120,9 @@ function readSession(file: string): string | undefined {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+/** Parses a response, keeping each `value` member as raw JSON text. */
+export function parseWithRawValues(response: string): unknown {
+  return parseKeepingText(response, 'value', (text) => new RawJson(text));
 }

@@ -1,8 +1,9 @@
-import { memberSpans, rootSource } from '../../../../src/json/source.ts';
-import { canonicalText } from '../../../../src/json/tree.ts';
+import { memberSpans, memberTexts, rootSource } from '../../../../src/json/source.ts';
+import { objectText } from '../../../../src/json/tree.ts';
 import type { StateFragment } from '../../api/operations.generated.ts';
 import { namesIn } from '../../../../src/json/pointer.ts';
-import { isObject, valueAt, versionsOf } from '../rows.ts';
+import { isObject, isSameJson, versionsOf } from '../../data/versions.ts';
+import { valueAt } from '../rows.ts';
 
 /** New JSON texts by the path of a top-level field. Undefined removes the field, and the empty path is the whole value. */
 export type Changes = ReadonlyMap<string, string | undefined>;
@@ -21,21 +22,11 @@ function withMember(json: string, name: string, value: string | undefined): stri
   const { text, span } = rootSource(json);
   const members = memberSpans(text, span);
   const old = members.get(name);
-  if (value === undefined) {
-    const others = [...members].filter(([other]) => other !== name);
-    const parts = others.map(
-      ([other, { start, end }]) => `${JSON.stringify(other)}:${text.slice(start, end)}`,
-    );
-    return old ? `{${parts.join(',')}}` : json;
-  }
+  if (value === undefined)
+    return old ? objectText([...memberTexts(json)].filter(([other]) => other !== name)) : json;
   if (old) return text.slice(0, old.start) + value + text.slice(old.end);
   const separator = members.size > 0 ? ',' : '';
   return `${text.slice(0, span.end - 1).trimEnd()}${separator}${JSON.stringify(name)}:${value}}`;
-}
-
-/** Ignores whitespace and the order of members, but not a number's digits. */
-export function isSameJson(a: string | undefined, b: string | undefined): boolean {
-  return a === b || (a !== undefined && b !== undefined && canonicalText(a) === canonicalText(b));
 }
 
 /** The reason why an edit cannot be applied to a row's newer state without the user's consent. */

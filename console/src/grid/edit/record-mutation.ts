@@ -1,4 +1,4 @@
-import { memberSpans, rootSource } from '../../../../src/json/source.ts';
+import { memberTexts } from '../../../../src/json/source.ts';
 import { differenceOf, isCountable } from '../../../../src/merging/decimal.ts';
 import { elementsOf, objectText } from '../../../../src/json/tree.ts';
 import type { Field } from '../../../../src/models/model.ts';
@@ -6,7 +6,8 @@ import { rootFields, typeNames } from '../../../../src/models/names.ts';
 import { RequestError } from '../../api/client.ts';
 import { TypedDocumentString, type StateFragment } from '../../api/operations.generated.ts';
 import type { RecordMutation } from '../../data/key-writer.ts';
-import { valueAt, versionsOf } from '../rows.ts';
+import { versionsOf } from '../../data/versions.ts';
+import { valueAt } from '../rows.ts';
 import type { Source } from '../source.ts';
 import { applyChanges, type Changes } from './changes.ts';
 
@@ -92,8 +93,7 @@ function relativeInput({ name, merge }: Field, before: string, after: string): s
 }
 
 function replacement({ name, shape }: Model, stored: string, changes: Changes): string {
-  const { text, span } = rootSource(stored);
-  const undeclared = [...memberSpans(text, span).keys()].find(
+  const undeclared = [...memberTexts(stored).keys()].find(
     (member) => !shape.fields.some((field) => field.name === member),
   );
   if (undeclared !== undefined) {

@@ -1,7 +1,6 @@
 import type { StateFragment } from '../../api/operations.generated.ts';
-import { hasChanged } from '../../data/guard.ts';
 import type { KeyWriter, Rejection, Write } from '../../data/key-writer.ts';
-import { versionsOf } from '../rows.ts';
+import { hasChanged, versionsOf } from '../../data/versions.ts';
 import { writeLevelOf, type Source } from '../source.ts';
 import { applyChanges, findClash } from './changes.ts';
 import { recordMutation, type RecordEdit } from './record-mutation.ts';

@@ -1,11 +1,11 @@
 import type { StateFragment } from '../../api/operations.generated.ts';
+import { hasChanged, versionsOf } from '../../data/versions.ts';
 import { KeyLink } from '../../keys/key-link.tsx';
 import { UserText } from '../../ui/user-text.tsx';
-import { hasChanged } from '../../data/guard.ts';
 import { WriteFailure } from '../../data/write-error.tsx';
 import { JsonValue } from '../cell-value.tsx';
 import type { Column } from '../columns.ts';
-import { valueAt, versionsOf } from '../rows.ts';
+import { valueAt } from '../rows.ts';
 import type { Source } from '../source.ts';
 import { findClash, type Changes } from './changes.ts';
 import type { RowWrite } from './use-row-write.ts';
