@@ -131,6 +131,7 @@ describe('query planning', () => {
     ['from/owner=a&from/due=1', { kind: 'invalid' }],
     ['eq/owner=a&from/owner=a', { kind: 'invalid' }],
     ['eq/owner=[1]', { kind: 'invalid' }],
+    ['starts/owner=a&to/owner=b', { kind: 'invalid' }],
     ['to/owner=null', { kind: 'invalid' }],
   ])('"%s" shows no rows instead of ignoring a filter', (search, obstacle) => {
     expect(plan(search)).toMatchObject({ obstacle });

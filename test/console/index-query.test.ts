@@ -5,13 +5,14 @@ import { fieldValue } from '../../console/src/data/field-values.ts';
 import {
   findProblems,
   fitToFields,
-  fromSearch,
-  toConditions,
-  toSearch,
+  noConditions,
+  parseScalar,
+  toSelection,
   withEqual,
-} from '../../console/src/keys/index-query.ts';
+} from '../../console/src/data/conditions.ts';
 import { pageArguments, toPage } from '../../console/src/data/paged-list.ts';
-import { parseScalar } from '../../console/src/data/conditions.ts';
+import { readDraft } from '../../console/src/data/query-draft.ts';
+import { fromSearch, toSearch } from '../../console/src/keys/index-query.ts';
 import { linkTo, parseRoute } from '../../console/src/shell/route.ts';
 import { defaultRangeLevel, levelsFor } from '../../console/src/write/levels.ts';
 
@@ -92,6 +93,19 @@ describe('a query', () => {
     expect([...findProblems(query(search), fields).keys()]).toEqual(inputs);
   });
 
+  test.each([
+    [undefined, { equal: ['5'] }, { equal: ['5'] }, []],
+    ['text', { equal: ['5'] }, { equal: ['"5"'] }, []],
+    ['text', { from: '[', to: 'null' }, { from: '"["', to: '"null"' }, []],
+    ['date', { to: '2027-03-09T14:30' }, { to: '2027-03-09T14:30:00.000Z' }, []],
+    ['number', { equal: [' 1.50 '], from: 'hidden' }, { equal: ['1.50'] }, []],
+    ['number', { from: 'five', to: '9' }, { from: 'five', to: '9' }, ['from']],
+  ])('on a %s field reads %j as %j, with problems at %j', (kind, draft, expected, inputs) => {
+    const field = { label: 'due', editor: kind && { kind } };
+    const { conditions, problems } = readDraft({ ...noConditions, ...draft }, [field]);
+    expect([conditions, [...problems.keys()]]).toEqual([{ ...noConditions, ...expected }, inputs]);
+  });
+
   test('loses its bounds only when every field is fixed', () => {
     const partial = query({ eq1: 'a', eq2: 'b', from: 'c' });
     expect(fitToFields(partial, fields)).toEqual(partial);
@@ -99,7 +113,10 @@ describe('a query', () => {
   });
 
   test('is sent with exact digits, over HTTP and over a WebSocket', () => {
-    const variables = toConditions(query({ eq1: '9007199254740993', eq2: 'null', to: '"5"' }));
+    const variables = toSelection(
+      'byOwner',
+      query({ eq1: '9007199254740993', eq2: 'null', to: '"5"' }),
+    );
     const body =
       '{"query":"q","variables":{"index":"byOwner","equalJson":[9007199254740993,null],"toJson":"5"}}';
     expect(serializeRequest('q', variables)).toBe(body);
@@ -128,7 +145,7 @@ describe('paging', () => {
     const pageInfo = { ...cursors, hasNextPage: false, hasPreviousPage: true };
     expect(toPage(true, { nodes: [1, 2], pageInfo })).toEqual({ nodes: [2, 1], next: 'start' });
     expect(toPage(false, { nodes: [1, 2], pageInfo })).toEqual({ nodes: [1, 2], next: undefined });
-    expect(pageArguments(true, 'start')).toEqual({ last: 25, before: 'start' });
+    expect(pageArguments(true, 25, 'start')).toEqual({ last: 25, before: 'start' });
   });
 
   test('an empty page can continue', () => {

@@ -123,11 +123,10 @@ async function save(page) {
   await editor(page).waitFor({ state: 'detached' });
 }
 
-async function addFilter(page, path, condition, value) {
+async function addFilter(page, path, input, value) {
   await click(page, 'Add filter');
   await field(page, 'Field').selectOption(path);
-  await field(page, 'Condition').selectOption(condition);
-  await field(page, 'Value').fill(value);
+  await field(page, input).fill(value);
   await page.keyboard.press('Enter');
 }
 
@@ -247,7 +246,7 @@ browserTest('sorts and filters all pages through indexes, and stays live', async
   await page.goForward();
   await expectKeys(page, keys.slice(0, 25));
   await expectAccessible(page, 'sorted');
-  await addFilter(page, '/total', 'to', '73');
+  await addFilter(page, '/total', 'Before', '73');
   await expectKeys(page, ['order-38', 'order-39']);
   await page.reload();
   await expectKeys(page, ['order-38', 'order-39']);
@@ -264,7 +263,7 @@ browserTest('sorts and filters all pages through indexes, and stays live', async
   await save(page);
   await expectKeys(page, ['new', 'order-38']);
   expect(await stored('orders', 'order-39')).toBe('{"owner":"typed so far","total":500}');
-  await addFilter(page, '/owner', 'eq', 'ada');
+  await addFilter(page, '/owner', 'owner equals', 'ada');
   await see(page, 'This needs an index on owner, then total');
   await expectKeys(page, []);
 });
@@ -300,6 +299,33 @@ browserTest('a typed form applies defaults, and shows refusals at the field', as
   await expectAccessible(page, 'typed');
   await click(page, `Delete ${id}`);
   await click(page, 'Delete row');
+  await expectKeys(page, ['ada']);
+});
+
+browserTest('filters a model with inputs of its fields’ types', async () => {
+  await run(
+    `mutation { createTask(input: { id: "due", title: "due", due: "2027-03-09T14:30:00Z" }) { id } }`,
+  );
+  const page = await open('data/Task');
+  await click(page, 'Add filter');
+  await field(page, 'Field').selectOption('/status');
+  await click(page, 'Apply filter');
+  await see(page, 'Enter a value.');
+  await field(page, 'status equals').selectOption('OPEN');
+  await click(page, 'Apply filter');
+  await expectKeys(page, ['ada', 'due']);
+  await addFilter(page, '/points', 'From', 'many');
+  await expectRefusal(page, 'From', 'Enter a number');
+  await field(page, 'Field').selectOption('/due');
+  await field(page, 'From').fill('2027-03-09T00:00');
+  await field(page, 'Before').fill('2027-03-10T00:00');
+  await expectAccessible(page, 'filter');
+  await click(page, 'Apply filter');
+  await expectKeys(page, ['due']);
+  await click(page, 'Add filter');
+  await field(page, 'Field').selectOption('/due');
+  await field(page, 'Is null or missing').check();
+  await click(page, 'Apply filter');
   await expectKeys(page, ['ada']);
 });
 

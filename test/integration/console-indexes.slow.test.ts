@@ -241,6 +241,37 @@ browserTest('pages in both directions, and keeps the query in the URL', async ()
   expect(await input(page, 'Before').inputValue()).toBe('12');
 });
 
+browserTest(
+  'pages through keys, and never shows the rows of another page with an error',
+  async () => {
+    const keys = Array.from({ length: 52 }, (_, n) => `key-${10 + n}`);
+    const puts = keys.map(
+      (key, n) => `p${n}: put(keyspace: "demo", key: "${key}", value: ${n}) { writeId }`,
+    );
+    for (let at = 0; at < puts.length; at += 13)
+      await run(`mutation { ${puts.slice(at, at + 13).join(' ')} }`);
+    const page = await open('keys/demo');
+    await expectRows(page, keys.slice(0, 50));
+    await click(page, 'Next');
+    await expectRows(page, keys.slice(50));
+    await page.getByRole('link', { name: 'key-61' }).click();
+    await page.getByRole('heading', { name: 'key-61' }).waitFor();
+    await expectRows(page, keys.slice(50));
+    await expectAccessible(page, 'keys');
+    await input(page, 'Filter by prefix').fill('key-1');
+    await expectRows(page, keys.slice(0, 10));
+    const errors = [{ message: 'Too slow', extensions: { code: 'READ_TIMEOUT' } }];
+    await page.route('**/graphql', (route) =>
+      route.request().postData().includes('"key-2"')
+        ? route.fulfill({ json: { errors } })
+        : route.fallback(),
+    );
+    await input(page, 'Filter by prefix').fill('key-2');
+    await see(page, 'Too slow');
+    expect(await page.locator('.rows li').count()).toBe(0);
+  },
+);
+
 browserTest('lists skipped keys, and verifies with cancel and resume', async () => {
   const damage = "update cells set terms = null where key = 'task-29'";
   await edge.cluster.query('replica-3', damage);

@@ -620,44 +620,39 @@ export type FindQueryVariables = Exact<{
 }>;
 
 
-export type FindQuery = { readonly find: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly inConflict: boolean, readonly updatedAt: string | null, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+export type FindQuery = { readonly find: { readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> }, readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
+
+export type RangeQueryVariables = Exact<{
+  keyspace: string;
+  prefix?: string | null | undefined;
+  first?: number | null | undefined;
+  after?: string | null | undefined;
+  last?: number | null | undefined;
+  before?: string | null | undefined;
+  consistency?: ConsistencyLevel | null | undefined;
+}>;
+
+
+export type RangeQuery = { readonly range: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
+
+export type KeyRangeQueryVariables = Exact<{
+  keyspace: string;
+  prefix?: string | null | undefined;
+  first?: number | null | undefined;
+  after?: string | null | undefined;
+}>;
+
+
+export type KeyRangeQuery = { readonly range: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly inConflict: boolean, readonly updatedAt: string | null, readonly siblings: ReadonlyArray<{ readonly dot: string }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
+
+export type RowsFragment = { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } };
+
+export type CursorsFragment = { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null };
 
 export type ModelShapesQueryVariables = Exact<{ [key: string]: never; }>;
 
 
 export type ModelShapesQuery = { readonly models: { readonly json: string } };
-
-export type RowsByKeyQueryVariables = Exact<{
-  keyspace: string;
-  prefix?: string | null | undefined;
-  first?: number | null | undefined;
-  after?: string | null | undefined;
-  last?: number | null | undefined;
-  before?: string | null | undefined;
-  consistency?: ConsistencyLevel | null | undefined;
-}>;
-
-
-export type RowsByKeyQuery = { readonly rows: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
-
-export type RowsByIndexQueryVariables = Exact<{
-  keyspace: string;
-  index: string;
-  equalJson?: ReadonlyArray<string | null | undefined> | string | null | undefined;
-  fromJson?: string | null | undefined;
-  toJson?: string | null | undefined;
-  prefix?: string | null | undefined;
-  first?: number | null | undefined;
-  after?: string | null | undefined;
-  last?: number | null | undefined;
-  before?: string | null | undefined;
-  consistency?: ConsistencyLevel | null | undefined;
-}>;
-
-
-export type RowsByIndexQuery = { readonly rows: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
-
-export type RowPageFragment = { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } };
 
 export type IndexesQueryVariables = Exact<{
   keyspace: string;
@@ -760,16 +755,6 @@ export type PolicyQueryVariables = Exact<{
 
 
 export type PolicyQuery = { readonly keyspace: { readonly conflicts: ConflictPolicy, readonly minimumReadLevel: ConsistencyLevel } | null };
-
-export type RangeQueryVariables = Exact<{
-  keyspace: string;
-  prefix?: string | null | undefined;
-  first: number;
-  after?: string | null | undefined;
-}>;
-
-
-export type RangeQuery = { readonly range: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly inConflict: boolean, readonly updatedAt: string | null, readonly siblings: ReadonlyArray<{ readonly dot: string }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly endCursor: string | null } } };
 
 export type ValuesQueryVariables = Exact<{
   keyspace: string;
@@ -1207,8 +1192,16 @@ export const StateFragmentDoc = new TypedDocumentString(`
   }
 }
     `, {"fragmentName":"State"}) as unknown as TypedDocumentString<StateFragment, unknown>;
-export const RowPageFragmentDoc = new TypedDocumentString(`
-    fragment RowPage on EntryConnection {
+export const CursorsFragmentDoc = new TypedDocumentString(`
+    fragment Cursors on PageInfo {
+  hasNextPage
+  hasPreviousPage
+  startCursor
+  endCursor
+}
+    `, {"fragmentName":"Cursors"}) as unknown as TypedDocumentString<CursorsFragment, unknown>;
+export const RowsFragmentDoc = new TypedDocumentString(`
+    fragment Rows on EntryConnection {
   nodes {
     key
     current {
@@ -1216,13 +1209,16 @@ export const RowPageFragmentDoc = new TypedDocumentString(`
     }
   }
   pageInfo {
-    hasNextPage
-    hasPreviousPage
-    startCursor
-    endCursor
+    ...Cursors
   }
 }
-    fragment State on Revision {
+    fragment Cursors on PageInfo {
+  hasNextPage
+  hasPreviousPage
+  startCursor
+  endCursor
+}
+fragment State on Revision {
   revision
   exists
   inConflict
@@ -1235,7 +1231,7 @@ export const RowPageFragmentDoc = new TypedDocumentString(`
     expiresAt
     json: value
   }
-}`, {"fragmentName":"RowPage"}) as unknown as TypedDocumentString<RowPageFragment, unknown>;
+}`, {"fragmentName":"Rows"}) as unknown as TypedDocumentString<RowsFragment, unknown>;
 export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
     fragment IndexDefinition on Index {
   name
@@ -1704,30 +1700,44 @@ export const FindDocument = new TypedDocumentString(`
     before: $before
     consistency: $consistency
   ) {
-    nodes {
-      key
-      current {
-        revision
-        inConflict
-        updatedAt
-        siblings {
-          dot
-          json: value
-        }
-      }
-    }
-    pageInfo {
-      hasNextPage
-      hasPreviousPage
-      startCursor
-      endCursor
-    }
+    ...Rows
     receipt {
       ...Receipt
     }
   }
 }
-    fragment Receipt on Receipt {
+    fragment Rows on EntryConnection {
+  nodes {
+    key
+    current {
+      ...State
+    }
+  }
+  pageInfo {
+    ...Cursors
+  }
+}
+fragment Cursors on PageInfo {
+  hasNextPage
+  hasPreviousPage
+  startCursor
+  endCursor
+}
+fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}
+fragment Receipt on Receipt {
   level
   region
   stalenessMs
@@ -1750,6 +1760,76 @@ export const FindDocument = new TypedDocumentString(`
     reason
   }
 }`) as unknown as TypedDocumentString<FindQuery, FindQueryVariables>;
+export const RangeDocument = new TypedDocumentString(`
+    query Range($keyspace: String!, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel) {
+  range(
+    keyspace: $keyspace
+    prefix: $prefix
+    first: $first
+    after: $after
+    last: $last
+    before: $before
+    consistency: $consistency
+  ) {
+    ...Rows
+  }
+}
+    fragment Rows on EntryConnection {
+  nodes {
+    key
+    current {
+      ...State
+    }
+  }
+  pageInfo {
+    ...Cursors
+  }
+}
+fragment Cursors on PageInfo {
+  hasNextPage
+  hasPreviousPage
+  startCursor
+  endCursor
+}
+fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}`) as unknown as TypedDocumentString<RangeQuery, RangeQueryVariables>;
+export const KeyRangeDocument = new TypedDocumentString(`
+    query KeyRange($keyspace: String!, $prefix: String, $first: Int, $after: Cursor) {
+  range(keyspace: $keyspace, prefix: $prefix, first: $first, after: $after) {
+    nodes {
+      key
+      current {
+        revision
+        inConflict
+        updatedAt
+        siblings {
+          dot
+        }
+      }
+    }
+    pageInfo {
+      ...Cursors
+    }
+  }
+}
+    fragment Cursors on PageInfo {
+  hasNextPage
+  hasPreviousPage
+  startCursor
+  endCursor
+}`) as unknown as TypedDocumentString<KeyRangeQuery, KeyRangeQueryVariables>;
 export const ModelShapesDocument = new TypedDocumentString(`
     query ModelShapes {
   models {
@@ -1757,94 +1837,6 @@ export const ModelShapesDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<ModelShapesQuery, ModelShapesQueryVariables>;
-export const RowsByKeyDocument = new TypedDocumentString(`
-    query RowsByKey($keyspace: String!, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel) {
-  rows: range(
-    keyspace: $keyspace
-    prefix: $prefix
-    first: $first
-    after: $after
-    last: $last
-    before: $before
-    consistency: $consistency
-  ) {
-    ...RowPage
-  }
-}
-    fragment RowPage on EntryConnection {
-  nodes {
-    key
-    current {
-      ...State
-    }
-  }
-  pageInfo {
-    hasNextPage
-    hasPreviousPage
-    startCursor
-    endCursor
-  }
-}
-fragment State on Revision {
-  revision
-  exists
-  inConflict
-  updatedAt
-  expiresAt
-  context
-  siblings {
-    dot
-    writtenAt
-    expiresAt
-    json: value
-  }
-}`) as unknown as TypedDocumentString<RowsByKeyQuery, RowsByKeyQueryVariables>;
-export const RowsByIndexDocument = new TypedDocumentString(`
-    query RowsByIndex($keyspace: String!, $index: String!, $equalJson: [JSON], $fromJson: JSON, $toJson: JSON, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor, $consistency: ConsistencyLevel) {
-  rows: find(
-    keyspace: $keyspace
-    index: $index
-    equal: $equalJson
-    from: $fromJson
-    to: $toJson
-    prefix: $prefix
-    first: $first
-    after: $after
-    last: $last
-    before: $before
-    consistency: $consistency
-  ) {
-    ...RowPage
-  }
-}
-    fragment RowPage on EntryConnection {
-  nodes {
-    key
-    current {
-      ...State
-    }
-  }
-  pageInfo {
-    hasNextPage
-    hasPreviousPage
-    startCursor
-    endCursor
-  }
-}
-fragment State on Revision {
-  revision
-  exists
-  inConflict
-  updatedAt
-  expiresAt
-  context
-  siblings {
-    dot
-    writtenAt
-    expiresAt
-    json: value
-  }
-}`) as unknown as TypedDocumentString<RowsByIndexQuery, RowsByIndexQueryVariables>;
 export const IndexesDocument = new TypedDocumentString(`
     query Indexes($keyspace: String!) {
   keyspace(name: $keyspace) {
@@ -2031,27 +2023,6 @@ export const PolicyDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<PolicyQuery, PolicyQueryVariables>;
-export const RangeDocument = new TypedDocumentString(`
-    query Range($keyspace: String!, $prefix: String, $first: Int!, $after: Cursor) {
-  range(keyspace: $keyspace, prefix: $prefix, first: $first, after: $after) {
-    nodes {
-      key
-      current {
-        revision
-        inConflict
-        updatedAt
-        siblings {
-          dot
-        }
-      }
-    }
-    pageInfo {
-      hasNextPage
-      endCursor
-    }
-  }
-}
-    `) as unknown as TypedDocumentString<RangeQuery, RangeQueryVariables>;
 export const ValuesDocument = new TypedDocumentString(`
     query Values($keyspace: String!, $keys: [String!]!) {
   getMany(keyspace: $keyspace, keys: $keys) {

@@ -1,3 +1,5 @@
+import type { ComponentChildren } from 'preact';
+import { useId } from 'preact/hooks';
 import type { Editor } from './drafts.ts';
 
 interface DraftInputProps {
@@ -55,4 +57,41 @@ export function submitOnEnter(event: KeyboardEvent): void {
     return;
   event.preventDefault();
   (event.target as Element).closest('form')?.requestSubmit();
+}
+
+export interface DraftFieldProps {
+  readonly label: ComponentChildren;
+  readonly editor: Editor;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly error: string | undefined;
+  readonly hint: string;
+  readonly placeholder?: string | undefined;
+  readonly isRequired?: boolean;
+}
+
+export function DraftField({ label, error, hint, isRequired = false, ...input }: DraftFieldProps) {
+  const helpId = useId();
+  return (
+    <div class="field">
+      <label>
+        <span>{label}</span>
+        <DraftInput
+          {...input}
+          aria-describedby={helpId}
+          aria-invalid={error !== undefined}
+          aria-required={isRequired}
+        />
+      </label>
+      {error === undefined ? (
+        <p id={helpId} class="muted" hidden={hint === ''}>
+          {hint}
+        </p>
+      ) : (
+        <p key="error" id={helpId} class="error-text" role="alert">
+          {error}
+        </p>
+      )}
+    </div>
+  );
 }

@@ -1,35 +1,161 @@
-import type { FindQuery, FindQueryVariables } from '../api/operations.generated.ts';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { RequestError } from '../api/client.ts';
+import {
+  FindDocument,
+  KeyRangeDocument,
+  RangeDocument,
+  type ConsistencyLevel,
+  type CursorsFragment,
+  type KeyRangeQuery,
+  type ReceiptFragment,
+  type RowsFragment,
+  type TypedDocumentString,
+} from '../api/operations.generated.ts';
+import { useChanges } from '../api/use-changes.ts';
+import { useQuery } from '../api/use-query.ts';
+import { buildPollMs } from '../indexes/use-indexes.ts';
+import type { IndexSelection } from './conditions.ts';
 
-type Connection = FindQuery['find'];
+export type Row = RowsFragment['nodes'][number];
+/** A row without its values. */
+export type KeyRow = KeyRangeQuery['range']['nodes'][number];
+
+/** The arguments of `find` if it names an index, and otherwise those of `range`. `changes` takes the same ones. */
+export type Selection = IndexSelection | { readonly index?: undefined; readonly prefix?: string };
+
+export interface Scan {
+  readonly selection: Selection;
+  readonly isDescending: boolean;
+}
 
 /** A page in the order in which it is shown. */
-export interface Page<Node = Connection['nodes'][number]> {
+export interface Page<Node> {
   readonly nodes: readonly Node[];
   /** Undefined on the last page. A short or empty page can have one. */
   readonly next: string | undefined;
+  /** Only an index query has one. */
+  readonly receipt?: ReceiptFragment | undefined;
 }
 
-/** Rows are fetched with their values, and again on every change, so pages are small. */
-const pageSize = 25;
+export interface PagedList<Node> {
+  readonly keyspace: string;
+  readonly selection: Selection | undefined;
+  /** The page to show. While another one loads, it is the previous page. */
+  readonly page: Page<Node> | undefined;
+  /** False while `page` belongs to an earlier request, or could not be refreshed. */
+  readonly isCurrent: boolean;
+  readonly error: RequestError | undefined;
+  /** The reason for the subscription's latest gap, if it has had one. */
+  readonly gap: string | undefined;
+  readonly refetch: () => void;
+  /** The props of `Pager`. */
+  readonly paging: {
+    readonly cursors: readonly string[];
+    readonly next: string | undefined;
+    readonly onChange: (cursors: readonly string[]) => void;
+  };
+}
 
-export function pageArguments(
-  isDescending: boolean,
-  cursor: string | undefined,
-): Pick<FindQueryVariables, 'first' | 'after' | 'last' | 'before'> {
+/** Lists rows with their values, by key or by index. Without a scan, it loads nothing. */
+export function useRows(
+  keyspace: string,
+  scan: Scan | undefined,
+  consistency: ConsistencyLevel,
+): PagedList<Row> {
+  const document = scan?.selection.index === undefined ? RangeDocument : FindDocument;
+  // Values are fetched again on every change, so pages are small.
+  return usePagedList<Row>(keyspace, scan, { document, pageSize: 25, consistency });
+}
+
+/** Lists the keys that have a prefix, at the keyspace's default level. */
+export function useKeys(keyspace: string, prefix: string): PagedList<KeyRow> {
+  const scan = { selection: prefix === '' ? {} : { prefix }, isDescending: false };
+  return usePagedList<KeyRow>(keyspace, scan, { document: KeyRangeDocument, pageSize: 50 });
+}
+
+interface Connection<Node> extends Omit<Page<Node>, 'next'> {
+  readonly pageInfo: CursorsFragment;
+}
+
+type ListData<Node> = { readonly range: Connection<Node> } | { readonly find: Connection<Node> };
+
+interface Reader {
+  /** A query for `ListData` that takes the selection and `pageArguments`. */
+  readonly document: { toString(): string };
+  readonly pageSize: number;
+  readonly consistency?: ConsistencyLevel;
+}
+
+/**
+ * Keeps one page of a scan up to date. Any event, including EntryLeft, refetches the page, because only the gateway
+ * knows which rows now belong on it.
+ */
+function usePagedList<Node>(
+  keyspace: string,
+  scan: Scan | undefined,
+  { document, pageSize, consistency }: Reader,
+): PagedList<Node> {
+  const scanKey = JSON.stringify([keyspace, scan]);
+  const [position, setPosition] = useState({ scanKey, cursors: [] as readonly string[] });
+  const cursors = position.scanKey === scanKey ? position.cursors : [];
+  // Returning to an earlier scan must start at its first page.
+  useEffect(() => setPosition({ scanKey, cursors: [] }), [scanKey]);
+
+  const { selection, isDescending = false } = scan ?? {};
+  const watched = selection && { keyspace, ...selection };
+  const result = useQuery(
+    document as TypedDocumentString<ListData<Node>, Readonly<Record<string, unknown>>>,
+    watched && {
+      ...watched,
+      ...pageArguments(isDescending, pageSize, cursors.at(-1)),
+      consistency,
+    },
+  );
+  const { data, refetch } = result;
+  const error = scan && result.isCurrent ? result.error : undefined;
+  const isBuilding = error?.code === 'INDEX_BUILDING';
+  useEffect(() => {
+    const timer = isBuilding ? setTimeout(refetch, buildPollMs) : undefined;
+    return () => clearTimeout(timer);
+  }, [error]);
+  const gap = useChanges(isBuilding ? undefined : watched, refetch, { notifyWhenLive: true });
+
+  const loaded = useMemo(
+    () => data && toPage(isDescending, 'find' in data ? data.find : data.range),
+    [data],
+  );
+  const isCurrent = !!scan && !!loaded && result.isCurrent && !result.error;
+  const pageKey = JSON.stringify([scanKey, cursors]);
+  const shown = useRef<{ readonly page: Page<Node>; readonly pageKey: string }>(undefined);
+  if (isCurrent) shown.current = { page: loaded, pageKey };
+  // A failed refresh keeps its rows, unless access was denied. The rows of another page would be misleading.
+  else if (!scan || !loaded || (error && shown.current?.pageKey !== pageKey))
+    shown.current = undefined;
+
+  const paging = {
+    cursors,
+    next: isCurrent ? loaded.next : undefined,
+    onChange: (next: readonly string[]) => setPosition({ scanKey, cursors: next }),
+  };
+  return { keyspace, selection, page: shown.current?.page, isCurrent, error, gap, refetch, paging };
+}
+
+export function pageArguments(isDescending: boolean, size: number, cursor: string | undefined) {
   return isDescending
-    ? { last: pageSize, before: cursor ?? null }
-    : { first: pageSize, after: cursor ?? null };
+    ? { last: size, before: cursor ?? null }
+    : { first: size, after: cursor ?? null };
 }
 
 /** A connection is in ascending order even if it was read backward. */
 export function toPage<Node>(
   isDescending: boolean,
-  { nodes, pageInfo }: Pick<Connection, 'pageInfo'> & Pick<Page<Node>, 'nodes'>,
+  { nodes, pageInfo, receipt }: Connection<Node>,
 ): Page<Node> {
   const hasMore = isDescending ? pageInfo.hasPreviousPage : pageInfo.hasNextPage;
   const cursor = isDescending ? pageInfo.startCursor : pageInfo.endCursor;
   return {
     nodes: isDescending ? nodes.toReversed() : nodes,
     next: hasMore && cursor !== null ? cursor : undefined,
+    receipt,
   };
 }

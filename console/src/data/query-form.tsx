@@ -1,115 +1,109 @@
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Keyspace } from '../api/models.ts';
-import { fieldLabel } from '../indexes/field-paths.ts';
 import { focusInvalid, TextField } from '../ui/text-field.tsx';
 import { UserText } from '../ui/user-text.tsx';
-import { LevelSelect } from '../write/level-select.tsx';
-import { defaultRangeLevel } from '../write/levels.ts';
-import {
-  equalInput,
-  findProblems,
-  fitToFields,
-  withEqual,
-  type IndexQuery,
-} from '../keys/index-query.ts';
-import { parseScalar } from './conditions.ts';
+import { equalInput, fitToFields, parseScalar, withEqual, type Conditions } from './conditions.ts';
+import { DraftField } from './draft-input.tsx';
+import type { Editor } from './drafts.ts';
+import { readDraft, type QueryField } from './query-draft.ts';
 
-interface QueryFormProps {
-  readonly keyspace: Keyspace;
-  readonly fields: readonly string[];
-  /** The query in the URL. The form edits a draft of it. */
-  readonly query: IndexQuery;
-  readonly onRun: (query: IndexQuery) => void;
-}
-
-export function QueryForm({ keyspace, fields, query, onRun }: QueryFormProps) {
-  const form = useRef<HTMLFormElement>(null);
+/**
+ * Edits a draft of `query`, and starts again when it or the fields change. The caller puts `inputs` in a form. `run`
+ * passes a valid draft to `onRun`, or shows the problems and focuses the first one.
+ */
+export function useQueryForm<Query extends Conditions>(
+  fields: readonly QueryField[],
+  query: Query,
+  onRun: (query: Query) => void,
+) {
+  const container = useRef<HTMLDivElement>(null);
   const [draft, setDraft] = useState(query);
   // Problems are shown only for a submitted draft, because half-typed text is often invalid.
   const [submitted, setSubmitted] = useState(query);
   useLayoutEffect(() => {
     setDraft(query);
     setSubmitted(query);
-  }, [JSON.stringify(query)]);
-  useLayoutEffect(() => focusInvalid(form.current), [submitted]);
-  const problems = findProblems(fitToFields(submitted, fields), fields);
-  const remaining = findProblems(draft, fields);
+  }, [JSON.stringify([query, fields])]);
+  useLayoutEffect(() => focusInvalid(container.current), [submitted]);
+  // The query that the form starts with can be invalid, if it comes from a URL, but it may be blank.
+  const initialFields = fields.map((field) => ({ ...field, isRequired: false }));
+  const shown = readDraft(submitted, submitted === query ? initialFields : fields);
+  const remaining = readDraft(draft, fields);
   const errorOf = (input: string): string | undefined =>
-    problems.has(input) ? remaining.get(input) : undefined;
-  const run = (edited: IndexQuery): void => {
-    const next = fitToFields(edited, fields);
+    shown.problems.has(input) ? remaining.problems.get(input) : undefined;
+  const run = (changes?: Partial<Query>): void => {
+    const next = fitToFields({ ...draft, ...changes }, fields);
     setDraft(next);
     setSubmitted(next);
-    if (findProblems(next, fields).size === 0) onRun(next);
+    const { conditions, problems } = readDraft(next, fields);
+    if (problems.size === 0) onRun({ ...next, ...conditions });
   };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    run(draft);
-  };
-  return (
-    <form ref={form} class="query-form" aria-label="Index query" onSubmit={submit}>
-      <ConditionInputs {...{ fields, draft, errorOf }} onChange={setDraft} />
-      <p class="muted">
-        <code>5</code>, <code>true</code> and <code>null</code> are read as JSON. Other text is a
-        string, and so is <code>"5"</code>.
-      </p>
-      <div class="query-options">
-        <OrderSelect query={draft} onChange={run} />
-        <LevelSelect
-          keyspace={keyspace}
-          operation="range"
-          level={draft.level ?? defaultRangeLevel(keyspace)}
-          onChange={(level) => run({ ...draft, level })}
-        />
-        <button class="primary">Run query</button>
-      </div>
-    </form>
-  );
-}
 
-interface ConditionInputsProps {
-  readonly fields: readonly string[];
-  readonly draft: IndexQuery;
-  readonly errorOf: (input: string) => string | undefined;
-  readonly onChange: (draft: IndexQuery) => void;
-}
-
-function ConditionInputs({ fields, draft, errorOf, onChange }: ConditionInputsProps) {
   const bounded = fields[draft.equal.length];
   const boundProps = (input: 'from' | 'to' | 'prefix') => ({
     value: draft[input],
     error: errorOf(input),
-    onChange: (text: string) => onChange({ ...draft, [input]: text }),
+    onChange: (text: string) => setDraft({ ...draft, [input]: text }),
   });
-  return (
-    <div class="conditions">
-      {fields.map((path, position) => (
-        <TextField
-          key={path}
-          label={
-            <>
-              <UserText>{fieldLabel(path)}</UserText> equals
-            </>
-          }
-          placeholder="any value"
-          value={draft.equal[position] ?? ''}
-          hint={describe(draft.equal[position] ?? '')}
-          error={errorOf(equalInput(position))}
-          onChange={(text) => onChange(withEqual(draft, position, text))}
-        />
-      ))}
-      {bounded !== undefined && (
-        <fieldset>
-          <legend>
-            Range of <UserText>{fieldLabel(bounded)}</UserText>
-          </legend>
-          <TextField label="From" hint={describe(draft.from)} {...boundProps('from')} />
-          <TextField label="Before" hint={describe(draft.to)} {...boundProps('to')} />
-          <TextField label="Starts with" {...boundProps('prefix')} />
-        </fieldset>
+  const inputs = (
+    <>
+      <div ref={container} class="conditions">
+        {fields.map(({ label, editor }, position) => (
+          <Operand
+            key={label}
+            label={
+              <>
+                <UserText>{label}</UserText> equals
+              </>
+            }
+            editor={editor}
+            placeholder="any value"
+            value={draft.equal[position] ?? ''}
+            error={errorOf(equalInput(position))}
+            onChange={(text) => setDraft(withEqual(draft, position, text))}
+          />
+        ))}
+        {bounded && bounded.editor?.kind !== 'choice' && (
+          <fieldset>
+            <legend>
+              Range of <UserText>{bounded.label}</UserText>
+            </legend>
+            <Operand label="From" editor={bounded.editor} {...boundProps('from')} />
+            <Operand label="Before" editor={bounded.editor} {...boundProps('to')} />
+            {(bounded.editor?.kind ?? 'text') === 'text' && (
+              <TextField label="Starts with" {...boundProps('prefix')} />
+            )}
+          </fieldset>
+        )}
+      </div>
+      {fields.some(({ editor }) => !editor) && (
+        <p class="muted">
+          <code>5</code>, <code>true</code> and <code>null</code> are read as JSON. Other text is a
+          string, and so is <code>"5"</code>. Strings are case-sensitive.
+        </p>
       )}
-    </div>
+    </>
   );
+  return { draft, inputs, run };
+}
+
+interface OperandProps {
+  readonly label: ComponentChildren;
+  readonly editor: Editor | undefined;
+  readonly placeholder?: string;
+  readonly value: string;
+  readonly error: string | undefined;
+  readonly onChange: (text: string) => void;
+}
+
+const hints: Readonly<Partial<Record<Editor['kind'], string>>> = {
+  text: 'Case-sensitive.',
+  date: 'In UTC.',
+};
+
+function Operand({ editor, ...props }: OperandProps) {
+  if (editor) return <DraftField {...props} editor={editor} hint={hints[editor.kind] ?? ''} />;
+  return <TextField {...props} hint={describe(props.value)} />;
 }
 
 /** Shows how typed text will be sent. */
@@ -124,24 +118,25 @@ function describe(text: string) {
   );
 }
 
-interface OrderSelectProps {
-  readonly query: IndexQuery;
-  readonly onChange: (query: IndexQuery) => void;
+interface PrefixInputProps {
+  readonly label: string;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
 }
 
-function OrderSelect({ query, onChange }: OrderSelectProps) {
+/** The only condition of a list in key order. */
+export function PrefixInput({ label, value, onChange }: PrefixInputProps) {
   return (
     <label>
-      Order
-      <select
-        value={query.isDescending ? 'desc' : 'asc'}
-        onChange={({ currentTarget }) =>
-          onChange({ ...query, isDescending: currentTarget.value === 'desc' })
-        }
-      >
-        <option value="asc">Ascending</option>
-        <option value="desc">Descending</option>
-      </select>
+      {label}
+      <input
+        type="search"
+        dir="auto"
+        autocomplete="off"
+        spellcheck={false}
+        value={value}
+        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+      />
     </label>
   );
 }

@@ -1,8 +1,8 @@
+import type { Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
 import { UserText } from '../ui/user-text.tsx';
 import { appliesTo, cellOf, shortTime, type Column } from './columns.ts';
 import { plainText } from '../data/drafts.ts';
-import type { Row } from './rows.ts';
 
 /** A cell shows less than this, and a value can be a megabyte long. */
 const maxChars = 200;

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { gatewayNowMs } from '../api/client.ts';
+import type { Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
 import { linkTo } from '../shell/route.ts';
 import { formatDuration, plural } from '../ui/format.ts';
@@ -8,7 +9,7 @@ import { UserText } from '../ui/user-text.tsx';
 import { expiryOfKey } from '../data/expiry.ts';
 import { CellValue } from './cell-value.tsx';
 import { appliesTo, type Column } from './columns.ts';
-import { lostWrites, type Row } from './rows.ts';
+import { lostWrites } from './rows.ts';
 
 export interface RowActions {
   readonly editCell: (row: Row, column: Column) => void;

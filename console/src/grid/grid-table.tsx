@@ -1,12 +1,12 @@
 import type { ComponentChildren, Ref } from 'preact';
 import { useRef } from 'preact/hooks';
 import { expiryOfKey } from '../data/expiry.ts';
+import type { Row } from '../data/paged-list.ts';
 import type { Column } from './columns.ts';
 import { SortHeader } from './grid-header.tsx';
 import { GridRow, type RowActions } from './grid-row.tsx';
 import type { GridQuery } from './query/grid-query.ts';
 import type { Scan } from './query/plan-query.ts';
-import type { Row } from './rows.ts';
 import type { Source } from './source.ts';
 import { useGridFocus } from './use-grid-focus.ts';
 

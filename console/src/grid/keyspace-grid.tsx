@@ -1,10 +1,10 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { Caller } from '../api/models.ts';
-import { isViewingAsUser } from '../api/user-session.ts';
+import { EmptyList, ListError } from '../data/list-notices.tsx';
+import { useRows, type Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
 import { hasRole, mayWrite } from '../shell/roles.ts';
 import { linkTo, navigate } from '../shell/route.ts';
-import { ErrorMessage } from '../ui/error-message.tsx';
 import { plural } from '../ui/format.ts';
 import { Pager } from '../ui/pager.tsx';
 import { LevelSelect } from '../write/level-select.tsx';
@@ -14,8 +14,6 @@ import { GridTable } from './grid-table.tsx';
 import { toSearch, type GridQuery } from './query/grid-query.ts';
 import { PlanNotice } from './query/plan-notice.tsx';
 import { planQuery, type Scan } from './query/plan-query.ts';
-import { useRows } from './query/use-rows.ts';
-import type { Row } from './rows.ts';
 import { readLevelOf, writeLevelOf, type Source } from './source.ts';
 import { Toolbar } from './toolbar.tsx';
 
@@ -25,8 +23,6 @@ interface KeyspaceGridProps {
   readonly query: GridQuery;
   readonly onIndexCreated: () => void;
 }
-
-type Loaded = ReturnType<typeof useRows>;
 
 const noRows: readonly Row[] = [];
 
@@ -54,20 +50,20 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
         {...{ source, columns, plan, onIndexCreated }}
         canManage={hasRole(caller, 'ADMIN')}
       />
-      {found.error && <ErrorMessage error={found.error} onRetry={found.refetch} />}
+      <ListError list={found} />
       <GridTable
         {...{ source, columns, rows, query, scan, onQuery, editorOf, panel }}
         isStale={rows.length > 0 && !found.isCurrent}
         actions={canWrite ? editing.actions : undefined}
-        empty={<NoRows {...{ found, scan, canWrite }} />}
+        empty={
+          <EmptyList list={found} noun="rows">
+            {canWrite && <p>Choose “Add row” to enter one.</p>}
+          </EmptyList>
+        }
       />
       <div class="grid-footer">
         <p role="status">{editing.status}</p>
-        <Pager
-          cursors={found.cursors}
-          next={found.isCurrent ? found.page?.next : undefined}
-          onChange={found.setCursors}
-        />
+        <Pager {...found.paging} />
         <LevelSelect
           {...{ keyspace, level }}
           operation="range"
@@ -119,38 +115,4 @@ function Summary({ source, count, scan, canWrite, isTruncated }: SummaryProps) {
         `To edit a cell, double-click it or press Enter. Edits are written at ${writeLevelOf(source.keyspace)}.`}
     </p>
   );
-}
-
-interface NoRowsProps {
-  readonly found: Loaded;
-  readonly scan: Scan | undefined;
-  readonly canWrite: boolean;
-}
-
-function NoRows({ found, scan, canWrite }: NoRowsProps) {
-  const [title, text] = describeEmpty({ found, scan, canWrite });
-  return (
-    <div class="empty" role="status">
-      {title && <h2>{title}</h2>}
-      <p>{text}</p>
-    </div>
-  );
-}
-
-function describeEmpty({ found, scan, canWrite }: NoRowsProps): readonly [string, string] {
-  if (!scan) return ['', 'Change the filters, or add the index that they need.'];
-  if (found.error) return ['', 'The rows could not be loaded.'];
-  if (!found.isCurrent) return ['', 'Loading rows…'];
-  if (found.page?.next !== undefined)
-    return [
-      '',
-      'The gateway reached its scan limit before it found a row. Continue on the next page.',
-    ];
-  if (found.cursors.length > 0) return ['', 'There are no more rows.'];
-  if (isViewingAsUser())
-    return ['No rows that this user can read', 'Rows appear here as soon as the rules allow it.'];
-  if (Object.keys(scan.selection).length > 0)
-    return ['No rows match', 'Strings are case-sensitive, and a string never equals a number.'];
-  const live = 'New rows appear here as soon as they are written.';
-  return ['No rows yet', canWrite ? `Choose “Add row” to enter the first one. ${live}` : live];
 }

@@ -1,11 +1,7 @@
 import { memberAt, rootSource, textOf } from '../../../src/json/source.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
 import { namesIn } from '../../../src/json/pointer.ts';
-
-export interface Row {
-  readonly key: string;
-  readonly current: StateFragment;
-}
+import type { Row } from '../data/paged-list.ts';
 
 /** Counts the concurrent writes to one field that lost in a MERGE keyspace. The key view shows them. */
 export function lostWrites({ siblings, inConflict }: StateFragment): number {

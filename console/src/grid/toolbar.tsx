@@ -1,4 +1,5 @@
 import { useRef, useState } from 'preact/hooks';
+import { PrefixInput } from '../data/query-form.tsx';
 import { TextField } from '../ui/text-field.tsx';
 import type { Column } from './columns.ts';
 import { ModalForm } from './modal-form.tsx';
@@ -29,19 +30,11 @@ export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField 
   return (
     <>
       <div class="grid-toolbar">
-        <label>
-          {source.model ? 'ID prefix' : 'Key prefix'}
-          <input
-            type="search"
-            dir="auto"
-            autocomplete="off"
-            spellcheck={false}
-            value={query.prefix}
-            onInput={({ currentTarget }) =>
-              onQuery({ ...query, prefix: currentTarget.value }, { replace: true })
-            }
-          />
-        </label>
+        <PrefixInput
+          label={source.model ? 'ID prefix' : 'Key prefix'}
+          value={query.prefix}
+          onChange={(prefix) => onQuery({ ...query, prefix }, { replace: true })}
+        />
         <button
           ref={filterButton}
           type="button"

@@ -1,53 +1,75 @@
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
-import type { RangeQuery } from '../api/operations.generated.ts';
+import { isViewingAsUser } from '../api/user-session.ts';
+import { EmptyList, ListError } from '../data/list-notices.tsx';
+import type { KeyRow, PagedList } from '../data/paged-list.ts';
 import { linkTo } from '../shell/route.ts';
 import { formatAgo } from '../ui/format.ts';
+import { Pager } from '../ui/pager.tsx';
 import { UserText } from '../ui/user-text.tsx';
+import { Receipt } from '../write/receipt.tsx';
+import { ViewChanges } from './view-changes.tsx';
 
-type Node = RangeQuery['range']['nodes'][number];
+const noNodes: readonly never[] = [];
 
-const noNodes: readonly Node[] = [];
-
-interface KeyRowsProps<Item extends Node> {
-  readonly keyspace: string;
-  readonly nodes: readonly Item[];
-  /** False dims the rows. */
-  readonly isCurrent: boolean;
+interface KeyRowsProps<Node> {
+  readonly list: PagedList<Node>;
   readonly selected: string | undefined;
   /** The search parameters that keep the list as it is when a key is opened. */
   readonly search: Readonly<Record<string, string | undefined>>;
-  readonly previewOf: (node: Item) => ComponentChildren;
+  readonly previewOf: (node: Node) => ComponentChildren;
+  /** Shown if there are no keys. */
+  readonly children?: ComponentChildren;
 }
 
-/** Shows keys as links, and highlights those that change. */
-export function KeyRows<Item extends Node>(props: KeyRowsProps<Item>) {
-  const { keyspace, nodes, isCurrent, selected, search, previewOf } = props;
+/** Shows a page of keys as links, and highlights those that change. */
+export function KeyRows<Node extends KeyRow>(props: KeyRowsProps<Node>) {
+  const { list, selected, search, previewOf, children } = props;
+  const { keyspace, selection, page, isCurrent, error, paging } = list;
+  const nodes = page?.nodes ?? noNodes;
   const changed = useChangedKeys(nodes, isCurrent);
   return (
-    <ul class={isCurrent ? 'rows' : 'rows stale'} aria-busy={!isCurrent}>
-      {nodes.map((node) => (
-        <Row
-          key={node.key}
-          node={node}
-          preview={previewOf(node)}
-          link={linkTo(['keys', keyspace, node.key], search)}
-          isSelected={node.key === selected}
-          isChanged={changed.has(node.key)}
+    <>
+      <ListError list={list} />
+      {isViewingAsUser() && (
+        <ViewChanges
+          key={JSON.stringify([selection, paging.cursors])}
+          // A key also leaves an index query when it stops matching.
+          page={isCurrent && selection?.index === undefined ? page : undefined}
+          gap={list.gap}
         />
-      ))}
-    </ul>
+      )}
+      {nodes.length === 0 && !error && (
+        <EmptyList list={list} noun="keys">
+          {children}
+        </EmptyList>
+      )}
+      <ul class={isCurrent ? 'rows' : 'rows stale'} aria-busy={!isCurrent && !error}>
+        {nodes.map((node) => (
+          <Row
+            key={node.key}
+            node={node}
+            preview={previewOf(node)}
+            link={linkTo(['keys', keyspace, node.key], search)}
+            isSelected={node.key === selected}
+            isChanged={changed.has(node.key)}
+          />
+        ))}
+      </ul>
+      <Pager {...paging} />
+      {page?.receipt && !error && <Receipt receipt={page.receipt} operation="read" />}
+    </>
   );
 }
 
 /** Returns the keys that the latest fetch added or modified, or none if it replaced the whole list. */
-function useChangedKeys(nodes: readonly Node[], isCurrent: boolean): ReadonlySet<string> {
-  const rendered = useRef({ nodes: noNodes, changed: new Set<string>() });
+function useChangedKeys(nodes: readonly KeyRow[], isCurrent: boolean): ReadonlySet<string> {
+  const rendered = useRef({ nodes: noNodes as readonly KeyRow[], changed: new Set<string>() });
   if (rendered.current.nodes !== nodes) {
     const before = new Map(
       rendered.current.nodes.map(({ key, current }) => [key, current.revision]),
     );
-    const isNew = ({ key, current }: Node): boolean => before.get(key) !== current.revision;
+    const isNew = ({ key, current }: KeyRow): boolean => before.get(key) !== current.revision;
     const isSameList = isCurrent && nodes.some(({ key }) => before.has(key));
     const changed = isSameList ? nodes.filter(isNew).map(({ key }) => key) : [];
     rendered.current = { nodes, changed: new Set(changed) };
@@ -56,7 +78,7 @@ function useChangedKeys(nodes: readonly Node[], isCurrent: boolean): ReadonlySet
 }
 
 interface RowProps {
-  readonly node: Node;
+  readonly node: KeyRow;
   readonly preview: ComponentChildren;
   readonly link: string;
   readonly isSelected: boolean;

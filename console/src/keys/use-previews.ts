@@ -1,8 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { request, RequestError } from '../api/client.ts';
-import { ValuesDocument, type RangeQuery } from '../api/operations.generated.ts';
-
-type Node = RangeQuery['range']['nodes'][number];
+import { ValuesDocument } from '../api/operations.generated.ts';
+import type { KeyRow } from '../data/paged-list.ts';
 
 /** A value can be 1 MiB, and a response is limited to 16 MiB. */
 const batchSize = 10;
@@ -12,7 +11,10 @@ const previewChars = 160;
  * Returns truncated values, keyed by `previewKey`. Each revision is fetched once, so the frequently refetched key list
  * can omit values.
  */
-export function usePreviews(keyspace: string, nodes: readonly Node[]): ReadonlyMap<string, string> {
+export function usePreviews(
+  keyspace: string,
+  nodes: readonly KeyRow[],
+): ReadonlyMap<string, string> {
   const cache = useRef(new Map<string, string>());
   const [previews, setPreviews] = useState<ReadonlyMap<string, string>>(cache.current);
   const missing = nodes.filter((node) => !cache.current.has(previewKey(node)));
@@ -45,6 +47,6 @@ export function usePreviews(keyspace: string, nodes: readonly Node[]): ReadonlyM
 export function previewKey({
   key,
   current,
-}: Pick<Node, 'key'> & { readonly current: { readonly revision: string } }): string {
+}: Pick<KeyRow, 'key'> & { readonly current: { readonly revision: string } }): string {
   return `${current.revision} ${key}`;
 }

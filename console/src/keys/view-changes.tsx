@@ -1,28 +1,28 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { RangeQuery } from '../api/operations.generated.ts';
+import type { KeyRow, Page } from '../data/paged-list.ts';
 import { plural } from '../ui/format.ts';
 import { departedKeys } from './departed-keys.ts';
 
 interface ViewChangesProps {
-  /** The current list. Undefined while it is loading or forbidden. */
-  readonly range: RangeQuery['range'] | undefined;
+  /** The current page. Undefined while it is loading or forbidden. */
+  readonly page: Page<KeyRow> | undefined;
   /** The reason for the subscription's latest gap, if it has had one. */
   readonly gap: string | undefined;
 }
 
 /** Explains why a user's key list has lost keys or was reloaded. It does not name keys that the user cannot see. */
-export function ViewChanges({ range, gap }: ViewChangesProps) {
+export function ViewChanges({ page, gap }: ViewChangesProps) {
   const previous = useRef<readonly string[]>([]);
   const [departed, setDeparted] = useState<ReadonlySet<string>>(new Set());
   useEffect(() => {
-    if (!range) return;
-    const keys = range.nodes.map(({ key }) => key);
-    const missing = departedKeys(previous.current, keys, range.pageInfo.hasNextPage);
+    if (!page) return;
+    const keys = page.nodes.map(({ key }) => key);
+    const missing = departedKeys(previous.current, keys, page.next !== undefined);
     previous.current = keys;
     setDeparted(
       (earlier) => new Set([...earlier, ...missing].filter((key) => !keys.includes(key))),
     );
-  }, [range]);
+  }, [page]);
   return (
     <div class="view-changes" role="status">
       {gap !== undefined && (
@@ -31,7 +31,7 @@ export function ViewChanges({ range, gap }: ViewChangesProps) {
           Reason: {gap}
         </p>
       )}
-      {range && departed.size > 0 && (
+      {page && departed.size > 0 && (
         <p class="caution">
           {plural(departed.size, 'key')} left this user’s view: deleted, expired, or no longer
           allowed by the rules.

@@ -48,6 +48,6 @@ export function TextField({ label, onChange, hint, error, list, ...attributes }:
 }
 
 /** Moves the focus to the first input in `form` that has an error. */
-export function focusInvalid(form: HTMLFormElement | null): void {
+export function focusInvalid(form: HTMLElement | null): void {
   form?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus();
 }

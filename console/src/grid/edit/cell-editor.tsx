@@ -1,12 +1,12 @@
 import { createPortal } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { StateFragment } from '../../api/operations.generated.ts';
+import type { Row } from '../../data/paged-list.ts';
 import { versionsOf } from '../../data/versions.ts';
 import { UserText } from '../../ui/user-text.tsx';
 import { RaceWarning } from '../../write/concurrent-writes.tsx';
 import { guardOf } from '../../data/guard.ts';
 import type { Column } from '../columns.ts';
-import type { Row } from '../rows.ts';
 import { writeLevelOf, type Source } from '../source.ts';
 import { DraftInput, submitOnEnter } from '../../data/draft-input.tsx';
 import { fieldErrors } from './field-errors.ts';

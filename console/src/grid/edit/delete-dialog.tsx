@@ -1,10 +1,10 @@
+import type { Row } from '../../data/paged-list.ts';
 import { versionsOf } from '../../data/versions.ts';
 import { Value } from '../../keys/value.tsx';
 import { UserText } from '../../ui/user-text.tsx';
 import { RaceWarning } from '../../write/concurrent-writes.tsx';
 import { guardOf } from '../../data/guard.ts';
 import { ModalForm } from '../modal-form.tsx';
-import type { Row } from '../rows.ts';
 import { writeLevelOf, type Source } from '../source.ts';
 import type { Saved } from './save-row.ts';
 import { useRowWrite } from './use-row-write.ts';

@@ -1,49 +1,10 @@
-import type { ComponentChildren } from 'preact';
-import { useId } from 'preact/hooks';
 import { printFieldType } from '../../../../src/models/field-types.ts';
 import { TextField } from '../../ui/text-field.tsx';
 import { UserText } from '../../ui/user-text.tsx';
 import type { Source } from '../source.ts';
-import { DraftInput } from '../../data/draft-input.tsx';
-import { plainText, type Editor } from '../../data/drafts.ts';
+import { DraftField, type DraftFieldProps } from '../../data/draft-input.tsx';
+import { plainText } from '../../data/drafts.ts';
 import { hintOf, newFieldId, type Input, type NewField } from './row-draft.ts';
-
-interface DraftFieldProps {
-  readonly label: ComponentChildren;
-  readonly editor: Editor;
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-  readonly error: string | undefined;
-  readonly hint: string;
-  readonly placeholder?: string | undefined;
-  readonly isRequired?: boolean;
-}
-
-export function DraftField({ label, error, hint, isRequired = false, ...input }: DraftFieldProps) {
-  const helpId = useId();
-  return (
-    <div class="field">
-      <label>
-        <span>{label}</span>
-        <DraftInput
-          {...input}
-          aria-describedby={helpId}
-          aria-invalid={error !== undefined}
-          aria-required={isRequired}
-        />
-      </label>
-      {error === undefined ? (
-        <p id={helpId} class="muted" hidden={hint === ''}>
-          {hint}
-        </p>
-      ) : (
-        <p key="error" id={helpId} class="error-text" role="alert">
-          {error}
-        </p>
-      )}
-    </div>
-  );
-}
 
 interface ColumnFieldProps extends Pick<DraftFieldProps, 'value' | 'onChange' | 'error'> {
   readonly source: Source;

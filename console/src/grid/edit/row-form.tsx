@@ -1,5 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { StateFragment } from '../../api/operations.generated.ts';
+import type { Row } from '../../data/paged-list.ts';
 import { isObject, versionsOf } from '../../data/versions.ts';
 import { focusInvalid, TextField } from '../../ui/text-field.tsx';
 import { UserText } from '../../ui/user-text.tsx';
@@ -7,7 +8,6 @@ import { RaceWarning } from '../../write/concurrent-writes.tsx';
 import { guardOf } from '../../data/guard.ts';
 import { appliesTo, type Column } from '../columns.ts';
 import { ModalForm } from '../modal-form.tsx';
-import type { Row } from '../rows.ts';
 import { writeLevelOf, type Source } from '../source.ts';
 import { fieldErrors, keyInput } from './field-errors.ts';
 import { ColumnField, NewFields } from './form-fields.tsx';

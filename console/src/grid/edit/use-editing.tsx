@@ -1,9 +1,10 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import type { Row } from '../../data/paged-list.ts';
 import { UserText } from '../../ui/user-text.tsx';
 import type { Column } from '../columns.ts';
 import type { RowActions } from '../grid-row.tsx';
-import { withPinned, withSaved, type Row } from '../rows.ts';
+import { withPinned, withSaved } from '../rows.ts';
 import type { Source } from '../source.ts';
 import { CellEditor } from './cell-editor.tsx';
 import { DeleteDialog } from './delete-dialog.tsx';

@@ -1,22 +1,12 @@
 import { useState } from 'preact/hooks';
+import { noConditions, type Conditions } from '../../data/conditions.ts';
+import { editorOfType, type Editor } from '../../data/drafts.ts';
+import { useQueryForm } from '../../data/query-form.tsx';
 import type { Column } from '../columns.ts';
-import { editorOfType, parseDraft, plainText, type Editor } from '../../data/drafts.ts';
-import { DraftField } from '../edit/form-fields.tsx';
 import { ModalForm } from '../modal-form.tsx';
 import type { Source } from '../source.ts';
-import { withFilter, type Filter, type GridQuery, type Operator } from './grid-query.ts';
-import { planQuery, problemOf } from './plan-query.ts';
-
-export const operatorLabels: Readonly<Record<Operator, string>> = {
-  eq: 'equals',
-  from: 'is at least',
-  to: 'is less than',
-  starts: 'starts with',
-};
-
-type Condition = Operator | 'null';
-
-const conditionLabels = { ...operatorLabels, null: 'is null or missing' };
+import { withConditions, type GridQuery } from './grid-query.ts';
+import { planQuery } from './plan-query.ts';
 
 interface FilterDialogProps {
   readonly source: Source;
@@ -26,118 +16,68 @@ interface FilterDialogProps {
   readonly onClose: () => void;
 }
 
+/** Shows the query form for one field. The planner then chooses an index for the filters of all fields. */
 export function FilterDialog({ source, columns, query, onQuery, onClose }: FilterDialogProps) {
-  const paths = columns.flatMap(({ indexPath }) => indexPath ?? []);
   const isIndexed = (path: string): boolean => {
-    const probe = withFilter(
-      { ...query, prefix: '', sort: undefined },
-      { path, operator: 'eq', text: '0' },
-    );
+    const probe = withConditions({ ...query, prefix: '', sort: undefined }, path, isNullCondition);
     return planQuery(probe, source.indexes).scan !== undefined;
   };
-  const [form, setForm] = useState({
-    path: paths.find(isIndexed) ?? paths[0] ?? '',
-    condition: 'eq' as Condition,
-    draft: '',
+  const fields = columns.flatMap((column) => {
+    const { indexPath: path, label } = column;
+    if (path === undefined) return [];
+    const editor = operandEditor(source, column);
+    return [
+      {
+        path,
+        editor,
+        isRequired: true,
+        label: path.endsWith('/*') ? `any item of ${label}` : label,
+      },
+    ];
   });
-  const [error, setError] = useState<string>();
-  const { path, condition, draft } = form;
-  const editor = operandEditor(
-    source,
-    columns.find(({ indexPath }) => indexPath === path),
+  const [path, setPath] = useState(
+    (fields.find((each) => isIndexed(each.path)) ?? fields[0])?.path ?? '',
   );
-  const update = (changes: Partial<typeof form>): void => {
-    setForm({ ...form, ...changes });
-    setError(undefined);
-  };
-  const apply = (): void => {
-    const filter = toFilter(form, editor);
-    if (typeof filter === 'string') return setError(filter);
-    onQuery(withFilter(query, filter));
+  const [isNull, setNull] = useState(false);
+  const apply = (conditions: Conditions): void => {
+    onQuery(withConditions(query, path, conditions));
     onClose();
   };
-  const options = columns.flatMap(({ indexPath, label }) => {
-    if (indexPath === undefined) return [];
-    const name = indexPath.endsWith('/*') ? `any item of ${label}` : label;
-    return [[indexPath, isIndexed(indexPath) ? name : `${name} (no index)`] as const];
-  });
+  const form = useQueryForm(
+    fields.filter((each) => each.path === path),
+    noConditions,
+    apply,
+  );
+  const submit = (): void => (isNull ? apply(isNullCondition) : form.run());
   return (
-    <ModalForm title="Add filter" submitLabel="Apply filter" onSubmit={apply} onClose={onClose}>
-      <Choice
-        label="Field"
-        value={path}
-        options={options}
-        onChange={(next) => update({ path: next, condition: 'eq', draft: '' })}
-      />
-      <Choice
-        label="Condition"
-        value={condition}
-        options={conditionsFor(editor)}
-        onChange={(next) => update({ condition: next as Condition })}
-      />
-      {condition !== 'null' && (
-        <DraftField
-          {...{ label: 'Value', editor, error, value: draft }}
-          hint={condition === 'starts' ? '' : (hints[editor.kind] ?? '')}
-          onChange={(text) => update({ draft: text })}
+    <ModalForm title="Add filter" submitLabel="Apply filter" onSubmit={submit} onClose={onClose}>
+      <label>
+        Field
+        <select value={path} onChange={({ currentTarget }) => setPath(currentTarget.value)}>
+          {fields.map((field) => (
+            <option key={field.path} value={field.path}>
+              {isIndexed(field.path) ? field.label : `${field.label} (no index)`}
+            </option>
+          ))}
+        </select>
+      </label>
+      {!isNull && form.inputs}
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={isNull}
+          onChange={({ currentTarget }) => setNull(currentTarget.checked)}
         />
-      )}
+        Is null or missing
+      </label>
     </ModalForm>
   );
 }
 
-const hints: Readonly<Partial<Record<Editor['kind'], string>>> = {
-  any: '5 is a number and "5" is a string. Strings are case-sensitive.',
-  text: 'Case-sensitive.',
-  date: 'In UTC.',
-};
+const isNullCondition: Conditions = { ...noConditions, equal: ['null'] };
 
 /** A list is filtered by its items. */
-function operandEditor({ model }: Source, column: Column | undefined): Editor {
-  if (!model || !column?.field) return { kind: 'any' };
-  const editor = editorOfType(column.field.type, model.shape);
-  return editor.kind === 'lines' ? editor.item : editor;
-}
-
-function conditionsFor({ kind }: Editor) {
-  const isText = kind === 'any' || kind === 'text';
-  return Object.entries(conditionLabels).filter(([name]) =>
-    name === 'starts' ? isText : kind !== 'choice' || name === 'eq' || name === 'null',
-  );
-}
-
-/** Returns the filter, or the problem with its operand. */
-function toFilter(
-  { path, condition, draft }: { path: string; condition: Condition; draft: string },
-  editor: Editor,
-): Filter | string {
-  if (condition === 'null') return { path, operator: 'eq', text: 'null' };
-  const parsed = condition === 'starts' ? { json: draft || undefined } : parseDraft(editor, draft);
-  if ('problem' in parsed) return parsed.problem;
-  if (parsed.json === undefined) return 'Enter a value.';
-  const text = condition === 'starts' ? draft : plainText(parsed.json);
-  const filter = { path, operator: condition, text };
-  return problemOf(filter) ?? filter;
-}
-
-interface ChoiceProps {
-  readonly label: string;
-  readonly value: string;
-  readonly options: readonly (readonly [value: string, label: string])[];
-  readonly onChange: (value: string) => void;
-}
-
-function Choice({ label, value, options, onChange }: ChoiceProps) {
-  return (
-    <label>
-      {label}
-      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-        {options.map(([option, text]) => (
-          <option key={option} value={option}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </label>
-  );
+function operandEditor({ model }: Source, { field }: Column): Editor | undefined {
+  const editor = model && field && editorOfType(field.type, model.shape);
+  return editor?.kind === 'lines' ? editor.item : editor;
 }

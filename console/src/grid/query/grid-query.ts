@@ -1,4 +1,5 @@
 import type { ConsistencyLevel } from '../../api/operations.generated.ts';
+import type { Conditions } from '../../data/conditions.ts';
 import { toPath, wholeValue } from '../../indexes/field-paths.ts';
 import { levelNames } from '../../write/levels.ts';
 
@@ -49,6 +50,16 @@ export function toSearch(query: GridQuery): Readonly<Record<string, string | und
     order: isDescending ? 'desc' : undefined,
     level,
   };
+}
+
+/** Adds the filters for the conditions on one field. */
+export function withConditions(query: GridQuery, path: string, conditions: Conditions): GridQuery {
+  const { equal, from, to, prefix } = conditions;
+  const texts = { eq: equal[0] ?? '', from, to, starts: prefix };
+  return operators
+    .map((operator) => ({ path, operator, text: texts[operator] }))
+    .filter(({ text }) => text !== '')
+    .reduce(withFilter, query);
 }
 
 /** Adds a filter in place of the field's earlier ones. Only the two bounds of a range combine. */

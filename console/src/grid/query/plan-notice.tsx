@@ -1,8 +1,7 @@
 import { request } from '../../api/client.ts';
 import { CreateIndexDocument } from '../../api/operations.generated.ts';
 import { useAction } from '../../api/use-action.ts';
-import { BuildProgress } from '../../indexes/build-progress.tsx';
-import { buildPollMs, useProgress } from '../../indexes/use-indexes.ts';
+import { LiveBuildProgress } from '../../data/list-notices.tsx';
 import { ErrorMessage } from '../../ui/error-message.tsx';
 import { UserText } from '../../ui/user-text.tsx';
 import { indexLabel, type Column } from '../columns.ts';
@@ -39,17 +38,13 @@ export function PlanNotice(props: PlanNoticeProps) {
         )}
       </p>
       {obstacle.kind === 'building' && (
-        <Building keyspace={source.keyspace.name} name={obstacle.index} />
+        <LiveBuildProgress keyspace={source.keyspace.name} name={obstacle.index} />
       )}
       {obstacle.kind === 'no-index' && (
         <IndexOffer key={obstacle.fields.join()} {...props} fields={obstacle.fields} />
       )}
     </div>
   );
-}
-
-function Building({ keyspace, name }: { readonly keyspace: string; readonly name: string }) {
-  return <BuildProgress name={name} progress={useProgress(keyspace, buildPollMs).get(name)} />;
 }
 
 function IndexOffer(props: PlanNoticeProps & { readonly fields: readonly string[] }) {

@@ -1,16 +1,13 @@
-import type { Index } from '../../api/models.ts';
-import type { Conditions } from '../../keys/index-query.ts';
-import { parseScalar } from '../../data/conditions.ts';
 import { namesIn } from '../../../../src/json/pointer.ts';
+import type { Index } from '../../api/models.ts';
+import { findProblems, parseScalar, toSelection, type Conditions } from '../../data/conditions.ts';
+import type { Scan as ListScan } from '../../data/paged-list.ts';
 import type { Filter, GridQuery, Operator } from './grid-query.ts';
 
 /** A request that returns the grid's rows in order. */
-export interface Scan {
-  /** The arguments of `find` if it names an index, and otherwise those of `range`. */
-  readonly selection: Conditions | { readonly index?: undefined; readonly prefix?: string };
+export interface Scan extends ListScan {
   /** The index field that orders the rows, or undefined for the key. */
   readonly orderedBy: string | undefined;
-  readonly isDescending: boolean;
 }
 
 /** The reason why a query cannot run as it is. */
@@ -51,7 +48,8 @@ function planExactly(query: GridQuery, indexes: readonly Index[]): Plan {
   const index = usable.find(({ state }) => state === 'READY');
   if (index) {
     const orderedBy = sort ?? index.fields[equal.length];
-    return { scan: { selection: conditionsOf(index, filters), orderedBy, isDescending } };
+    const selection = toSelection(index.name, closeRange(conditionsOf(index.fields, filters)));
+    return { scan: { selection, orderedBy, isDescending } };
   }
   const building = usable.find(({ state }) => state === 'BUILDING');
   if (building) return { obstacle: { kind: 'building', index: building.name } };
@@ -71,15 +69,8 @@ function findProblem(
     return 'A field cannot be filtered by both a value and a range.';
   if (fields.filter((path) => namesIn(path).includes('*')).length > 1)
     return 'An index can include only one list.';
-  return filters.map(problemOf).find((problem) => problem !== undefined);
-}
-
-export function problemOf({ operator, text }: Filter): string | undefined {
-  if (operator === 'starts') return undefined;
-  const scalar = parseScalar(text);
-  if ('problem' in scalar) return scalar.problem;
-  // The API would read a null bound as "no bound", and return everything.
-  return operator !== 'eq' && scalar.type === 'null' ? 'A range cannot end at null.' : undefined;
+  const [problem] = findProblems(conditionsOf(fields, filters), fields).values();
+  return problem;
 }
 
 function serves(fields: readonly string[], equal: readonly string[], next: string | undefined) {
@@ -88,33 +79,24 @@ function serves(fields: readonly string[], equal: readonly string[], next: strin
   return next === undefined || fields[equal.length] === next;
 }
 
-function conditionsOf({ name, fields }: Index, filters: readonly Filter[]): Conditions {
-  const textOf = (operator: Operator, path?: string): string | undefined =>
-    filters.find((each) => each.operator === operator && each.path === (path ?? each.path))?.text;
-  const prefix = textOf('starts');
-  return {
-    index: name,
-    equalJson: fields.flatMap((path) => jsonOf(textOf('eq', path)) ?? []),
-    ...(prefix !== undefined && { prefix }),
-    ...boundsOf(jsonOf(textOf('from')), jsonOf(textOf('to'))),
-  };
+function conditionsOf(fields: readonly string[], filters: readonly Filter[]): Conditions {
+  const textOf = (operator: Operator, path?: string): string =>
+    filters.find((each) => each.operator === operator && each.path === (path ?? each.path))?.text ??
+    '';
+  const equal = fields.map((path) => textOf('eq', path)).filter((text) => text !== '');
+  return { equal, from: textOf('from'), to: textOf('to'), prefix: textOf('starts') };
 }
 
 /** The lowest number that an index can hold, to within a rounding error. */
 const lowestNumber = '-9.999999999999999e4998';
 
 /** Values sort as null, booleans, numbers, strings. An open end stops where the type of the other bound does. */
-function boundsOf(from: string | undefined, to: string | undefined) {
-  const isNumber = /^[-\d]/.test(from ?? to ?? '');
-  const lowest = isNumber ? lowestNumber : to?.startsWith('"') ? '""' : 'false';
-  const fromJson = from ?? (to === undefined ? undefined : lowest);
-  const toJson = to ?? (isNumber ? '""' : undefined);
-  return { ...(fromJson !== undefined && { fromJson }), ...(toJson !== undefined && { toJson }) };
-}
-
-function jsonOf(text: string | undefined): string | undefined {
-  const scalar = text === undefined ? undefined : parseScalar(text);
-  return scalar && 'json' in scalar ? scalar.json : undefined;
+function closeRange(conditions: Conditions): Conditions {
+  const { from, to } = conditions;
+  const bound = parseScalar(from || to);
+  if ((from === '' && to === '') || 'problem' in bound) return conditions;
+  if (bound.type === 'number') return { ...conditions, from: from || lowestNumber, to: to || '""' };
+  return { ...conditions, from: from || (bound.type === 'string' ? '""' : 'false') };
 }
 
 /** Returns an unused name for an index on some fields, such as `byOwnerDue`. */

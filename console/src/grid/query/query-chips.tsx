@@ -1,7 +1,13 @@
 import { UserText } from '../../ui/user-text.tsx';
 import { indexLabel, type Column } from '../columns.ts';
-import { operatorLabels } from './filter-dialog.tsx';
-import type { Filter, GridQuery } from './grid-query.ts';
+import type { Filter, GridQuery, Operator } from './grid-query.ts';
+
+const operatorLabels: Readonly<Record<Operator, string>> = {
+  eq: 'equals',
+  from: 'is at least',
+  to: 'is less than',
+  starts: 'starts with',
+};
 
 interface QueryChipsProps {
   readonly columns: readonly Column[];
