@@ -1,42 +1,56 @@
 import { useState } from 'preact/hooks';
 import { pinRequest, type RequestError } from '../api/client.ts';
+import type { StateFragment } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
-import { KeyWriter, type Write, type WriteResult } from './key-writer.ts';
+import { KeyWriter, type Rejection, type Write, type WriteResult } from './key-writer.ts';
 
-/** The state of the writes from one form or button. */
-export interface WriteState {
-  readonly run: (write: Write) => void;
+/** The state of the writes from one form, cell or button. `WriteError` shows why the last one did not succeed. */
+export interface EditorState<Edit> {
+  readonly run: (edit: Edit) => void;
   readonly isRunning: boolean;
-  /** The last submitted write, which may differ from the form's current contents. */
-  readonly lastWrite: Write | undefined;
+  /** The last submitted edit, which may differ from what the user has typed since. */
+  readonly lastEdit: Edit | undefined;
   readonly error: RequestError | undefined;
   /** Set if the last write was rejected because the key had changed. */
-  readonly rejection: (WriteResult & { readonly kind: 'rejected' }) | undefined;
+  readonly rejection: Rejection | undefined;
   /** Clears the rejection, and makes the next write a new one rather than a retry. */
   readonly reset: () => void;
 }
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Returns a writer that keeps the identity that the component was mounted with. */
-export function useKeyWriter(): KeyWriter {
-  return useState(() => new KeyWriter(pinRequest(), sleep))[0];
-}
-
-export function useWrite(onResult: (result: WriteResult, write: Write) => void): WriteState {
-  const writer = useKeyWriter();
-  const [lastWrite, setLastWrite] = useState<Write>();
-  const [rejection, setRejection] = useState<WriteState['rejection']>();
-  const { run, isRunning, error } = useAction(async (write: Write) => {
-    setLastWrite(write);
+/** Runs `save` for one edit at a time, with a writer that keeps the identity that the component was mounted with. */
+export function useEditor<Edit>(
+  save: (writer: KeyWriter, edit: Edit) => Promise<Rejection | { readonly kind: 'written' }>,
+): EditorState<Edit> {
+  const [writer] = useState(() => new KeyWriter(pinRequest(), sleep));
+  const [lastEdit, setLastEdit] = useState<Edit>();
+  const [rejection, setRejection] = useState<Rejection>();
+  const { run, isRunning, error } = useAction(async (edit: Edit) => {
+    setLastEdit(edit);
     setRejection(undefined);
-    const result = await writer.write(write);
+    const result = await save(writer, edit);
     if (result.kind === 'rejected') setRejection(result);
-    onResult(result, write);
   });
   const reset = (): void => {
     writer.reset();
     setRejection(undefined);
   };
-  return { run: (write) => void run(write), isRunning, lastWrite, error, rejection, reset };
+  return { run: (edit) => void run(edit), isRunning, lastEdit, error, rejection, reset };
+}
+
+/** An editor that writes or deletes whole values. */
+export function useValueEditor(
+  onResult: (result: WriteResult, write: Write) => void,
+): EditorState<Write> {
+  return useEditor(async (writer, write: Write) => {
+    const result = await writer.write(write);
+    onResult(result, write);
+    return result;
+  });
+}
+
+/** Returns the state that the page shows live if it is newer than `known`. A list can lag behind a deletion. */
+export function newestState(known: StateFragment, live: StateFragment | undefined): StateFragment {
+  return live && known.exists && live.revision > known.revision ? live : known;
 }

@@ -66,7 +66,8 @@ const changedCodes = new Set(['CONFLICT', 'NOT_FOUND']);
 const weakerReadCodes = new Set(['QUORUM_UNAVAILABLE', 'READ_TIMEOUT', 'LEVEL_NOT_ALLOWED']);
 
 export function isUncertain({ code, details }: RequestError): boolean {
-  return code === 'UNREACHABLE' || code === 'WRITE_UNCERTAIN' || details['outcome'] === 'UNKNOWN';
+  if (code === 'UNREACHABLE') return details['outcome'] !== 'NONE';
+  return code === 'WRITE_UNCERTAIN' || details['outcome'] === 'UNKNOWN';
 }
 
 /**
@@ -106,7 +107,7 @@ export class KeyWriter {
       } catch (error) {
         if (!(error instanceof RequestError)) throw error;
         const canRetry = !write.withoutRetry && retry < maxRetries && retriedCodes.has(error.code);
-        if (!canRetry) throw pending.uncertain ?? error;
+        if (!canRetry) throw pending.uncertain ?? asWriteError(error, write);
         await this.#sleep(backoffMs(retry, backoff));
       }
     }
@@ -201,7 +202,9 @@ export class KeyWriter {
   async #compareAndSet(write: Write, { idempotencyKey, expiry }: Pending): Promise<WriteResult> {
     const { keyspace, key, json, baseState } = write;
     const { compareAndSet } = await this.#request(CompareAndSetDocument, {
-      ...{ keyspace, key, ...expiry },
+      keyspace,
+      key,
+      ...expiry,
       ...(json !== null && { json }),
       ...(idempotencyKey !== undefined && { idempotencyKey }),
       expect: baseState ? { context: baseState.context } : { absent: true },
@@ -215,7 +218,9 @@ export class KeyWriter {
   async #putOrDelete(write: Write, { idempotencyKey, expiry }: Pending): Promise<WriteResult> {
     const { keyspace, key, json, baseState, level } = write;
     const variables = {
-      ...{ keyspace, key, consistency: level },
+      keyspace,
+      key,
+      consistency: level,
       ...(baseState && { context: baseState.context }),
       ...(idempotencyKey !== undefined && { idempotencyKey }),
     };
@@ -237,6 +242,21 @@ async function trackUncertainty<Result>(pending: Pending, sent: Promise<Result>)
       pending.uncertain = error;
     throw error;
   }
+}
+
+/**
+ * Rewords the error of a write none of whose attempts may have been applied. It often comes from a read, because both
+ * the console and the gateway read a key before some writes.
+ */
+function asWriteError({ code, message, details }: RequestError, { keyspace }: Write): RequestError {
+  const failure = `Cannot write to keyspace "${keyspace}"`;
+  const reworded =
+    code === 'READ_TIMEOUT'
+      ? `${failure}: the read that precedes the write timed out.`
+      : message.replace(/^Cannot read from keyspace "[^"]*"/, () => failure);
+  // If the write itself had been unreachable, it would be uncertain. So the request that failed was a read.
+  const outcome = code === 'UNREACHABLE' && { outcome: 'NONE' };
+  return new RequestError(code, reworded, { ...details, ...outcome });
 }
 
 /** Access rules can let a user write a key without reading it. The gateway then decides on the write alone. */

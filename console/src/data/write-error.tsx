@@ -4,41 +4,54 @@ import { ResolveWriteDocument, type WriteResolution } from '../api/operations.ge
 import { useAction } from '../api/use-action.ts';
 import { KeyLink } from '../keys/key-link.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
+import type { EditorState } from './editor.ts';
 import { isUncertain, type Write } from './key-writer.ts';
-import type { WriteState } from './editor.ts';
 
-export function WriteError({ writeState }: { readonly writeState: WriteState }) {
-  const { error, rejection, lastWrite, reset } = writeState;
-  if (rejection)
+/** The key is empty if the gateway was to generate it. */
+type Target = Pick<Write, 'key' | 'withoutRetry'>;
+
+interface WriteErrorProps {
+  readonly keyspace: string;
+  readonly editor: Omit<EditorState<Target>, 'run'>;
+  /** The message for a write that was rejected because the key had changed. Null if the page explains it elsewhere. */
+  readonly rejected?: string | null;
+}
+
+const unseenVersion = 'Nothing was changed: the key has a newer version that you have not seen.';
+
+/** Shows why the last write did not succeed, and offers to check its outcome if that is unknown. */
+export function WriteError({ keyspace, editor, rejected = unseenVersion }: WriteErrorProps) {
+  const { error, rejection, lastEdit, reset } = editor;
+  const message = rejection?.isUncertain
+    ? 'The key has changed, so the write was not retried. Its first attempt may have been applied.'
+    : rejection && rejected;
+  if (message)
     return (
       <p class="error-text" role="alert">
-        {rejection.isUncertain
-          ? 'The key has changed, so the write was not retried. Its first attempt may have been applied.'
-          : 'Nothing was changed: the key has a newer version that you have not seen.'}
+        {message}
       </p>
     );
-  if (!error || !lastWrite) return null;
-  return <WriteFailure error={error} write={lastWrite} onNever={reset} />;
+  if (!error || !lastEdit) return null;
+  if (error.code === 'UNIQUE_VIOLATION')
+    return <UniqueViolation error={error} keyspace={keyspace} />;
+  if (isUncertain(error))
+    return <UncertainWrite error={error} keyspace={keyspace} target={lastEdit} onNever={reset} />;
+  return <ErrorMessage error={error} advice={writeAdvice[error.code]} />;
 }
 
-/** Shows the error of a write, and offers to check its outcome if that is unknown. */
-export function WriteFailure({ error, write, onNever }: UncertainWriteProps) {
-  if (error.code === 'UNIQUE_VIOLATION') return <UniqueViolation error={error} write={write} />;
-  if (isUncertain(error)) return <UncertainWrite {...{ error, write, onNever }} />;
-  // The message can be about the read that precedes a write, so the advice states the outcome.
-  const advice =
-    error.code === 'QUORUM_UNAVAILABLE'
-      ? 'Nothing was written. Try again when more replicas are responding.'
-      : undefined;
-  return <ErrorMessage error={error} advice={advice} />;
-}
+/** Replaces the default advice, which is for reads. */
+const writeAdvice: Readonly<Record<string, string>> = {
+  QUORUM_UNAVAILABLE: 'Nothing was written. Try again when more replicas are responding.',
+  READ_TIMEOUT: 'Nothing was written. Try again.',
+  UNREACHABLE: 'Nothing was written. Check that the gateway is running, and try again.',
+};
 
 /** The error names the other key only if the caller may read it. */
-function UniqueViolation({ error, write }: Omit<UncertainWriteProps, 'onNever'>) {
+function UniqueViolation({ error, keyspace }: Pick<UncertainWriteProps, 'error' | 'keyspace'>) {
   const { existingKey } = error.details;
   const advice = typeof existingKey === 'string' && (
     <>
-      The other key is <KeyLink keyspace={write.keyspace} name={existingKey} />.
+      The other key is <KeyLink keyspace={keyspace} name={existingKey} />.
     </>
   );
   return <ErrorMessage error={error} advice={advice} />;
@@ -46,8 +59,8 @@ function UniqueViolation({ error, write }: Omit<UncertainWriteProps, 'onNever'>)
 
 interface UncertainWriteProps {
   readonly error: RequestError;
-  /** The key is empty if the gateway was to generate it. */
-  readonly write: Pick<Write, 'keyspace' | 'key' | 'withoutRetry'>;
+  readonly keyspace: string;
+  readonly target: Target;
   readonly onNever: () => void;
 }
 
@@ -57,8 +70,8 @@ const resolutionMessages: Readonly<Record<WriteResolution, string>> = {
   NEVER: 'The write was not applied and never will be. You can submit it again.',
 };
 
-function UncertainWrite({ error, write, onNever }: UncertainWriteProps) {
-  const { keyspace, key, withoutRetry } = write;
+function UncertainWrite({ error, keyspace, target, onNever }: UncertainWriteProps) {
+  const { key, withoutRetry } = target;
   const { writeId } = error.details;
   const [resolution, setResolution] = useState<WriteResolution>();
   const resolve = useAction(async (id: string) => {

@@ -6,7 +6,7 @@ import { ConfirmButton } from '../ui/confirm-button.tsx';
 import { RaceWarning } from '../write/concurrent-writes.tsx';
 import { guardOf } from '../data/guard.ts';
 import { Receipt } from '../write/receipt.tsx';
-import { useWrite } from '../data/editor.ts';
+import { useValueEditor } from '../data/editor.ts';
 import { WriteError } from '../data/write-error.tsx';
 import { WriteForm } from '../write/write-form.tsx';
 import { formatJson } from '../../../src/json/format.ts';
@@ -71,14 +71,14 @@ function useDeletion(
 ) {
   const [baseState, setBaseState] = useState<StateFragment>();
   const [survivingRevision, setSurvivingRevision] = useState<string>();
-  const writeState = useWrite((result) => {
+  const editor = useValueEditor((result) => {
     const isWritten = result.kind === 'written';
     setSurvivingRevision(isWritten && result.current.exists ? result.current.revision : undefined);
     onDone(isWritten ? result.receipt : undefined);
   });
   const level = keyspace.defaultWriteLevel;
   const remove = (): void => {
-    writeState.run({
+    editor.run({
       keyspace: keyspace.name,
       key,
       json: null,
@@ -91,7 +91,7 @@ function useDeletion(
     <ConfirmButton
       label="Delete"
       confirmLabel="Confirm delete"
-      disabled={writeState.isRunning}
+      disabled={editor.isRunning}
       onToggle={(isConfirming) => setBaseState(isConfirming ? state : undefined)}
       onConfirm={remove}
     />
@@ -105,7 +105,7 @@ function useDeletion(
           The key still exists: another client wrote a newer version, which was not deleted.
         </p>
       )}
-      <WriteError writeState={writeState} />
+      <WriteError keyspace={keyspace.name} editor={editor} />
     </>
   );
   return { button, messages };

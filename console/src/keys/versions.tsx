@@ -3,7 +3,7 @@ import type { Keyspace } from '../api/models.ts';
 import type { ReceiptFragment, StateFragment } from '../api/operations.generated.ts';
 import { RelativeTime } from '../ui/relative-time.tsx';
 import { expiryOfVersion, type Expiry } from '../data/expiry.ts';
-import { useWrite } from '../data/editor.ts';
+import { useValueEditor } from '../data/editor.ts';
 import { WriteError } from '../data/write-error.tsx';
 import { mergeJson } from './merge-json.ts';
 import { Value } from './value.tsx';
@@ -19,18 +19,18 @@ interface VersionsProps {
 
 /** Shows conflicting versions with buttons to resolve them. An error stays visible after the conflict ends. */
 export function Versions({ keyspace, name: key, state, canWrite, onDone }: VersionsProps) {
-  const writeState = useWrite((result) =>
+  const editor = useValueEditor((result) =>
     onDone(result.kind === 'written' ? result.receipt : undefined),
   );
   const level = keyspace.defaultWriteLevel;
   const keep = (json: string, expiry: Expiry): void =>
-    writeState.run({ keyspace: keyspace.name, key, json, baseState: state, level, expiry });
+    editor.run({ keyspace: keyspace.name, key, json, baseState: state, level, expiry });
   return (
     <>
       {state.inConflict && (
-        <VersionList {...{ state, canWrite }} disabled={writeState.isRunning} onKeep={keep} />
+        <VersionList {...{ state, canWrite }} disabled={editor.isRunning} onKeep={keep} />
       )}
-      <WriteError writeState={writeState} />
+      <WriteError keyspace={keyspace.name} editor={editor} />
     </>
   );
 }

@@ -1,4 +1,5 @@
 import type { StateFragment } from '../api/operations.generated.ts';
+import { versionsOf } from '../data/versions.ts';
 import { Value } from '../keys/value.tsx';
 import type { Guard } from '../data/guard.ts';
 
@@ -41,8 +42,8 @@ export function NewerState({ state, baseState, guard, onContinue }: NewerStatePr
       <p class="error-text" role="status">
         The key {baseState ? change : 'already exists'}. {consequences[guard]}
       </p>
-      {state.siblings.slice(0, state.inConflict ? undefined : 1).map(({ dot, json }) => (
-        <Value key={dot} json={json} />
+      {versionsOf(state).map((json, position) => (
+        <Value key={position} json={json} />
       ))}
       <button type="button" onClick={onContinue}>
         Continue from this version

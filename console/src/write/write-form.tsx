@@ -7,7 +7,7 @@ import { ExpiryField, expiryOf } from './expiry-field.tsx';
 import { guardOf } from '../data/guard.ts';
 import { LevelSelect } from './level-select.tsx';
 import { waitsForOne } from './levels.ts';
-import { useWrite } from '../data/editor.ts';
+import { newestState, useValueEditor } from '../data/editor.ts';
 import { validateValue, ValueField } from './value-field.tsx';
 import { WriteError } from '../data/write-error.tsx';
 
@@ -45,14 +45,14 @@ export function WriteForm(props: WriteFormProps) {
   const [ttl, setTtl] = useState({ seconds: '', isRemoved: false });
   const [isRetried, setRetried] = useState(true);
   const { key, text, asText } = draft;
-  const { writeState, baseState, newer, accept } = useBaseState(props, key);
+  const { editor, baseState, newer, accept } = useBaseState(props, key);
   const guard = guardOf(keyspace.conflicts, level);
   const send = (event: Event): void => {
     event.preventDefault();
     props.onSubmit?.();
     const json = asText ? JSON.stringify(text) : text.trim();
     const [expiry, withoutRetry] = [expiryOf(ttl, baseState), waitsForOne(level) && !isRetried];
-    writeState.run({ keyspace: keyspace.name, key, json, baseState, level, expiry, withoutRetry });
+    editor.run({ keyspace: keyspace.name, key, json, baseState, level, expiry, withoutRetry });
   };
   return (
     <form class="write" onSubmit={send}>
@@ -73,12 +73,12 @@ export function WriteForm(props: WriteFormProps) {
       <p class="actions">
         <button
           class="primary"
-          disabled={writeState.isRunning || validateValue(text, asText) !== undefined}
+          disabled={editor.isRunning || validateValue(text, asText) !== undefined}
         >
-          {writeState.isRunning ? 'Writing…' : submitLabel}
+          {editor.isRunning ? 'Writing…' : submitLabel}
         </button>
       </p>
-      <WriteError writeState={writeState} />
+      <WriteError keyspace={keyspace.name} editor={editor} />
       {newer && (
         <NewerState state={newer} {...{ baseState, guard }} onContinue={() => accept(newer)} />
       )}
@@ -89,7 +89,7 @@ export function WriteForm(props: WriteFormProps) {
 /** Tracks the state that the form may replace, and any newer state that the user has not yet accepted. */
 function useBaseState({ keyspace, state, onWritten }: WriteFormProps, key: string) {
   const [base, setBase] = useState({ key, state });
-  const writeState = useWrite((result, write) => {
+  const editor = useValueEditor((result, write) => {
     if (result.kind === 'rejected') return;
     const { current, receipt } = result;
     // A second write replaces the user's own first write, unless both can be kept as siblings.
@@ -100,15 +100,15 @@ function useBaseState({ keyspace, state, onWritten }: WriteFormProps, key: strin
     onWritten({ keyspace: write.keyspace, key: write.key, receipt, inConflict, exists });
   });
   const baseState = base.key === key ? base.state : undefined;
-  const rejectedState =
-    writeState.lastWrite?.key === key ? writeState.rejection?.current : undefined;
+  const rejectedState = editor.lastEdit?.key === key ? editor.rejection?.current : undefined;
   const isNewer =
     state && baseState && state.revision >= baseState.revision && hasChanged(baseState, state);
+  const newer = rejectedState ? newestState(rejectedState, state) : isNewer ? state : undefined;
   const accept = (accepted: StateFragment): void => {
     setBase({ key, state: accepted });
-    writeState.reset();
+    editor.reset();
   };
-  return { writeState, baseState, newer: rejectedState ?? (isNewer ? state : undefined), accept };
+  return { editor, baseState, newer, accept };
 }
 
 interface KeyFieldProps {

@@ -1,7 +1,9 @@
-import type { StateFragment } from '../../api/operations.generated.ts';
+import { request, RequestError } from '../../api/client.ts';
+import { KeyDocument, type StateFragment } from '../../api/operations.generated.ts';
+import { useEditor, type EditorState } from '../../data/editor.ts';
 import type { KeyWriter, Rejection, Write } from '../../data/key-writer.ts';
 import { hasChanged, versionsOf } from '../../data/versions.ts';
-import { writeLevelOf, type Source } from '../source.ts';
+import { readLevelOf, writeLevelOf, type Source } from '../source.ts';
 import { applyChanges, findClash } from './changes.ts';
 import { recordMutation, type RecordEdit } from './record-mutation.ts';
 
@@ -9,9 +11,32 @@ export interface Saved {
   readonly kind: 'written';
   readonly key: string;
   /** Undefined for a typed record, whose mutation does not return its stored form. */
-  readonly current?: StateFragment;
+  readonly current?: StateFragment | undefined;
   /** Whether the row had newer changes to other fields, which were kept. */
   readonly isRebased: boolean;
+}
+
+export function useRowEditor(
+  source: Source,
+  onSaved: (saved: Saved) => void,
+): EditorState<RecordEdit> {
+  return useEditor(async (writer, edit: RecordEdit) => {
+    const result = await saveRow(writer, source, edit);
+    if (result.kind === 'written')
+      onSaved({ ...result, current: result.current ?? (await readBack(source, result.key)) });
+    return result;
+  });
+}
+
+/** The write has succeeded, so a failed read must not be reported as its error. */
+async function readBack({ keyspace }: Source, key: string): Promise<StateFragment | undefined> {
+  try {
+    const variables = { keyspace: keyspace.name, key, consistency: readLevelOf(keyspace) };
+    return (await request(KeyDocument, variables)).get.entry.current;
+  } catch (error) {
+    if (error instanceof RequestError) return undefined;
+    throw error;
+  }
 }
 
 const maxRebases = 3;
@@ -20,7 +45,7 @@ const maxRebases = 3;
  * Writes a row on the condition that it has not changed. If only other fields have, it applies the edit to the newer
  * state and tries again. It never replaces a value that the user has not seen. Throws RequestError.
  */
-export async function saveRow(
+async function saveRow(
   writer: KeyWriter,
   source: Pick<Source, 'keyspace' | 'model'>,
   edit: RecordEdit,

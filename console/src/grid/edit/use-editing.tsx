@@ -70,7 +70,10 @@ export function useEditing({ source, columns, loaded, onWritten }: EditingOption
     ...withEditedCell(edit, rows, columns),
     addRow: () => start({ kind: 'form', row: undefined }),
     status: last && !edit && <Outcome {...last} />,
-    ...{ actions, editorOf, panel, dialog },
+    actions,
+    editorOf,
+    panel,
+    dialog,
   };
 }
 

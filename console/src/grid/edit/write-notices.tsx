@@ -1,14 +1,59 @@
 import type { StateFragment } from '../../api/operations.generated.ts';
+import { guardOf } from '../../data/guard.ts';
 import { hasChanged, versionsOf } from '../../data/versions.ts';
+import { WriteError } from '../../data/write-error.tsx';
 import { KeyLink } from '../../keys/key-link.tsx';
 import { UserText } from '../../ui/user-text.tsx';
-import { WriteFailure } from '../../data/write-error.tsx';
+import { RaceWarning } from '../../write/concurrent-writes.tsx';
 import { JsonValue } from '../cell-value.tsx';
 import type { Column } from '../columns.ts';
 import { valueAt } from '../rows.ts';
-import type { Source } from '../source.ts';
+import { writeLevelOf, type Source } from '../source.ts';
 import { findClash, type Changes } from './changes.ts';
-import type { RowWrite } from './use-row-write.ts';
+import type { RowDraft, RowEditProps } from './use-row-draft.ts';
+
+interface DraftNoticesProps extends Pick<RowEditProps, 'source' | 'row'> {
+  readonly draft: RowDraft;
+}
+
+/** Shows concurrent changes to a row, and why its last write did not succeed unless a clash or a field explains it. */
+export function DraftNotices({ source, row, draft }: DraftNoticesProps) {
+  const { keyspace } = source;
+  const { inputs, changes, newest, editor } = draft;
+  const { rejection, lastEdit } = editor;
+  const isTooBusy =
+    rejection &&
+    lastEdit?.base &&
+    lastEdit.changes &&
+    !findClash(lastEdit.base, rejection.current, lastEdit.changes);
+  return (
+    <>
+      {row && newest && (
+        <RowChange
+          source={source}
+          name={row.key}
+          columns={inputs.map(({ column }) => column)}
+          base={row.current}
+          newest={newest}
+          changes={changes}
+          onReplace={() => draft.save(newest)}
+        />
+      )}
+      {!draft.isErrorAtField && (
+        <WriteError
+          keyspace={keyspace.name}
+          editor={editor}
+          rejected={
+            isTooBusy
+              ? 'The row is changing too quickly, so your edit was not saved. Try again.'
+              : null
+          }
+        />
+      )}
+      <RaceWarning guard={guardOf(keyspace.conflicts, writeLevelOf(keyspace))} />
+    </>
+  );
+}
 
 interface RowChangeProps {
   readonly source: Source;
@@ -28,7 +73,7 @@ const clashMessages = {
 };
 
 /** Reports changes that someone else made to the row during an edit. */
-export function RowChange(props: RowChangeProps) {
+function RowChange(props: RowChangeProps) {
   const { source, name, columns, base, newest, changes, onReplace } = props;
   if (!hasChanged(base, newest)) return null;
   const clash = findClash(base, newest, changes);
@@ -63,33 +108,4 @@ export function RowChange(props: RowChangeProps) {
       </button>
     </div>
   );
-}
-
-interface RowFailureProps {
-  readonly source: Source;
-  readonly write: RowWrite;
-  /** Set if the error is already shown at a field. */
-  readonly isAtField?: boolean;
-}
-
-/** Shows why the last write did not succeed, unless a clash or a field explains it. */
-export function RowFailure({ source, write, isAtField = false }: RowFailureProps) {
-  const { error, rejection, lastEdit, reset } = write;
-  if (!lastEdit) return null;
-  const { key, base, changes } = lastEdit;
-  if (rejection?.isUncertain)
-    return (
-      <p class="error-text" role="alert">
-        The row has changed, so the write was not retried. Its first attempt may have been applied.
-      </p>
-    );
-  if (rejection && base && changes && !findClash(base, rejection.current, changes))
-    return (
-      <p class="error-text" role="alert">
-        The row is changing too quickly, so your edit was not saved. Try again.
-      </p>
-    );
-  if (!error || isAtField) return null;
-  const target = { keyspace: source.keyspace.name, key };
-  return <WriteFailure error={error} write={target} onNever={reset} />;
 }
