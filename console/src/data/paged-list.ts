@@ -6,6 +6,7 @@ import {
   RangeDocument,
   type ConsistencyLevel,
   type CursorsFragment,
+  type FindQueryVariables,
   type KeyRangeQuery,
   type ReceiptFragment,
   type RowsFragment,
@@ -79,9 +80,9 @@ interface Connection<Node> extends Omit<Page<Node>, 'next'> {
 
 type ListData<Node> = { readonly range: Connection<Node> } | { readonly find: Connection<Node> };
 
-interface Reader {
-  /** A query for `ListData` that takes the selection and `pageArguments`. */
-  readonly document: { toString(): string };
+interface Reader<Node> {
+  /** The variables of `range` are a subset of those of `find`. */
+  readonly document: TypedDocumentString<ListData<Node>, FindQueryVariables>;
   readonly pageSize: number;
   readonly consistency?: ConsistencyLevel;
 }
@@ -93,26 +94,19 @@ interface Reader {
 function usePagedList<Node>(
   keyspace: string,
   scan: Scan | undefined,
-  { document, pageSize, consistency }: Reader,
+  { document, pageSize, consistency }: Reader<Node>,
 ): PagedList<Node> {
-  const scanKey = JSON.stringify([keyspace, scan]);
-  const [position, setPosition] = useState({ scanKey, cursors: [] as readonly string[] });
-  const cursors = position.scanKey === scanKey ? position.cursors : [];
-  // Returning to an earlier scan must start at its first page.
-  useEffect(() => setPosition({ scanKey, cursors: [] }), [scanKey]);
-
-  const { selection, isDescending = false } = scan ?? {};
+  const { cursors, setCursors, pageKey } = useCursors(JSON.stringify([keyspace, scan]));
+  const { selection, isDescending } = scan ?? { isDescending: false };
   const watched = selection && { keyspace, ...selection };
+  const position = pageArguments(isDescending, pageSize, cursors.at(-1));
   const result = useQuery(
-    document as TypedDocumentString<ListData<Node>, Readonly<Record<string, unknown>>>,
-    watched && {
-      ...watched,
-      ...pageArguments(isDescending, pageSize, cursors.at(-1)),
-      consistency,
-    },
+    document,
+    watched && ({ ...watched, ...position, consistency } as FindQueryVariables),
   );
   const { data, refetch } = result;
-  const error = scan && result.isCurrent ? result.error : undefined;
+  const isSettled = scan !== undefined && result.isCurrent;
+  const error = isSettled ? result.error : undefined;
   const isBuilding = error?.code === 'INDEX_BUILDING';
   useEffect(() => {
     const timer = isBuilding ? setTimeout(refetch, buildPollMs) : undefined;
@@ -124,20 +118,35 @@ function usePagedList<Node>(
     () => data && toPage(isDescending, 'find' in data ? data.find : data.range),
     [data],
   );
-  const isCurrent = !!scan && !!loaded && result.isCurrent && !result.error;
-  const pageKey = JSON.stringify([scanKey, cursors]);
-  const shown = useRef<{ readonly page: Page<Node>; readonly pageKey: string }>(undefined);
-  if (isCurrent) shown.current = { page: loaded, pageKey };
-  // A failed refresh keeps its rows, unless access was denied. The rows of another page would be misleading.
-  else if (!scan || !loaded || (error && shown.current?.pageKey !== pageKey))
-    shown.current = undefined;
+  const isCurrent = isSettled && !error && loaded !== undefined;
+  const page = useShownPage(scan && loaded, pageKey, { isCurrent, error });
+  const paging = { cursors, next: isCurrent ? loaded.next : undefined, onChange: setCursors };
+  return { keyspace, selection, page, isCurrent, error, gap, refetch, paging };
+}
 
-  const paging = {
-    cursors,
-    next: isCurrent ? loaded.next : undefined,
-    onChange: (next: readonly string[]) => setPosition({ scanKey, cursors: next }),
-  };
-  return { keyspace, selection, page: shown.current?.page, isCurrent, error, gap, refetch, paging };
+/** Holds the cursors that led to the current page of a scan. `pageKey` identifies that page. */
+function useCursors(scanKey: string) {
+  const [position, setPosition] = useState({ scanKey, cursors: [] as readonly string[] });
+  // Returning to an earlier scan must start at its first page.
+  useEffect(() => setPosition({ scanKey, cursors: [] }), [scanKey]);
+  const cursors = position.scanKey === scanKey ? position.cursors : [];
+  const setCursors = (next: readonly string[]): void => setPosition({ scanKey, cursors: next });
+  return { cursors, setCursors, pageKey: JSON.stringify([scanKey, cursors]) };
+}
+
+/**
+ * Keeps the last page while another one loads, and when its own refresh fails. Beside the error of another page it
+ * would be misleading. `loaded` is undefined if nothing may be shown, as after access was denied.
+ */
+function useShownPage<Node>(
+  loaded: Page<Node> | undefined,
+  pageKey: string,
+  { isCurrent, error }: Pick<PagedList<Node>, 'isCurrent' | 'error'>,
+): Page<Node> | undefined {
+  const shown = useRef<{ readonly page: Page<Node>; readonly pageKey: string }>(undefined);
+  if (!loaded || (error && shown.current?.pageKey !== pageKey)) shown.current = undefined;
+  else if (isCurrent) shown.current = { page: loaded, pageKey };
+  return shown.current?.page;
 }
 
 export function pageArguments(isDescending: boolean, size: number, cursor: string | undefined) {

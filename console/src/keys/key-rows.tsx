@@ -64,7 +64,10 @@ export function KeyRows<Node extends KeyRow>(props: KeyRowsProps<Node>) {
 
 /** Returns the keys that the latest fetch added or modified, or none if it replaced the whole list. */
 function useChangedKeys(nodes: readonly KeyRow[], isCurrent: boolean): ReadonlySet<string> {
-  const rendered = useRef({ nodes: noNodes as readonly KeyRow[], changed: new Set<string>() });
+  const rendered = useRef<{ nodes: readonly KeyRow[]; changed: Set<string> }>({
+    nodes: noNodes,
+    changed: new Set(),
+  });
   if (rendered.current.nodes !== nodes) {
     const before = new Map(
       rendered.current.nodes.map(({ key, current }) => [key, current.revision]),
