@@ -44,7 +44,7 @@ export function KeyRows<Node extends KeyRow>(props: KeyRowsProps<Node>) {
           {children}
         </EmptyList>
       )}
-      <ul class={isCurrent ? 'rows' : 'rows stale'} aria-busy={!isCurrent && !error}>
+      <ul class={page && !isCurrent ? 'rows stale' : 'rows'} aria-busy={!isCurrent && !error}>
         {nodes.map((node) => (
           <Row
             key={node.key}
