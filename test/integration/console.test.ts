@@ -62,6 +62,10 @@ browserTest(
     expect(await page.locator('img, #root script').count()).toBe(0);
     await page.getByLabel('Filter by prefix').pressSequentially('<img');
     expect(await page.getByLabel('Filter by prefix').inputValue()).toBe('<img');
+    await page.getByRole('link', { name: 'Keys', exact: true }).click();
+    await page.waitForFunction(
+      () => document.querySelector<HTMLInputElement>('[type=search]')?.value === '',
+    );
     expect(await page.title()).toContain('Keys');
     await close();
   },

@@ -126,6 +126,13 @@ interface PrefixInputProps {
 
 /** The only condition of a list in key order. */
 export function PrefixInput({ label, value, onChange }: PrefixInputProps) {
+  // `value` comes from the URL, and so lags behind typing. A render in between must not undo a keystroke.
+  const [text, setText] = useState(value);
+  useLayoutEffect(() => setText(value), [value]);
+  const update = (next: string): void => {
+    setText(next);
+    onChange(next);
+  };
   return (
     <label>
       {label}
@@ -134,8 +141,8 @@ export function PrefixInput({ label, value, onChange }: PrefixInputProps) {
         dir="auto"
         autocomplete="off"
         spellcheck={false}
-        value={value}
-        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+        value={text}
+        onInput={({ currentTarget }) => update(currentTarget.value)}
       />
     </label>
   );
