@@ -49,8 +49,10 @@ export function limitStore(deps: LimitStoreDeps): Store {
       request.kind === 'compareAndSet' ||
       request.kind === 'transact' ||
       request.kind === 'snapshot'
-    )
-      return checkLevel(allowedLevels, 'LINEARIZABLE');
+    ) {
+      checkLevel(allowedLevels, 'LINEARIZABLE');
+      return;
+    }
     const keyspace = await store.keyspace(caller, request.keyspace);
     if (keyspace) checkRequestedLevel(allowedLevels, levelOf(request, options), { keyspace, side });
   }

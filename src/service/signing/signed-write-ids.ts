@@ -61,11 +61,13 @@ export function withSignedWriteIds(store: StoreLayer, signer: Signer): Store {
   return toStore({
     ...store,
     async write(call, request) {
+      let result: ResultOf<typeof request>;
       try {
-        return signResult(call.caller, request, await store.write(call, request));
+        result = await store.write(call, request);
       } catch (error) {
         throw await signError(call.caller, keyOfWriteId(request), error);
       }
+      return signResult(call.caller, request, result);
     },
     async resolve(call, request) {
       const { keyspace: name, key } = request;
