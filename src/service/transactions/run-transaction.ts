@@ -139,7 +139,10 @@ class Transaction {
     // Only a tick is unique on this gateway. Two requests with one idempotency key must not share an attempt.
     const gateway = attemptUs === nowUs ? gatewayId : random.hex(8);
     const intent = {
-      ...{ transaction: this.#id, attemptUs, gateway, startedUs: this.#startedUs },
+      transaction: this.#id,
+      attemptUs,
+      gateway,
+      startedUs: this.#startedUs,
       deadlineMs: Math.ceil(clock.nowMs() + plan.deadlineMs - clock.monotonicMs()),
     };
     return { intent, writeId: writeId === undefined ? this.#writeIdOf(intent) : undefined };

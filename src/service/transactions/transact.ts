@@ -6,7 +6,7 @@ import type { Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
 import type { WriterDeps } from '../write/by-consensus.ts';
 import type { PrepareWriteDeps } from '../write/prepared-write.ts';
-import { compareAndSet } from '../write/writer.ts';
+import { writeVersion } from '../write/writer.ts';
 import type { Intents } from './intents.ts';
 import { untilGuardDecides } from './participant.ts';
 import { readCommitted } from './prepare.ts';
@@ -95,8 +95,8 @@ async function runOnOneKey(
     const found = await readCommitted(intents, step.key, scope.resolved.plan);
     return { ...found, ...step.operation.decide(found.cell).result };
   };
-  const { applied, ...state } = await (write
-    ? compareAndSet(coordinator, { ...write, change: { ...write.change, transaction } }, expect)
+  const { applied = true, ...state } = await (write
+    ? writeVersion(coordinator, { ...write, expect, change: { ...write.change, transaction } })
     : untilGuardDecides(step.guard, check));
   const writeId = applied ? write?.change.writeId : undefined;
   return { applied, failed: applied ? [] : [0], keys: [state], transaction, writeId };

@@ -17,8 +17,9 @@ import type {
   Request,
   StoreWriteResult,
 } from '../store.ts';
+import type { WriterDeps } from './by-consensus.ts';
 import { prepareWrite, verifyExpectation, type PrepareWriteDeps } from './prepared-write.ts';
-import { compareAndSet, writeVersion, type WriterDeps } from './writer.ts';
+import { writeVersion } from './writer.ts';
 
 /** The consensus of `coordinator` must wait for intents. */
 interface KeyWriteDeps extends PrepareWriteDeps {
@@ -112,9 +113,10 @@ export async function writeIfExpected(
   const { keyspace, resolved, session } = scope;
   const value = args.value === undefined ? null : checkValue(keyspace, args.value);
   const prepared = prepareWrite(deps, scope, { args, value, fingerprintExtras: [args.expect] });
-  const expectation = verifyExpectation(deps.signer, keyspace, args);
-  const writing = compareAndSet(deps.coordinator, prepared, expectation);
-  const { cell, receipt, applied } = await deps.cache.invalidateAfter(writing, caller, [args]);
+  const expect = verifyExpectation(deps.signer, keyspace, args);
+  const writing = writeVersion(deps.coordinator, { ...prepared, expect });
+  const written = await deps.cache.invalidateAfter(writing, caller, [args]);
+  const { cell, receipt, applied = true } = written;
   deps.confirmer.confirmIfDue(prepared.key, cell);
   const entry = deps.reader.entry({ keyspace, key: args.key }, cell);
   const { writeId } = prepared.change;

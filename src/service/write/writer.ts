@@ -4,11 +4,9 @@ import { policies } from '../policies.ts';
 import { writeByConsensus, type WriterDeps } from './by-consensus.ts';
 import { writeByQuorum } from './by-quorum.ts';
 import { agreeForIndexes } from './index-agreement.ts';
-import type { AppliedWrite, PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
+import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { routeOf, type RaiseReason, type Route } from './route.ts';
 import { isLocal, nearestMajority } from './write-quorums.ts';
-
-export type { WriterDeps };
 
 /** Writes one version along its route. A failed expectation is a result, not an error. */
 export async function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
@@ -22,14 +20,6 @@ export async function writeVersion(deps: WriterDeps, write: PreparedWrite): Prom
     if (!(error instanceof StoreError)) throw error;
     throw withWriteId(write, withCutOffAdvice(write, route, error));
   }
-}
-
-export async function compareAndSet(
-  deps: WriterDeps,
-  write: PreparedWrite,
-  expect: VerifiedExpectation | undefined,
-): Promise<AppliedWrite & { applied: boolean }> {
-  return { applied: true, ...(await writeVersion(deps, { ...write, expect })) };
 }
 
 /** Says nothing about replicas or stored values, so a USER may see it. */
