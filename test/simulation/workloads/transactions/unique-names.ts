@@ -27,16 +27,17 @@ import { toResponse, type SimulatedDriver } from './simulated-driver.ts';
 
 const keyspaces = { led: bankKeyspaces.checking, leaderless: bankKeyspaces.savings };
 const renamed = ['u1', 'u2', 'u3', 'u4'];
-/** `u0` keeps its name, and `brief` is renamed as it expires. */
-const keys = ['u0', ...renamed, 'brief'];
+/** `u0` keeps its name, `brief` is renamed as it expires, and `heir` takes the name of `lapsing` as that expires. */
+const keys = ['u0', ...renamed, 'brief', 'lapsing', 'heir'];
 const names = ['ada', 'bob', 'cy', 'di', 'ed', 'flo', 'gus'];
 const keptName = 'zed';
+const inheritedName = 'yan';
 const ttlSeconds = 1;
 export const index = { name: 'byName', fields: ['/name'], unique: true };
 
 /**
  * Four clients rename and delete users, singly and in transactions, in a keyspace with a unique index on the name. Some
- * users expire. An expiry seldom falls within a transaction by chance, so a fifth client aims at that.
+ * users expire. An expiry seldom falls within a transaction by chance, so two more clients aim at that.
  */
 export const uniqueNames = transactionScenario({
   name: 'unique-names',
@@ -55,8 +56,9 @@ export const uniqueNames = transactionScenario({
     while (!(await store.keyspace(caller, keyspace))?.indexes[0]?.isReady) await world.sleep(100);
     const rename = (own: Random) => users.rename(own);
     const expire = (own: Random) => users.renameAsItExpires(own);
+    const inherit = (own: Random) => users.takeNameAsItExpires(own);
     return {
-      clients: [rename, rename, rename, rename, expire, (own) => users.list(own)],
+      clients: [rename, rename, rename, rename, expire, inherit, (own) => users.list(own)],
       close: () => users.close(random),
       check: () => checkUniqueNames(users),
     };
@@ -105,6 +107,16 @@ class Users {
     await this.write(random, { brief: sample(random, names, 1)[0] }, 'set');
     await almostExpired;
     await this.write(random, { brief: keptName }, 'kept');
+  }
+
+  /** A gateway with a fast clock can give the name away while a slower one still shows its holder. */
+  async takeNameAsItExpires(random: Random): Promise<void> {
+    if (!this.#driver.admit()) return;
+    const almostExpired = this.#driver.sleep(1_000 * ttlSeconds - random.next() * 200);
+    await this.write(random, { lapsing: inheritedName, heir: undefined }, 'set');
+    await almostExpired;
+    await this.write(random, { heir: inheritedName });
+    await Promise.all([this.list(random), this.list(random)]);
   }
 
   async write(
