@@ -60,10 +60,18 @@ export async function runProposal(
     const maxDelayMs = proposal.isHalfAccepted
       ? halfAcceptedDelayMs
       : Math.min(3 + round, maxRetryDelayMs);
-    await clock.sleep(1 + random.next() * maxDelayMs);
+    // Across regions, a rival's round outlasts the replicas' grace period, so an early retry would preempt it.
+    const farMs = run.key.lead ? 0 : farthestMs(run.key);
+    await clock.sleep(1 + farMs + random.next() * (maxDelayMs + 3 * farMs));
   }
   for (const pending of proposal.group) rejectOperation(key, pending);
   return proposal.metRival;
+}
+
+/** Returns the round trip to the farthest replica that responds, or 0 if all are in the gateway's region. */
+function farthestMs({ targets }: PlacedKey): number {
+  const remote = targets.filter(({ isRemote, replica }) => isRemote && replica.state === 'UP');
+  return Math.max(0, ...remote.map(({ replica }) => replica.latencyMs ?? 0));
 }
 
 /**
