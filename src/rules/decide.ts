@@ -15,6 +15,8 @@ export interface Access {
   readonly values?: readonly JsonInput[] | undefined;
   /** The value after a CREATE or UPDATE, or undefined if it is not known yet. */
   readonly newValue?: JsonInput | null | undefined;
+  /** If set, the verdict holds whatever the other fields of `values` and `newValue` are. */
+  readonly knownFields?: readonly string[] | undefined;
 }
 
 export interface RuleResult {
@@ -61,11 +63,11 @@ export function applyRule(
   scope: Scope,
   { access, value }: Version,
 ): RuleResult | undefined {
-  const { operation, key } = access;
+  const { operation, key, knownFields } = access;
   const captures = rule.allow.includes(operation) ? matchPattern(rule.pattern, key) : undefined;
   if (!captures) return undefined;
   const newValue = operation === 'CREATE' || operation === 'UPDATE' ? access.newValue : null;
-  return evaluateRule(rule, scope, { key, captures, value, newValue });
+  return evaluateRule(rule, scope, { key, captures, value, newValue, knownFields });
 }
 
 /** An error denies, unless an unknown input may have caused it. */

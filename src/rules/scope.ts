@@ -1,7 +1,7 @@
 import { memoize } from '../runtime/memoize.ts';
 import { nsPerMs, Timestamp } from './cel/time.ts';
 import { dyn, type Type } from './cel/static-type.ts';
-import type { Value } from './cel/values.ts';
+import { PartialRecord, RecordMap, type Value } from './cel/values.ts';
 import { toCelValue, type JsonInput } from './json-input.ts';
 import type { Captures } from './pattern.ts';
 import type { Claims } from './rule.ts';
@@ -33,6 +33,8 @@ export interface Variables {
   readonly captures: Captures;
   readonly value: JsonInput | null | undefined;
   readonly newValue: JsonInput | null | undefined;
+  /** If set, the other fields of `value` and `newValue` are unknown. */
+  readonly knownFields?: readonly string[] | undefined;
 }
 
 export const maxLookups = 10;
@@ -83,8 +85,7 @@ export class Scope {
   }
 
   variable(name: string): Value {
-    if (name === 'value' || name === 'newValue')
-      return this.#read(this.#variables?.[name], this.#requester.recordType);
+    if (name === 'value' || name === 'newValue') return this.#record(this.#variables?.[name]);
     if (name === 'now') return new Timestamp(BigInt(Math.floor(this.#requester.nowMs)) * nsPerMs);
     if (name === 'auth') {
       this.charge(claimsCost);
@@ -126,6 +127,14 @@ export class Scope {
     const result = this.#requester.lookup(keyspace, key) ?? this.#unknown();
     if ('error' in result) throw new Error(result.error);
     return result;
+  }
+
+  #record(input: JsonInput | null | undefined): Value {
+    const value = this.#read(input, this.#requester.recordType);
+    const known = this.#variables?.knownFields;
+    if (!known || value === null) return value;
+    if (!(value instanceof RecordMap)) return this.#unknown();
+    return new PartialRecord(value, known, () => this.#unknown());
   }
 
   #read(input: JsonInput | null | undefined, type: Type | undefined): Value {

@@ -64,6 +64,42 @@ export class RecordMap extends Map<Value, Value> {
   cleared: string[] | undefined;
 }
 
+/** A record of which only some fields are known. Reading another one, or all of them together, calls `unknown`. */
+export class PartialRecord extends RecordMap {
+  readonly #record: ValueMap;
+  readonly #known: readonly string[];
+  readonly #unknown: () => never;
+
+  constructor(record: RecordMap, known: readonly string[], unknown: () => never) {
+    super();
+    this.fields = record.fields;
+    this.cleared = record.cleared;
+    this.#record = record;
+    this.#known = known;
+    this.#unknown = unknown;
+  }
+
+  override get(name: Value): Value | undefined {
+    return this.#known.includes(name as string) ? this.#record.get(name) : this.#unknown();
+  }
+
+  override has(name: Value): boolean {
+    return this.get(name) !== undefined;
+  }
+
+  override get size(): number {
+    return this.#unknown();
+  }
+
+  override keys(): never {
+    return this.#unknown();
+  }
+
+  override [Symbol.iterator](): never {
+    return this.#unknown();
+  }
+}
+
 export function isList(value: Value): value is List {
   return Array.isArray(value);
 }
