@@ -8,7 +8,7 @@ import type { Caller, KeyRef } from '../service/store.ts';
 import { canAccessKeyspace } from '../tenancy/keyspace-patterns.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { quorumLevelOf } from './lookups/lookup-cache.ts';
-import { startUserRequest, UserRequest, valuesOf } from './user-request.ts';
+import { startUserRequest, UserRequest } from './user-request.ts';
 
 export interface AccessQuestion extends KeyRef {
   readonly operation: Operation;
@@ -49,7 +49,7 @@ export function createRuleAdministration(deps: AccessDeps): RuleAdministration {
       const access = {
         ...{ operation, key, claims: request.claims, nowMs: request.nowMs },
         recordType: request.recordType,
-        values: valuesOf(entry),
+        values: request.valuesOf(entry),
         newValue: question.newValue === undefined ? undefined : new JsonInput(question.newValue),
         lookup: request.lookup.bind(request),
       };

@@ -36,6 +36,7 @@ export function withoutReplicaActivity(receipt: ClientReceipt): ClientReceipt {
 const publicDetails = new Set([
   ...[
     'field',
+    'fields',
     'keyspace',
     'key',
     'index',

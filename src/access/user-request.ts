@@ -46,6 +46,7 @@ export class UserRequest implements Requester {
   readonly claims: Claims;
   readonly lookups: Lookups;
   readonly #limit: TimeLimit | undefined;
+  #lastInput: JsonInput | undefined;
 
   constructor(deps: AccessDeps, caller: Caller, keyspace: Keyspace, limit?: TimeLimit) {
     this.#limit = limit;
@@ -93,8 +94,19 @@ export class UserRequest implements Requester {
 
   /** Like `decide`, for an entry. An absent key is allowed only if the rules do not need its value. */
   allows(operation: Operation, entry: Entry, newValue?: JsonInput): boolean {
-    const values = valuesOf(entry);
+    const values = this.valuesOf(entry);
     return this.decide({ operation, key: entry.key, values, newValue }) === 'ALLOW';
+  }
+
+  /** Returns what rules see as `value`. */
+  valuesOf(entry: Entry): readonly JsonInput[] {
+    return checkedVersions(entry).map(({ value }) => this.inputOf(value ?? 'null'));
+  }
+
+  /** Reuses the last input, because a write checks the same value several times in a row. */
+  inputOf(text: string): JsonInput {
+    if (this.#lastInput?.text !== text) this.#lastInput = new JsonInput(text);
+    return this.#lastInput;
   }
 
   /** Removes a merged document's losing variants, which `allows` does not check, unless the key alone allows them. */
@@ -132,11 +144,6 @@ export class UserRequest implements Requester {
     const rules = this.deps.explainsDenials ? this.rules : undefined;
     return denialError({ caller: this.caller, keyspace: this.keyspace.name, rules }, denied);
   }
-}
-
-/** Returns what rules see as `value`. */
-export function valuesOf(entry: Entry): readonly JsonInput[] {
-  return checkedVersions(entry).map(({ value }) => new JsonInput(value ?? 'null'));
 }
 
 /** A MERGE document is followed by the variants that lost. They are not the key's value, so they decide nothing. */

@@ -46,6 +46,7 @@ interface SiblingHeader {
   readonly transaction?: string;
   readonly intent?: Intent;
   readonly placeholder?: true;
+  readonly chosen?: true;
   readonly provisional?: true;
   readonly countsAt?: Sibling['dot'];
   /** Encoded like `CellText.siblings`. */
@@ -150,6 +151,7 @@ function encodeSibling(sibling: Sibling): string {
     encodeMember('transaction', sibling.transaction) +
     encodeMember('intent', sibling.intent) +
     encodeMember('placeholder', sibling.isPlaceholder) +
+    encodeMember('chosen', sibling.isChosen) +
     encodeMember('provisional', sibling.isProvisional) +
     encodeMember('countsAt', sibling.countsAt) +
     encodeMember('rivals', sibling.rivals && `[${joinWithCommas(sibling.rivals, encodeSibling)}]`) +
@@ -257,7 +259,7 @@ function toSibling(header: SiblingHeader, value: string | null): Sibling {
         }
       : {}),
     ...(header.parts ? { parts: header.parts } : {}),
-    ...transactionFieldsOf(header),
+    ...registerFieldsOf(header),
     ...candidateFieldsOf(header),
   };
 }
@@ -270,10 +272,11 @@ function candidateFieldsOf({ provisional, countsAt, rivals }: SiblingHeader) {
   };
 }
 
-function transactionFieldsOf({ transaction, intent, placeholder }: SiblingHeader) {
+function registerFieldsOf({ transaction, intent, placeholder, chosen }: SiblingHeader) {
   return {
     ...(transaction === undefined ? {} : { transaction }),
     ...(intent ? { intent } : {}),
     ...(placeholder ? { isPlaceholder: placeholder } : {}),
+    ...(chosen ? { isChosen: chosen } : {}),
   };
 }

@@ -91,6 +91,8 @@ export interface Sibling {
   readonly intent?: Intent;
   /** Set on a consensus version that exists only to carry an intent. Readers never see it, and it replaces nothing. */
   readonly isPlaceholder?: true;
+  /** Consensus versions only: set if a majority has accepted the version under an earlier ballot. */
+  readonly isChosen?: true;
   /** Set on a committed version that a reader took from an intent. Such a version is never stored. */
   readonly isUnfinished?: true;
   /** LWW only: set while the write may turn out to be a retry of an earlier attempt. See `provisional`. */
@@ -259,6 +261,11 @@ export function ordinaryPart({ siblings, context, outcomes }: Cell): Cell {
     context: withoutActor(context, PI),
     ...(ordinary.length > 0 ? { outcomes: new Map(ordinary) } : {}),
   };
+}
+
+/** Returns the state that an ordinary write may build on, however few replicas it was read from. */
+export function certainPart(cell: Cell): Cell {
+  return registerOf(cell)?.isChosen ? cell : ordinaryPart(cell);
 }
 
 /** Returns the consensus version, even if it is hidden. */

@@ -21,6 +21,27 @@ export interface Field {
   readonly defaultValue?: string;
   /** From `@counter` or `@set`. */
   readonly merge?: 'counter' | 'set';
+  /** From `@counter(min, max)`. */
+  readonly bounds?: Bounds;
+  /** From `@immutable`, and implied by `@createdBy` and `@createdAt`. Only a model's own fields can have it. */
+  readonly isImmutable?: true;
+  /** Set if the gateway gives the field its value, by the directive of this name. */
+  readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
+  /** From `@check`. */
+  readonly check?: FieldCheck;
+}
+
+/** Both limits are inclusive. */
+export interface Bounds {
+  readonly min?: number;
+  readonly max?: number;
+}
+
+export interface FieldCheck extends Bounds {
+  readonly minLength?: number;
+  readonly maxLength?: number;
+  readonly pattern?: string;
+  readonly message?: string;
 }
 
 /** Everything that is needed to validate a record. It is plain JSON, and is stored with the model's keyspace. */
@@ -33,6 +54,8 @@ export interface RecordShape {
   readonly objects: Readonly<Record<string, readonly Field[]>>;
   /** The fields with a default that an index or a rule reads. Both see only stored values, so writes must store these. */
   readonly queriedDefaults?: readonly string[];
+  /** From `@generated`: a USER cannot choose a record's ID. */
+  readonly isGenerated?: true;
 }
 
 export interface ModelIndex {

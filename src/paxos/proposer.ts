@@ -39,7 +39,9 @@ export type Decision<Result> =
       readonly kind: 'intent';
       readonly result: Result;
       readonly intent: Intent | undefined;
-    } & DecidedFor);
+    } & DecidedFor)
+  /** Sets `isChosen` on the consensus version. The operation must know that it was chosen. */
+  | ({ readonly kind: 'chosen'; readonly result: Result } & DecidedFor);
 
 export interface DecidedFor {
   /** The version of the index catalog that a client's write was decided for. Its accept passes it to the replicas. */
@@ -213,6 +215,11 @@ function applyOperation<Result>(
 function applyDecision(decision: Decision<unknown>, state: Cell, round: Round): Cell {
   if (decision.kind === 'answer') return state;
   if (decision.kind === 'write') return withVersion(state, decision.draft, round);
+  if (decision.kind === 'chosen') {
+    const mark = (version: Sibling): Sibling =>
+      version.dot.actor === PI ? { ...version, isChosen: true } : version;
+    return retag({ ...state, siblings: state.siblings.map(mark) }, round);
+  }
   // The lineage comes from the original state, because a new placeholder has none.
   return retag(
     withIntent(state, decision.intent, round.ballot),
@@ -312,7 +319,7 @@ function overtookIn(state: Cell, { ballot, base }: Round): readonly string[] {
   return [...(before.overtook ?? []), before.writeId];
 }
 
-function isSameVersion(a: Sibling, b: Sibling | undefined): boolean {
+export function isSameVersion(a: Sibling, b: Sibling | undefined): boolean {
   return a.writeId === b?.writeId && a.writtenAtUs === b.writtenAtUs;
 }
 

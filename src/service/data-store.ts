@@ -1,3 +1,4 @@
+import { ChosenMarker } from '../coordinator/consensus/chosen-marker.ts';
 import type { Deps } from '../coordinator/deps.ts';
 import { AttemptConfirmer } from '../coordinator/write/attempt-confirmer.ts';
 import { CachedReader } from './cache/cached-reader.ts';
@@ -58,7 +59,8 @@ export function createDataStore(base: DataStoreDeps): DataStore {
   const deps = { ...parts, cachedReader: new CachedReader(parts) };
   // Writes use a consensus that waits for transactions.
   const { consensus } = base.intents;
-  const coordinator = { ...base.coordinator, consensus, unique: base, confirmer };
+  const marker = new ChosenMarker(base.coordinator);
+  const coordinator = { ...base.coordinator, consensus, unique: base, confirmer, marker };
   const writeDeps = { ...deps, coordinator, confirmer };
   const resolver = new WriteResolver(writeDeps);
   const health = new HealthCheck(base);

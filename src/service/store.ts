@@ -4,6 +4,7 @@ import type { Resolution } from '../coordinator/unknown-outcome/resolve.ts';
 import type { Role } from '../config/config.ts';
 import type { Outcome, StoreError } from '../errors.ts';
 import type { Edit } from '../merging/edit.ts';
+import type { Verdict } from '../rules/decide.ts';
 import type { Claims } from '../rules/rule.ts';
 import type { ClusterStatus } from './cluster/cluster-status.ts';
 import type {
@@ -186,8 +187,8 @@ export interface KeysArguments {
 }
 
 /**
- * Authorizes a write against the state that it replaces. A write with a guard runs as a consensus round at any level,
- * so no other guarded write can come between the check and the write.
+ * Authorizes a write against the state that it replaces. Unless `decideFixed` decides it, the write runs as a consensus
+ * round at any level, so that no other guarded write can come between the check and the write.
  *
  * The predicates may run several times, on states that are never committed. They return false if they lack an input.
  */
@@ -197,6 +198,8 @@ export interface WriteGuard {
   canRead(before: Entry): boolean;
   /** Returns whether the writer could replace a version with this value, and so resolve a conflict with it. */
   canReplace(value: string): boolean;
+  /** Returns the verdict on changing or deleting any version that has the same `fields` as `before`. */
+  decideFixed(before: Entry, fields: readonly string[]): Verdict;
   denial(): StoreError;
   /** Loads the inputs that the predicates lacked. Returns false if another attempt would be rejected too. */
   refresh(): Promise<boolean>;

@@ -1,6 +1,7 @@
 import {
   ballotOf,
   intentOf,
+  registerOf,
   unreplacedVersions,
   type Cell,
   type Sibling,
@@ -24,9 +25,10 @@ export function isRetag(a: Cell, b: Cell): boolean {
   return ballotOf(a) !== ballotOf(b) && hasSameVersions(a, b);
 }
 
-/** Reports whether a replica's step from `before` to `after` only takes, keeps or drops a transaction's lock. */
+/** Reports whether a replica's step from `before` to `after` only changes a lock, or marks a version as chosen. */
 export function isLockChange(before: Cell, after: Cell): boolean {
-  return (intentOf(before) ?? intentOf(after)) !== undefined && isRetag(before, after);
+  const mark = intentOf(before) ?? intentOf(after) ?? registerOf(after)?.isChosen;
+  return mark !== undefined && isRetag(before, after);
 }
 
 /** Returns the cell without its lock. The result must never be written to a replica. */

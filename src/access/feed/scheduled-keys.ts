@@ -2,7 +2,7 @@ import { decide } from '../../rules/decide.ts';
 import { JsonInput } from '../../rules/json-input.ts';
 import type { Requester } from '../../rules/scope.ts';
 import type { Entry } from '../../service/store.ts';
-import { valuesOf, type UserRequest } from '../user-request.ts';
+import type { UserRequest } from '../user-request.ts';
 
 const maxChars = 524_288;
 
@@ -23,7 +23,7 @@ export class ScheduledKeys {
   add(entry: Entry): boolean {
     const { key } = entry;
     const request = this.#request;
-    const values = valuesOf(entry);
+    const values = request.valuesOf(entry);
     const clock = { wasRead: false };
     const requester: Requester = {
       claims: request.claims,

@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto';
+import { isProtected } from '../../models/protected-fields.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import { JsonInput } from '../../rules/json-input.ts';
+import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { policies } from '../../service/policies.ts';
 import { checkKey, checkWriteOptions } from '../../service/request/validation.ts';
 import { verifyContext } from '../../service/signing/signed-values.ts';
@@ -8,7 +10,7 @@ import type { Caller, Entry, WriteGuard, WriteOptions } from '../../service/stor
 import { retryable } from '../../service/write/idempotency.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
 import type { Denied } from '../denial.ts';
-import { valuesOf, type UserRequest } from '../user-request.ts';
+import type { UserRequest } from '../user-request.ts';
 
 /** A write to one key. `value` is null for a deletion, and undefined for a partial update. */
 export interface IntendedWrite extends WriteOptions {
@@ -63,7 +65,15 @@ function revealsState({ keyspace }: UserRequest, write: IntendedWrite): boolean 
   const { record, value, isConditional = false } = write;
   if (record) return record.action !== 'create';
   const editsRecord = value === undefined && keyspace.model !== undefined;
-  return policies[keyspace.conflicts].consensus && (isConditional || editsRecord);
+  const replacesProtected = typeof value === 'string' && hasProtectedModel(keyspace, write);
+  return (
+    policies[keyspace.conflicts].consensus && (isConditional || editsRecord || replacesProtected)
+  );
+}
+
+function hasProtectedModel({ model }: Keyspace, { record }: IntendedWrite): boolean {
+  const shape = record?.shape ?? model;
+  return shape !== undefined && isProtected(shape);
 }
 
 /** A deleted key may have looked as if it was never written. Its tombstone must not make that context stale. */
@@ -82,8 +92,12 @@ function denialOf(request: UserRequest, write: IntendedWrite): Error {
 function decideUnread(request: UserRequest, write: IntendedWrite): Verdict {
   const { key, value } = write;
   if (value === null) return request.decide({ operation: 'DELETE', key });
-  // In a MERGE keyspace, even a put is merged into the stored document.
-  const isKnown = value !== undefined && !policies[request.keyspace.conflicts].merges;
+  const { keyspace } = request;
+  // In a MERGE keyspace, even a put is merged into the stored document. A protected record is still incomplete.
+  const isKnown =
+    value !== undefined &&
+    !policies[keyspace.conflicts].merges &&
+    !hasProtectedModel(keyspace, write);
   const newValue = isKnown ? new JsonInput(value) : undefined;
   const withExpiry = (verdict: Verdict, setsExpiry: boolean): Verdict =>
     verdict === 'ALLOW' && setsExpiry ? request.decide({ operation: 'DELETE', key }) : verdict;
@@ -117,7 +131,7 @@ function checkExpiry(
   const { key, value, ttlSeconds, keepExpiry } = write;
   const isNew = before.live.length === 0;
   const setsExpiry = isNew ? ttlSeconds !== undefined : replacesExpiry(write);
-  const values = isNew ? [newValue] : valuesOf(before);
+  const values = isNew ? [newValue] : request.valuesOf(before);
   if (setsExpiry && request.decide({ operation: 'DELETE', key, values }) !== 'ALLOW')
     return advice.expire;
   // A partial update inherits the expiry, and a keyspace's default is meant to restart with every write.
@@ -133,6 +147,7 @@ export function createReadGuard(request: UserRequest, denied: Denied): WriteGuar
     canRead: (before) => request.allows('READ', before),
     canWrite: () => false,
     canReplace: () => false,
+    decideFixed: () => 'DENY',
     denial: () => request.denial(denied),
     refresh: () => refreshLookups(request),
   };
@@ -146,7 +161,7 @@ function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
     canWrite(before, text) {
       expiryAdvice = undefined;
       if (text === null) return request.allows('DELETE', before);
-      const newValue = new JsonInput(text);
+      const newValue = request.inputOf(text);
       const operation = before.live.length === 0 ? 'CREATE' : 'UPDATE';
       if (!request.allows(operation, before, newValue)) return false;
       expiryAdvice = checkExpiry(request, write, { before, newValue });
@@ -155,6 +170,12 @@ function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
     canReplace(text) {
       const newValue = new JsonInput(text);
       return request.decide({ operation: 'UPDATE', key, values: [newValue], newValue }) === 'ALLOW';
+    },
+    decideFixed(before, knownFields) {
+      if (write.ttlSeconds !== undefined) return 'UNDECIDED';
+      const values = request.valuesOf(before);
+      const operation = write.value === null ? 'DELETE' : 'UPDATE';
+      return request.decide({ operation, key, values, newValue: values[0], knownFields });
     },
     denial: () => request.denial(deniedWrite(write, expiryAdvice)),
     refresh: () => refreshLookups(request),

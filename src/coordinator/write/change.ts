@@ -14,7 +14,7 @@ import type { Basis } from '../../merging/put.ts';
  * and throws a `StoreError` to refuse the write.
  */
 export interface DocumentSchema {
-  checkExistence(exists: boolean): void;
+  checkBefore(before: string | null): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];
   checkResult(before: string | null, after: string): void;
 }

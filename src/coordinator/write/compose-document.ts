@@ -78,12 +78,14 @@ function versionOrError(...request: Parameters<typeof documentVersion>): Sibling
 
 /**
  * An ordinary version is permanent, so it must not absorb a consensus version that may not be chosen. One that a quorum
- * read returned is chosen.
+ * read returned is chosen, and so is one that is marked.
  */
 function hasSufficientState(joined: Cell, { seen, merging }: DocumentChange): boolean {
   const register = registerOf(joined);
   const isVisible = register !== undefined && unreplacedVersions(joined).includes(register);
-  const isChosen = merging.found && registerOf(merging.found)?.writeId === register?.writeId;
+  const isChosen =
+    register?.isChosen ??
+    (merging.found && registerOf(merging.found)?.writeId === register?.writeId);
   return (!isVisible || isChosen === true) && includes(pastOf(joined), seen.context);
 }
 
@@ -152,7 +154,7 @@ function applyToRecord(
 ): MergingDocument {
   const { by } = step;
   // Another attempt of this write may be what created or deleted the record.
-  if (by.once === undefined || !by.hasRecord(by.once)) schema.checkExistence(previous !== null);
+  if (by.once === undefined || !by.hasRecord(by.once)) schema.checkBefore(previous);
   const edits = step.edits === 'PUT' ? step.edits : schema.completeEdits(previous, step.edits);
   const basis = previous === null ? undefined : step.basis;
   const after = applyChange(before, { ...step, edits, basis });

@@ -54,6 +54,7 @@ const settingsSchema = z.object({
   rules: z.array(ruleSchema).optional(),
   model: z.custom<RecordShape>((value) => typeof value === 'object' && value !== null).optional(),
   modelIndexes: z.array(z.string()).readonly().optional(),
+  fixedFields: z.array(z.string()).readonly().optional(),
 });
 
 const violationSchema = z.object({

@@ -52,6 +52,11 @@ export interface Keyspace {
   readonly model?: RecordShape | undefined;
   /** The names of the indexes that the model declares. */
   readonly modelIndexes?: readonly string[] | undefined;
+  /**
+   * Set once every replica and gateway enforces the model's `@generated`. It lists the fields that are then known to be
+   * equal in all versions of a record. A USER's write needs no consensus if a rule allows it by these fields alone.
+   */
+  readonly fixedFields?: readonly string[] | undefined;
   /** Undefined if the keyspace has never had an index. */
   readonly indexes?: readonly Index[] | undefined;
   /** See `IndexCatalog.version`. */

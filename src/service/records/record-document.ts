@@ -5,6 +5,11 @@ import { namesIn } from '../../json/pointer.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
 import {
+  checkBounds,
+  invalidFieldsError,
+  type FieldError,
+} from '../../models/validation/field-errors.ts';
+import {
   describeMisfit,
   findMemberMisfit,
   isMembers,
@@ -27,7 +32,8 @@ interface RecordChange {
 export function recordSchema(change: RecordChange): DocumentSchema {
   const { ref, shape, action } = change;
   return {
-    checkExistence(exists) {
+    checkBefore(before) {
+      const exists = before !== null;
       if (action === 'create' && exists) throw existsError(ref);
       if (action !== undefined && action !== 'create' && !exists) throw notFoundError(ref);
     },
@@ -75,12 +81,16 @@ function checkCreated({ ref, shape, edits }: RecordChange, after: string): void 
 
 /** Checks only the fields that changed, so that a record with an outdated shape can be fixed one field at a time. */
 function checkChanged(change: RecordChange, before: Members, after: Members): void {
+  const outOfBounds: FieldError[] = [];
   for (const field of change.shape.fields) {
     const [old, value] = [memberOf(before, field.name), memberOf(after, field.name)];
     if (old === value) continue;
     const misfit = findMemberMisfit(change.shape, { field, parent: '' }, value);
     if (misfit && JSON.stringify(old) !== JSON.stringify(value)) throw resultError(change, misfit);
+    const message = field.bounds && typeof value === 'number' && checkBounds(field.bounds, value);
+    if (message) outOfBounds.push({ path: field.name, message });
   }
+  if (outOfBounds.length > 0) throw invalidFieldsError(change.shape, outOfBounds, change.ref.key);
 }
 
 function resultError({ ref, edits }: RecordChange, misfit: Misfit): StoreError {

@@ -1,10 +1,20 @@
 import { badInput } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { RecordShape } from '../../models/model.ts';
+import { isProtected } from '../../models/protected-fields.ts';
 import { checkEdits } from '../../models/validation/check-edits.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
+import type { Caller } from '../store.ts';
+import {
+  authorOf,
+  checkCreation,
+  checkProtectedEdits,
+  completeEdits,
+  completeRecord,
+  type Author,
+} from './protected-write.ts';
 
 /**
  * Makes a write a typed mutation. A creation then requires an absent key, and the other actions an existing one. The
@@ -28,19 +38,64 @@ export function shapeOf(keyspace: Keyspace, { record }: RecordArguments): Record
   return record?.shape ?? keyspace.model;
 }
 
-/** Makes the checks that need no stored state. Throws BAD_USER_INPUT. */
-export function checkModelWrite(
-  keyspace: Keyspace,
+/** Set for a write to a model for which `isProtected` holds. */
+export interface Protection {
+  readonly shape: RecordShape;
+  readonly author: Author;
+}
+
+interface Content {
+  /** The exact JSON text, or null for a deletion or a partial update. */
+  readonly value: string | null;
+  readonly edits: readonly Edit[] | undefined;
+}
+
+/**
+ * Makes the checks that need no stored state, and adds the fields that the gateway sets. A generic put gets them later,
+ * because they depend on whether the record exists. Throws BAD_USER_INPUT or FORBIDDEN.
+ */
+export function prepareContent(
+  { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Caller },
   args: RecordArguments,
-  { value, edits }: { value: string | null; edits: readonly Edit[] | undefined },
-): void {
+  { nowMs, ...given }: Content & { readonly nowMs: number },
+): Content & { readonly protection?: Protection } {
   const shape = shapeOf(keyspace, args);
-  if (!shape) return;
-  if (edits) checkEdits(shape, edits, args.key);
-  else if (value !== null) checkRecord(shape, value, args.key);
-  if (!args.record || args.context === undefined || policies[keyspace.conflicts].consensus) return;
-  const message = `Model ${shape.name} uses ${keyspace.conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
-  throw badInput(message, 'context');
+  if (!shape) return given;
+  const { key, record, context } = args;
+  const { value, edits } = given;
+  const author = authorOf(caller);
+  // While a push is published, either shape can be the newer one.
+  for (const each of new Set([shape, keyspace.model ?? shape])) {
+    if (!isProtected(each)) continue;
+    if (edits) checkProtectedEdits(each, edits, key);
+    if (record?.action !== 'create' || value === null) continue;
+    const refusal = checkCreation(
+      each,
+      { key, value, isKeyChosen: !record.isKeyGenerated },
+      author,
+    );
+    if (refusal) throw refusal;
+  }
+  const sub = record ? author.sub : (author.sub ?? 'any author');
+  const whole = value && completeRecord(shape, value, { before: undefined, sub, nowMs });
+  if (edits) checkEdits(shape, edits, key);
+  else if (whole !== null) checkRecord(shape, whole, key);
+  if (record && context !== undefined && !policies[keyspace.conflicts].consensus) {
+    const message = `Model ${shape.name} uses ${keyspace.conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
+    throw badInput(message, 'context');
+  }
+  if (!isProtected(shape)) return given;
+  return {
+    value: record ? whole : value,
+    edits: edits && completeEdits(shape, edits, nowMs),
+    protection: { shape, author },
+  };
+}
+
+/** Returns whether the write creates a record whose `@generated` ID no other creation can have. */
+export function createsGenerated(record: RecordWrite | undefined): boolean {
+  if (record?.action !== 'create') return false;
+  return record.isKeyGenerated === true && record.shape.isGenerated === true;
 }
 
 /** An update inherits the record's expiry, unless the model's default restarts it with every write. */

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
+import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import type { RegionCopies } from '../../placement/regions.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Index } from '../indexes/index-api.ts';
@@ -57,8 +58,9 @@ export function targetFor(
       }
     : { regions: declared.replicationFactor === undefined ? defaultRegions : undefined };
   const modelIndexes = indexes.map(({ name }) => name);
+  const fixedFields = fixedFieldsAfter(existing, model);
   const settings = settingsWithDefaults(
-    { ...placement, ...declared, rules, model: model.shape, modelIndexes },
+    { ...placement, ...declared, rules, model: model.shape, modelIndexes, fixedFields },
     existing?.replicationFactor ?? defaultFactor,
   );
   const stored = existing?.indexes ?? [];
@@ -73,9 +75,21 @@ export function targetFor(
   };
 }
 
+/** The stored versions of a record may still differ in a field that has only just become immutable. */
+function fixedFieldsAfter(existing: Keyspace | undefined, { shape }: Model) {
+  if (!shape.isGenerated) return undefined;
+  const wanted = fixedFieldsOf(shape);
+  return existing ? existing.fixedFields?.filter((name) => wanted.includes(name)) : wanted;
+}
+
 /** The keyspace of a removed model keeps its data and indexes. It loses its rules, which closes it to users. */
 function releaseTarget(existing: Keyspace): KeyspaceTarget {
-  const { model: _model, modelIndexes: _modelIndexes, ...others } = toSettings(existing);
+  const {
+    model: _model,
+    modelIndexes: _modelIndexes,
+    fixedFields: _fixedFields,
+    ...others
+  } = toSettings(existing);
   const settings = applyChanges(others, { rules: [] });
   const { name } = existing;
   return { name, model: undefined, existing, settings, droppedIndexes: [], addedIndexes: [] };

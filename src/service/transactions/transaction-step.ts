@@ -62,9 +62,9 @@ function writeOperation(deps: Deps, write: PreparedWrite): Participant['operatio
   return {
     decide(state) {
       const step = evaluateNow(deps, write, state);
-      if (step.kind === 'refuse') throw step.error;
-      if (step.kind === 'sibling') throw new Error('a LINEARIZABLE write never becomes a sibling');
-      return step;
+      if (step.kind === 'write' || step.kind === 'answer') return step;
+      // The other steps concern ordinary writes, which a keyspace with transactions does not accept.
+      throw step.kind === 'refuse' ? step.error : new Error(`unexpected step "${step.kind}"`);
     },
   };
 }

@@ -1,5 +1,7 @@
-import { visibleVersions, type Cell } from '../../causality/cell.ts';
+import { emptyCell, pastOf, visibleVersions, type Cell } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
+import { includes } from '../../causality/version-vector.ts';
+import type { ChosenMarker } from '../../coordinator/consensus/chosen-marker.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { checkEnoughReplicas } from '../../coordinator/errors.ts';
 import { planForKey, type PlacedKey, type Plan } from '../../coordinator/plan.ts';
@@ -32,6 +34,7 @@ import { localMajority } from './write-quorums.ts';
 
 export interface WriterDeps extends QuorumDeps {
   readonly unique: UniqueDeps;
+  readonly marker: ChosenMarker;
 }
 
 /** The outcome of one round. `claims` means that the write changes a unique value, and so needs a transaction. */
@@ -64,29 +67,36 @@ export async function writeByConsensus(
   const written = await runRounds(deps, write, roundPlan);
   if ('kind' in written) {
     const sibling = { ...write, plan, change: limitToState(write.change, written.state) };
-    return {
-      ...(await writeByQuorum(deps, sibling, ordinaryRouteOf(sibling))),
-      raisedTo: { plan },
-    };
+    const stored = await writeByQuorum(deps, sibling, ordinaryRouteOf(sibling));
+    if (stored === 'undecided') throw new Error('a raised write was left to its fixed fields');
+    return { ...stored, raisedTo: { plan } };
   }
+  if (written.applied && isWrittenLocally(write)) deps.marker.markSoon(key, written.cell);
   if (regionalPlan && written.applied)
     await confirmInRegions(deps, { ...write, plan: regionalPlan }, written);
   if (!raisedBy) return written;
   return { ...written, raisedTo: { plan, name: 'LINEARIZABLE', level: levels.LINEARIZABLE } };
 }
 
+/** Returns whether a region may have to build on the key's consensus version while it is cut off. */
+function isWrittenLocally({ keyspace, key, change }: PreparedWrite): boolean {
+  const isGenerated = keyspace.model?.isGenerated === true && change.merging !== undefined;
+  return isGenerated && key.regions !== undefined && !key.isConsensusOnly;
+}
+
 /** Runs rounds until one of them settles the write. Most writes take one. */
 async function runRounds(
   deps: WriterDeps,
-  write: PreparedWrite,
+  prepared: PreparedWrite,
   plan: Plan,
 ): Promise<AppliedWrite | Extract<Step, { kind: 'sibling' }>> {
-  const { key, change, retryable, guard } = write;
+  const { key, change, retryable, guard } = prepared;
   const { intents } = deps.unique;
-  const request = { plan, operation: operationOf(deps, write), writeId: change.writeId };
+  let write = prepared;
   // An earlier attempt may be accepted by a minority. Only a round that a majority accepts rules it out.
   let alwaysAccepts = false;
   for (;;) {
+    const request = { plan, operation: operationOf(deps, write), writeId: change.writeId };
     const round = await intents.coordinator.consensus.run(
       key,
       alwaysAccepts ? { ...request, alwaysAccepts } : request,
@@ -95,9 +105,12 @@ async function runRounds(
     switch (outcome.kind) {
       case 'write':
       case 'answer':
-        return appliedWrite(write, round, outcome.result);
+        return complete(deps, write, { ...round, result: outcome.result });
       case 'wait':
         await waitForLock(intents, key, { ...outcome, plan });
+        break;
+      case 'everywhere':
+        write = { ...write, onAllReplicas: await readEverywhere(deps, write) };
         break;
       case 'claims': {
         const written = await writeWithClaims(deps, write, plan);
@@ -163,16 +176,42 @@ async function writeWithClaims(
   const request = { ...parts, plan, writeId: change.writeId };
   const { applied, keys } = await runTransaction(deps.unique.intents, request);
   const [written] = keys;
-  return applied && written ? appliedWrite(write, written, written.result as Result) : undefined;
+  return applied && written
+    ? complete(deps, write, { ...written, result: written.result as Result })
+    : undefined;
 }
 
-function appliedWrite(
-  { change }: PreparedWrite,
-  { cell, receipt }: Pick<AppliedWrite, 'cell' | 'receipt'>,
-  { applied, overwritten, isRepeated }: Result,
-): AppliedWrite {
-  if (isDisputed(cell, change)) throw idempotencyMismatchError('UNKNOWN');
-  return { cell, receipt, applied, overwritten, isRepeated };
+async function complete(
+  deps: Deps,
+  write: PreparedWrite,
+  { cell, receipt, result }: Pick<AppliedWrite, 'cell' | 'receipt'> & { result: Result },
+): Promise<AppliedWrite> {
+  if (isDisputed(cell, write.change)) throw idempotencyMismatchError('UNKNOWN');
+  const { applied, overwritten, isRepeated } = result;
+  const written = { cell, receipt, applied, overwritten, isRepeated };
+  // A late repeat of the ID's first creation must find this record in any region.
+  if (write.onAllReplicas && applied)
+    await replicate(deps, { ...write, plan: everyReplica(write) }, written, 'every replica');
+  return written;
+}
+
+function everyReplica({ key, plan: { startMs, deadlineMs } }: PreparedWrite): Plan {
+  return { startMs, deadlineMs, need: key.replicationFactor, writeBack: true };
+}
+
+/** Returns a state that every replica held before the last read began, so that none can still build on an older one. */
+async function readEverywhere(deps: Deps, write: PreparedWrite): Promise<Cell> {
+  try {
+    for (let known = emptyCell; ;) {
+      const { cell } = await read(deps, write.key, everyReplica(write));
+      if (includes(pastOf(known), pastOf(cell))) return cell;
+      known = cell;
+    }
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    const advice = `Model ${write.keyspace.name} has @generated IDs, so a new record whose ID was generated or used before needs every replica. Retry when all are reachable, or omit the ID.`;
+    throw new StoreError(error.code, `${error.message} ${advice}`, error.details);
+  }
 }
 
 /** Brings the ordinary writes that the level must see to a global majority, where the round finds them. */
@@ -184,16 +223,28 @@ async function gatherRegionalWrites(deps: Deps, key: PlacedKey, plan: Plan): Pro
   await read(deps, key, plan);
 }
 
-/** Brings a chosen write to the regional majorities. Throws WRITE_UNCERTAIN if it cannot. */
+/** Brings a chosen write to the regional majorities, unless its round has reached them. */
 async function confirmInRegions(
   deps: Deps,
-  { key, plan, change }: PreparedWrite,
-  { receipt, isRepeated }: AppliedWrite,
+  write: PreparedWrite,
+  written: AppliedWrite,
 ): Promise<void> {
+  const { key, plan } = write;
+  const { receipt, isRepeated } = written;
   const hasAccepted = (id: string): boolean =>
     receipt.replicas.some(({ replica, status }) => replica === id && status === 'OK');
   const isCurrent = !isRepeated && receipt.epoch === key.epoch;
   if (isCurrent && satisfiesGroups(planForKey(key, plan).groups, hasAccepted)) return;
+  await replicate(deps, write, written, 'the regional majorities of its level');
+}
+
+/** Brings a chosen write to the replicas of its plan. Throws WRITE_UNCERTAIN if it cannot. */
+async function replicate(
+  deps: Deps,
+  { key, plan, change }: PreparedWrite,
+  { receipt }: AppliedWrite,
+  replicas: string,
+): Promise<void> {
   try {
     await read(deps, key, plan);
   } catch (error) {
@@ -201,7 +252,7 @@ async function confirmInRegions(
     const { required = receipt.required, received = 0, perReplica = [], region } = error.details;
     throw new StoreError(
       'WRITE_UNCERTAIN',
-      `The write to keyspace "${key.keyspace}" is stored on a majority, but did not reach the regional majorities of its level in time.`,
+      `The write to keyspace "${key.keyspace}" is stored on a majority, but did not reach ${replicas} in time.`,
       { required, acknowledged: received, perReplica, region, writeId: change.writeId },
     );
   }

@@ -1,11 +1,10 @@
 import {
+  certainPart,
   emptyCell,
   join,
   ordinaryPart,
   pastOf,
-  registerOf,
   seenOf,
-  unreplacedVersions,
   type Cell,
   type Seen,
 } from '../../causality/cell.ts';
@@ -14,6 +13,7 @@ import { hasPendingResolution, isBeingResolved } from '../../causality/outcomes.
 import { hasCandidates } from '../../causality/provisional.ts';
 import { includes, merge, withoutActor } from '../../causality/version-vector.ts';
 import { cellsOf, outcomeOf } from '../../coordinator/attempt.ts';
+import { unmarkedVersion } from '../../coordinator/consensus/chosen-marker.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { read } from '../../coordinator/read/read.ts';
@@ -26,12 +26,22 @@ import { write as mintAndForward, type WriteResult } from '../../coordinator/wri
 import { StoreError } from '../../errors.ts';
 import { documentFingerprints } from '../../merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
+import type { Verdict } from '../../rules/decide.ts';
 import { toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
-import { checkExistence, withKeptExpiry } from './evaluate.ts';
+import { findChanged } from '../records/protected-write.ts';
+import { notFoundError } from '../records/record-errors.ts';
+import type { Entry, WriteGuard } from '../store.ts';
+import { checkExistence, wasCreated, withKeptExpiry } from './evaluate.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
-import { needsState, ordinaryRouteOf, overlappingCount, type Route } from './route.ts';
+import {
+  needsState,
+  ordinaryRouteOf,
+  overlappingCount,
+  triesFixedFields,
+  type Route,
+} from './route.ts';
 import {
   globalMajority,
   isGlobal,
@@ -53,12 +63,15 @@ interface Found {
   readonly isLookUpOnly?: true;
 }
 
-/** Writes one ordinary version. Throws the errors of `read`, `write` and `writeLww`. */
+/**
+ * Writes one ordinary version. Returns `undecided`, and writes nothing, if only consensus can check the write's guard.
+ * Throws the guard's denial, and the errors of `read`, `write` and `writeLww`.
+ */
 export function writeByQuorum(
   deps: QuorumDeps,
   write: PreparedWrite,
   route: Route,
-): Promise<AppliedWrite> {
+): Promise<AppliedWrite | 'undecided'> {
   const writing = readAndStore(deps, write, route);
   if (!write.key.regions || write.plan.scope) return writing;
   // The route may have chosen a local quorum that the level does not require, and a move may have taken it away.
@@ -73,23 +86,95 @@ async function readAndStore(
   deps: QuorumDeps,
   write: PreparedWrite,
   route: Route,
-): Promise<AppliedWrite> {
-  const { key, keyspace, record } = write;
-  const { consensus, merges } = policies[keyspace.conflicts];
+): Promise<AppliedWrite | 'undecided'> {
+  const { key } = write;
   const isLookUp = route.readFirst !== undefined && route.readFirst !== 'level';
   const found = isLookUp ? await lookUp(deps, write, route) : undefined;
   if (found?.repeated) return { ...found.repeated, isRepeated: true };
+  if (found && wasCreated(write, found.cell))
+    return { ...(await read(deps, key, { ...route.plan, writeBack: true })), isRepeated: true };
   if (found && key.regions) checkCapacity(deps, write, found.cell);
-  // Such a write comes here only to repeat an earlier attempt, whose idempotency record has just expired.
-  if (consensus && route.raisedBy !== undefined && route.raisedBy !== 'rules')
-    throw new StoreError('CONTENDED', 'The record changed during the write. Retry it.');
+  checkNotRaised(write, route);
   const majorityCell = found?.isLookUpOnly ? undefined : found?.cell;
   const nowMs = deps.clock.nowMs();
-  let current = needsState(write) ? await readState(deps, write, majorityCell) : majorityCell;
+  const current = needsState(write) ? await readState(deps, write, majorityCell) : majorityCell;
+  const states = { current, majorityCell, found: found?.cell, nowMs };
+  return checkAndStore(deps, write, route, states);
+}
+
+/** Such a write comes here only to repeat an earlier attempt, whose idempotency record has just expired. */
+function checkNotRaised({ keyspace }: PreparedWrite, { raisedBy }: Route): void {
+  if (raisedBy && raisedBy !== 'rules' && policies[keyspace.conflicts].consensus)
+    throw changedDuringWrite();
+}
+
+function changedDuringWrite(): StoreError {
+  return new StoreError('CONTENDED', 'The record changed during the write. Retry it.');
+}
+
+async function checkAndStore(
+  deps: Deps,
+  write: PreparedWrite,
+  route: Route,
+  states: PriorStates,
+): Promise<AppliedWrite | 'undecided'> {
+  const { record, guard, change } = write;
+  const { current: found, nowMs } = states;
+  if (guard && triesFixedFields(write)) {
+    const allowed = await authorize(deps, { ...write, guard }, states);
+    if (allowed === 'undecided') return allowed;
+    const current = allowed.live.length > 0 ? allowed.cell : found;
+    return store(deps, withSameFixedFields(write, allowed), route, { ...states, current });
+  }
   // A document's existence is checked when its dot is minted.
-  if (record && current && !merges)
-    current = await confirmExistence(deps, write, { route, found: current, nowMs });
-  return store(deps, write, route, { current, majorityCell, found: found?.cell, nowMs });
+  if (!record || !found || change.merging) return store(deps, write, route, states);
+  const current = await confirmExistence(deps, write, { route, found, nowMs });
+  return store(deps, write, route, { ...states, current });
+}
+
+/**
+ * Checks a guard on whichever version of the record was read, and returns that state. The verdict holds for all
+ * versions, because it uses only fields that are equal in all of them.
+ *
+ * A hidden record takes the same steps as an absent one, so that the response does not reveal it.
+ */
+async function authorize(
+  deps: Deps,
+  { keyspace, key, plan, guard, record, change }: PreparedWrite & { readonly guard: WriteGuard },
+  { current = emptyCell, majorityCell, nowMs }: PriorStates,
+): Promise<Entry | 'undecided'> {
+  const entryOf = (cell: Cell) => toEntry(keyspace, key.ref.key, { cell, nowMs });
+  let before = entryOf(current);
+  let isFromQuorum = current === majorityCell || isOnAnyQuorum(key, plan);
+  const decide = (): Verdict | 'UNSEEN' => {
+    if (record?.action === 'create') return guard.canWrite(before, change.value) ? 'ALLOW' : 'DENY';
+    if (before.live.length === 0 || !guard.canRead(before)) return 'UNSEEN';
+    return guard.decideFixed(before, keyspace.fixedFields ?? []);
+  };
+  for (;;) {
+    const verdict = decide();
+    if (verdict === 'ALLOW') return before;
+    if (await guard.refresh()) continue;
+    if (verdict === 'DENY') throw guard.denial();
+    // A generic write may change a record that its writer cannot read.
+    if (verdict === 'UNDECIDED' || (isFromQuorum && !record)) return 'undecided';
+    if (isFromQuorum) throw notFoundError({ keyspace: keyspace.name, key: key.ref.key });
+    before = entryOf(join(current, (await read(deps, key, nearestMajority(key, plan))).cell));
+    isFromQuorum = true;
+  }
+}
+
+/** Makes the minting replica refuse the write if the ID has been given to another record since `checked` was read. */
+function withSameFixedFields(write: PreparedWrite, checked: Entry): PreparedWrite {
+  const { change, keyspace } = write;
+  const [schema, value] = [change.merging?.schema, checked.live[0]?.value];
+  if (!schema || !value) return write;
+  const checkBefore = (before: string | null): void => {
+    schema.checkBefore(before);
+    if (findChanged(keyspace.fixedFields ?? [], value, before ?? value)) throw changedDuringWrite();
+  };
+  const merging = extendMerging(change, { schema: { ...schema, checkBefore } });
+  return { ...write, change: { ...change, ...merging } };
 }
 
 /** The states of a key that were read before a write. */
@@ -176,9 +261,7 @@ async function lookUpLocally(deps: Deps, write: PreparedWrite): Promise<Found | 
 async function readOverlapping(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
   const need = overlappingCount(write.key.replicationFactor);
   const { cell } = await read(deps, write.key, { ...write.plan, need, writeBack: false });
-  const register = registerOf(cell);
-  const mayBeUnchosen = register !== undefined && unreplacedVersions(cell).includes(register);
-  return !mayBeUnchosen && isNewWrite(deps, write, cell) ? { cell } : undefined;
+  return !unmarkedVersion(cell) && isNewWrite(deps, write, cell) ? { cell } : undefined;
 }
 
 /** If this misses an attempt in another region, the forward step meets it, and the record collapses the two. */
@@ -280,7 +363,7 @@ function readOne(deps: Deps, { key, plan }: PreparedWrite): Promise<Cell | undef
  */
 function withoutUnchosen(cell: Cell | undefined, onMajority: Cell | undefined): Cell | undefined {
   if (!cell || !onMajority || cell === onMajority) return cell;
-  return join(onMajority, ordinaryPart(cell));
+  return join(onMajority, certainPart(cell));
 }
 
 function extendToReplace(change: Change, cell: Cell): Change {
@@ -315,7 +398,7 @@ async function writeDocument(
   const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
   const verifiesExpiry = isOnAnyQuorum(key, plan);
   // Only a majority read shows that a consensus version was chosen.
-  if (current) change = withKnownState(change, isOnQuorum ? current : ordinaryPart(current));
+  if (current) change = withKnownState(change, isOnQuorum ? current : certainPart(current));
   else if (verifiesExpiry) change = { ...change, ...extendMerging(change, { verifiesExpiry }) };
   let hasReadMajority = isOnQuorum && current !== undefined;
   for (let next = change; ;) {
@@ -331,7 +414,7 @@ async function writeDocument(
       const { cell } = await read(deps, key, readPlan);
       if (isLocal(key, readPlan)) {
         // One region cannot tell whether a consensus version was chosen, or whether the context is lost.
-        next = withKnownState(next, ordinaryPart(cell));
+        next = withKnownState(next, certainPart(cell));
         continue;
       }
       const missing = await findContext(deps, key, { seen: next.seen, cell, plan: readPlan });

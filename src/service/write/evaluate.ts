@@ -13,7 +13,7 @@ import {
   type Sibling,
 } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
-import { intersect, merge } from '../../causality/version-vector.ts';
+import { includes, intersect, merge } from '../../causality/version-vector.ts';
 import { contentOf, type Change } from '../../coordinator/write/change.ts';
 import {
   documentVersion,
@@ -25,9 +25,12 @@ import { sameJson } from '../../json/equal.ts';
 import { comparesElements } from '../../merging/edit.ts';
 import { latestExpiry } from '../../merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
+import { hasGeneratedForm } from '../../models/protected-fields.ts';
+import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Draft } from '../../paxos/proposer.ts';
 import { isInConflict, toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
+import { checkCreation, checkReplacement, completeRecord } from '../records/protected-write.ts';
 import { editRecord } from '../records/record-edits.ts';
 import {
   changedError,
@@ -36,9 +39,11 @@ import {
   notFoundError,
   type RecordRef,
 } from '../records/record-errors.ts';
+import { createsGenerated } from '../records/record-write.ts';
 import type { Entry, WriteGuard } from '../store.ts';
 import { firstOutcome } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
+import { isProtectedPut } from './route.ts';
 
 export type Step =
   | { readonly kind: 'write'; readonly draft: Draft; readonly result: Result }
@@ -49,7 +54,9 @@ export type Step =
    * The write is allowed, but must be stored as an ordinary version. A consensus version would replace versions of
    * `state` that its writer has not seen.
    */
-  | { readonly kind: 'sibling'; readonly state: Cell };
+  | { readonly kind: 'sibling'; readonly state: Cell }
+  /** The write would give a `@generated` model's ID to a record, and must first learn what every replica holds. */
+  | { readonly kind: 'everywhere' };
 
 export interface Refusal {
   readonly kind: 'refuse';
@@ -80,7 +87,7 @@ export interface Time {
 /** A write and the state that it meets. */
 interface Encounter {
   readonly write: PreparedWrite;
-  /** Like `write.change`, with a plain record's edits applied. */
+  /** The result of `completeChange`. */
   readonly change: Change;
   readonly before: Entry;
   /** The visible versions that the write's context does not cover. */
@@ -99,18 +106,40 @@ export function evaluate(write: PreparedWrite, state: Cell, time: Time): Step {
 }
 
 function decide(write: PreparedWrite, state: Cell, time: Time): Step {
-  const { keyspace, key, retryable, record } = write;
+  const { keyspace, key, retryable } = write;
   const first = retryable && firstOutcome(state, retryable, time.nowMs);
   // Only the ordinary path brings a first attempt that was an ordinary write to a quorum.
   if (first && first.ballot === undefined && !isLinearizable(write))
     return { kind: 'sibling', state };
   if (first) return { kind: 'answer', result: { overwritten: 0, ...first, isRepeated: true } };
   const before = toEntry(keyspace, key.ref.key, { cell: state, nowMs: time.nowMs });
+  // A transaction of several keys has no `retryable`, and must fail so that its other writes are not applied twice.
+  if (wasCreated(write, state))
+    return retryable
+      ? { kind: 'answer', result: { applied: true, overwritten: 0, isRepeated: true } }
+      : refuse(existsError(refOf(before)), { isHidden: true });
   const refusal = checkExistence(write, before);
   if (refusal) return refusal;
-  const edits = record?.plainEdits;
-  const change = edits ? { ...write.change, value: editRecord(before, edits) } : write.change;
+  const change = completeChange(write, before, time);
   return decideChange({ write, change, before, unseen: unseenVersions(state, change.seen), time });
+}
+
+/** Only this creation can have written its `@generated` ID, so any version, even a deletion, shows that it was applied. */
+export function wasCreated({ record }: PreparedWrite, state: Cell): boolean {
+  return createsGenerated(record) && visibleVersions(state).length > 0;
+}
+
+/** Returns the change with the value that depends on the stored record, if there is one. */
+function completeChange(write: PreparedWrite, entry: Entry, { nowMs }: Time): Change {
+  const { change, record, protection } = write;
+  if (record?.plainEdits) return { ...change, value: editRecord(entry, record.plainEdits) };
+  if (!protection || record || change.value === null) return change;
+  const { shape, author } = protection;
+  const before = entry.live[0]?.value ?? undefined;
+  return {
+    ...change,
+    value: completeRecord(shape, change.value, { before, sub: author.sub, nowMs }),
+  };
 }
 
 function decideChange(encounter: Encounter): Step {
@@ -126,15 +155,27 @@ function decideChange(encounter: Encounter): Step {
     return { kind: 'answer', result: { applied: false, overwritten: 0, isUnrecorded } };
   }
   if (denial) return refuse(denial === 'stale' ? staleContextError(before) : guard.denial());
-  const obstacle = checkContext(encounter) ?? keepUnseen(encounter) ?? checkVersions(encounter);
+  const obstacle = findObstacle(encounter);
   if (obstacle) return obstacle;
   const result = { applied: true, overwritten: countOverwritten(encounter) };
   const outcome = outcomeOf(write, result);
   return { kind: 'write', result, draft: outcome ? { ...draft(), outcome } : draft() };
 }
 
+/** Returns what stops a write that the rules allow. */
+function findObstacle(encounter: Encounter): Step | undefined {
+  return (
+    checkProtectedPut(encounter) ??
+    checkContext(encounter) ??
+    keepUnseen(encounter) ??
+    checkVersions(encounter) ??
+    checkReusedId(encounter)
+  );
+}
+
 function refuse(error: StoreError, { isHidden = false } = {}): Refusal {
-  return { kind: 'refuse', error, isFinal: isHidden || error.code !== 'CONFLICT' };
+  const dependsOnState = error.code === 'CONFLICT' || 'fields' in error.details;
+  return { kind: 'refuse', error, isFinal: isHidden || !dependsOnState };
 }
 
 /** Returns the idempotency record for a result. A failed CAS is recorded too; otherwise its retry could succeed. */
@@ -168,12 +209,12 @@ function refOf({ keyspace, key }: Entry): RecordRef {
   return { keyspace: keyspace.name, key };
 }
 
-/** With a CAS on a value, or edits that compare list elements, a writer could test guesses about the value. */
+/** A writer could test guesses with a CAS on a value, edits that compare list elements, or a put of immutable fields. */
 function wouldTestHiddenValue(guard: WriteGuard, { write, change, before }: Encounter): boolean {
   const edits = change.merging?.edits ?? 'PUT';
   const { expect } = write;
   const compares = expect ? 'value' in expect : edits !== 'PUT' && edits.some(comparesElements);
-  return compares && before.live.length > 0 && !guard.canRead(before);
+  return (compares || isProtectedPut(write)) && before.live.length > 0 && !guard.canRead(before);
 }
 
 /** Returns `stale` if a deletion is allowed, but would leave something that the rules do not allow. */
@@ -202,6 +243,36 @@ function mergedValue(guard: WriteGuard, before: Entry, draft: () => Draft): stri
   }
 }
 
+function checkProtectedPut({ write, change, before }: Encounter): Refusal | undefined {
+  const { protection, record, change: given } = write;
+  if (!protection || record || given.value === null || change.value === null) return undefined;
+  const { shape, author } = protection;
+  const { key, live } = before;
+  const stored = live[0]?.value;
+  const error = stored
+    ? checkReplacement(shape, { key, before: stored, value: change.value })
+    : checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author);
+  if (error) return refuse(error);
+  checkRecord(shape, change.value, key);
+  return undefined;
+}
+
+/**
+ * All versions of a record must have the same immutable fields, but a majority can miss a creation at a weaker level.
+ * A replica that has missed a deletion could also accept the former owner's edit, which would merge into the new record.
+ */
+function checkReusedId({ write, change, before }: Encounter): Step | undefined {
+  const { keyspace, protection, record, onAllReplicas } = write;
+  const { key, cell, live } = before;
+  if (change.value === null || live.length > 0 || createsGenerated(record)) return undefined;
+  if (!protection?.shape.isGenerated || keyspace.minimumWriteLevel === 'LINEARIZABLE')
+    return undefined;
+  if (!protection.shape.fields.some(({ isImmutable }) => isImmutable)) return undefined;
+  if (!hasGeneratedForm(key) && visibleVersions(cell).length === 0) return undefined;
+  const isKnown = onAllReplicas !== undefined && includes(pastOf(onAllReplicas), pastOf(cell));
+  return isKnown ? undefined : { kind: 'everywhere' };
+}
+
 /** Returns whether the write must not replace versions that its context has not seen. */
 export function requiresCurrentContext({ expect, isStrict, keyspace }: PreparedWrite): boolean {
   return !expect && isStrict && !policies[keyspace.conflicts].merges;
@@ -227,9 +298,10 @@ function checkContext({ write, before, time }: Encounter): Refusal | undefined {
 /** Stops a write that did not ask for LINEARIZABLE from replacing versions that its writer has not seen. */
 function keepUnseen({ write, change, before, unseen, time }: Encounter): Step | undefined {
   const { guard, replacesCurrent } = write;
-  if (!guard || isLinearizable(write) || replacesCurrent || mergesDocuments(change))
-    return undefined;
+  if (isLinearizable(write) || replacesCurrent || mergesDocuments(change)) return undefined;
   if (liveVersions(unseen, time.nowMs).length === 0) return undefined;
+  if (isProtectedPut(write)) return refuse(changedError(refOf(before)));
+  if (!guard) return undefined;
   // A sibling with another owner would lock everyone out of the key.
   const mayCoexist = change.value === null || guard.canReplace(change.value);
   return mayCoexist ? { kind: 'sibling', state: before.cell } : refuse(staleContextError(before));

@@ -9,6 +9,7 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { StoreError } from '../../errors.ts';
+import { isProtected } from '../../models/protected-fields.ts';
 import { checkKey, expiryOf } from '../request/validation.ts';
 import type { RequestScope } from '../request/request-scope.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -20,9 +21,10 @@ import { policies } from '../policies.ts';
 import { recordSchema } from '../records/record-document.ts';
 import type { PlainEdits } from '../records/record-edits.ts';
 import {
-  checkModelWrite,
   keepsExpiry,
+  prepareContent,
   shapeOf,
+  type Protection,
   type RecordWrite,
 } from '../records/record-write.ts';
 import type { Reader } from '../read/reader.ts';
@@ -60,6 +62,11 @@ export interface PreparedWrite {
   readonly expect?: VerifiedExpectation | undefined;
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
+  readonly protection: Protection | undefined;
+  /** Set once the record's fixed fields have turned out not to decide the guard. */
+  readonly isUndecided?: true;
+  /** A state of the key that every replica is known to have reached. */
+  readonly onAllReplicas?: Cell;
   /** Reads the key at the write's level, with its session's guarantees. */
   readonly readCurrent: () => Promise<Cell>;
 }
@@ -108,18 +115,20 @@ interface WriteRequest {
 export function prepareWrite(
   deps: PrepareWriteDeps,
   scope: RequestScope,
-  { args, value, fingerprintExtras, edits }: WriteRequest,
+  request: WriteRequest,
 ): PreparedWrite {
+  const { args } = request;
   const { keyspace, resolved, session } = scope;
   const { coordinator, cluster, signer, reader } = deps;
   const key = checkKey(args.key);
-  checkModelWrite(keyspace, args, { value, edits });
+  const nowMs = coordinator.clock.nowMs();
+  const content = { value: request.value, edits: request.edits, nowMs };
+  const { value, edits, protection } = prepareContent(scope, args, content);
   const { level, name } = resolved;
   const requestedPlan = args.sloppy === true ? sloppyPlan(deps, keyspace, resolved) : resolved.plan;
   // Reads never see hints, so an unlisted key must reach a quorum of primaries even if the write is sloppy.
   const plan = scope.isUnlistedOnQuorum ? resolved.plan : requestedPlan;
-  const retry = retryIdentity({ keyspace, key }, { args, value, fingerprintExtras, edits }, name);
-  const nowMs = coordinator.clock.nowMs();
+  const retry = retryIdentity({ keyspace, key }, request, name);
   const startedUs = coordinator.hybridClock.tick();
   const seen = verifyContext(signer, { keyspace, key }, args.context);
   const merging = mergingChangeOf(keyspace, { args, seen, edits });
@@ -152,6 +161,7 @@ export function prepareWrite(
     replacesCurrent: readsFirst,
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
+    protection,
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
@@ -206,7 +216,7 @@ function needsCurrentValue({ kind }: Edit, { sloppy }: WriteOptions): boolean {
   return kind === 'unset' || kind === 'remove' || (kind !== 'increment' && sloppy !== true);
 }
 
-/** The fingerprint is stored, so its inputs and their order must not change. */
+/** The fingerprint is stored, so its inputs and their order must not change. They exclude what the gateway sets. */
 function retryIdentity(
   target: { keyspace: Keyspace; key: string },
   { args, value, fingerprintExtras, edits = [] }: WriteRequest,
@@ -243,8 +253,11 @@ function mergingChangeOf(
   const { context, fingerprints } = seen;
   const shape = shapeOf(keyspace, args);
   const ref = { keyspace: keyspace.name, key: args.key };
+  // Edits on a replica that lacks a protected record must not create another one.
+  const action =
+    args.record?.action ?? (shape && edits && isProtected(shape) ? 'update' : undefined);
   return {
-    ...(shape && { schema: recordSchema({ ref, shape, action: args.record?.action, edits }) }),
+    ...(shape && { schema: recordSchema({ ref, shape, action, edits }) }),
     edits: edits ?? 'PUT',
     basis: fingerprints && { seen: context, ...fingerprints },
     maxValueBytes: sizeLimitOf(keyspace, args),

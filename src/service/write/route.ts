@@ -1,7 +1,10 @@
 import type { Plan } from '../../coordinator/plan.ts';
+import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
+import { editsBoundedCounter } from '../records/protected-write.ts';
+import { createsGenerated } from '../records/record-write.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 import { globalMajority, hasLocalMajority, isLocal, nearestMajority } from './write-quorums.ts';
 
@@ -23,6 +26,12 @@ export type RaiseReason =
   | 'chosenId'
   /** It checks a record's context, or edits a record that is stored as a plain value. */
   | 'record'
+  /** It creates a record with immutable fields whose ID is not `@generated`, or its author is a visitor. */
+  | 'creation'
+  /** It is a generic put, which must be compared with the stored record of a protected model. */
+  | 'wholeRecord'
+  /** It changes a counter that has a bound. */
+  | 'bound'
   /** The access rules check it against the stored value. */
   | 'rules';
 
@@ -53,6 +62,8 @@ type RoutedWrite = Pick<
   | 'replacesCurrent'
   | 'guard'
   | 'record'
+  | 'protection'
+  | 'isUndecided'
 >;
 
 export function routeOf(write: RoutedWrite): Route {
@@ -94,14 +105,47 @@ export function ordinaryRouteOf(write: RoutedWrite): Route {
   };
 }
 
-function reasonToRaise({ keyspace, record, guard, hasContext }: RoutedWrite) {
+function reasonToRaise(write: RoutedWrite): RaiseReason | undefined {
+  const { keyspace, record, guard, hasContext } = write;
   if (record?.action === 'create' && !record.isKeyGenerated) return 'chosenId';
   const { consensus, merges } = policies[keyspace.conflicts];
   // Without consensus, a guard only hides the record from a typed mutation's existence check.
   if (!consensus) return undefined;
   const isChange = record !== undefined && record.action !== 'create';
   if (isChange && (hasContext || (record.action === 'update' && !merges))) return 'record';
-  return guard ? 'rules' : undefined;
+  return reasonOfModel(write) ?? (guard && !triesFixedFields(write) ? 'rules' : undefined);
+}
+
+function reasonOfModel(write: RoutedWrite): RaiseReason | undefined {
+  const { protection, record, change } = write;
+  if (!protection) return undefined;
+  const { shape, author } = protection;
+  if (isProtectedPut(write)) return 'wholeRecord';
+  if (record?.action === 'create') {
+    // Visitors share an identity, and so could share an ID.
+    const isVisitor = author.isUser && author.sub === undefined;
+    return (shape.isGenerated ? isVisitor : fixedFieldsOf(shape).length > 0)
+      ? 'creation'
+      : undefined;
+  }
+  const edits = change.merging?.edits ?? 'PUT';
+  return edits !== 'PUT' && editsBoundedCounter(shape, edits) ? 'bound' : undefined;
+}
+
+/** Returns whether the write is a generic put to a protected model. */
+export function isProtectedPut({ protection, record, change }: RoutedWrite): boolean {
+  return protection !== undefined && !record && change.value !== null;
+}
+
+/**
+ * Returns whether the guard may be checked on any version of the record, without consensus. A sloppy write is excluded,
+ * because its fallback could mint long after the ID has been given to another record.
+ */
+export function triesFixedFields(write: RoutedWrite): boolean {
+  const { keyspace, guard, record, plan, hasContext, isUndecided } = write;
+  if (!guard || !keyspace.fixedFields || !policies[keyspace.conflicts].merges) return false;
+  if (hasContext || isUndecided || plan.sloppy) return false;
+  return record?.action !== 'create' || createsGenerated(record);
 }
 
 /** The plan is rebuilt without `sloppy`, because a later round would not see a hint. */
@@ -117,8 +161,9 @@ export function hasRegionalMinimum({ minimumWriteLevel }: Keyspace): boolean {
   return minimumWriteLevel === 'EACH_QUORUM' || minimumWriteLevel === 'ALL';
 }
 
-export function needsState({ replacesCurrent, change }: RoutedWrite): boolean {
-  return replacesCurrent || change.keepExpiry === true;
+export function needsState(write: RoutedWrite): boolean {
+  const { replacesCurrent, change, record } = write;
+  return replacesCurrent || change.keepExpiry === true || (!record && triesFixedFields(write));
 }
 
 function firstReadOf(write: RoutedWrite): FirstRead | undefined {

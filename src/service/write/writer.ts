@@ -14,12 +14,15 @@ export async function writeVersion(deps: WriterDeps, write: PreparedWrite): Prom
   const run = route.via === 'consensus' ? writeByConsensus : writeByQuorum;
   try {
     const written = await run(deps, write, route);
-    if (written.applied === false || !route.after.includes('indexes')) return written;
-    return await agreeForIndexes(deps, write, written);
+    if (written !== 'undecided') {
+      if (written.applied === false || !route.after.includes('indexes')) return written;
+      return await agreeForIndexes(deps, write, written);
+    }
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     throw withWriteId(write, withCutOffAdvice(write, route, error));
   }
+  return writeVersion(deps, { ...write, isUndecided: true });
 }
 
 /** Says nothing about replicas or stored values, so a USER may see it. */
@@ -28,6 +31,12 @@ export const cutOffAdvice = {
     'Creating a record with a chosen ID needs a majority across all regions at every level. Omit the ID to create it in this region.',
   rules:
     'The access rules check this write against the stored value, which needs a majority across all regions at every level. Writes that the rules allow whatever the key holds work in this region.',
+  creation:
+    'Creating this record needs a majority across all regions at every level. A signed-in user can create a record with a @generated ID in this region.',
+  wholeRecord:
+    'A put must be checked against the stored record of this model, which needs a majority across all regions at every level. Partial updates work in this region.',
+  bound:
+    'Changing a counter with a bound needs a majority across all regions at every level. Changes to other fields work in this region.',
   record:
     'This change to a record needs a majority across all regions at every level. Changes to a MERGE model without "context" work in this region.',
 } as const satisfies Record<RaiseReason, string>;

@@ -9,6 +9,7 @@ import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
 import { createRequestContext } from '../../../src/graphql/request-context.ts';
 import { createExecutableSchema } from '../../../src/graphql/schema.ts';
 import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
+import { fixedFieldsOf } from '../../../src/models/protected-fields.ts';
 import { Admission } from '../../../src/quotas/admission.ts';
 import { silentLog } from '../../../src/runtime/log.ts';
 import { createMetrics } from '../../../src/runtime/metrics.ts';
@@ -45,6 +46,7 @@ export function withModels(sdl, body, { validatesWrites = true, ...changes } = {
         ...settings,
         rules,
         model: validatesWrites ? model.shape : undefined,
+        fixedFields: model.shape.isGenerated && fixedFieldsOf(model.shape),
       });
       for (const index of indexes)
         await world.gateways[0].assembled.store.createIndex(admin, model.name, index);
@@ -64,7 +66,7 @@ export function withModels(sdl, body, { validatesWrites = true, ...changes } = {
 }
 
 /** `reads` lists the reads that reach the store below the access rules, without the rules' own lookups. */
-function servicesOf({ assembled, feed }, changes) {
+export function servicesOf({ assembled, feed }, changes) {
   const signed = withSignedWriteIds(assembled.store, assembled.signer);
   const reads = [];
   const counted = ['get', 'getEach', 'getMany', 'range', 'find'].map((method) => [
@@ -113,7 +115,7 @@ function withSessions(feed, signer) {
   return { ...feed, subscribe };
 }
 
-function clientOf(schema, services) {
+export function clientOf(schema, services) {
   const prepare = (query, { as = admin, variables = {}, preferences = {} } = {}) => {
     const document = parse(query);
     const [invalid] = validate(schema, document);

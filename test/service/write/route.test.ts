@@ -5,7 +5,8 @@ import { resolveLevel } from '../../../src/service/request/request-plan.ts';
 import { routeOf } from '../../../src/service/write/route.ts';
 import { RegionBench } from '../../support/region-bench.ts';
 
-const record = (action, more = {}) => ({ record: { action, ...more } });
+const shape = { fields: [] };
+const record = (action, more = {}) => ({ record: { action, shape, ...more } });
 
 /** `replacesCurrent` is what `prepareWrite` sets for each action. */
 const actions = {
@@ -179,6 +180,51 @@ describe('the route of every write', () => {
       expect({ ...combination, result }).toEqual({ ...combination, result: row?.[1] });
     }
     expect([...unused]).toEqual([]);
+  });
+
+  const fixed = {
+    fields: [
+      { name: 'owner', isImmutable: true },
+      { name: 'stock', bounds: { min: 0 } },
+    ],
+  };
+  const generated = { ...fixed, isGenerated: true };
+  const edit = (path) => ({ change: { value: null, merging: { edits: [{ path }] } } });
+  const creation = (shape) => record('create', { shape, isKeyGenerated: true });
+  const visitor = { protection: { shape: generated, author: { isUser: true } } };
+
+  test.each([
+    ['a creation', creation(generated), undefined],
+    ['an update', { ...record('update'), ...edit('/title') }, undefined],
+    ['a generic update', edit('/title'), undefined],
+    ['a deletion', record('delete'), undefined],
+    ["a visitor's creation", { ...creation(generated), ...visitor }, 'creation'],
+    [
+      'a creation without @generated',
+      { ...creation(fixed), protection: { shape: fixed, author: {} } },
+      'creation',
+    ],
+    ['an import', record('create'), 'chosenId'],
+    ['a generic put', { change: { value: '{}' } }, 'wholeRecord'],
+    ['a change to a bounded counter', edit('/stock'), 'bound'],
+    ['an update with a context', { ...record('update'), hasContext: true }, 'record'],
+    ['a generic update with a context', { ...edit('/title'), hasContext: true }, 'rules'],
+    ['a rule that needs another field', { ...edit('/title'), isUndecided: true }, 'rules'],
+  ])('with a guard and fixed fields, %s', (_name, changes, raisedBy) => {
+    const guarded = {
+      policy: 'MERGE',
+      level: 'LOCAL_QUORUM',
+      rule: 'value',
+      action: 'put',
+      regions: '2',
+    };
+    const route = routeOf({
+      ...writeOf(guarded, { fixedFields: ['owner'] }),
+      change: { value: null },
+      protection: { shape: generated, author: { isUser: true, sub: 'ada' } },
+      ...changes,
+    });
+    expect(route).toMatchObject({ via: raisedBy ? 'consensus' : 'quorum', raisedBy });
   });
 
   test('a LINEARIZABLE write reaches each region if its keyspace requires that of every write', () => {

@@ -22,7 +22,12 @@ directive @model(
 directive @index(name: String!, fields: [String!]!, unique: Boolean) repeatable on OBJECT
 directive @allow(to: [AccessOperation!]!, when: String) repeatable on OBJECT
 directive @default(value: JSON!) on FIELD_DEFINITION
-directive @counter on FIELD_DEFINITION
+directive @counter(min: Float, max: Float) on FIELD_DEFINITION
+directive @generated on FIELD_DEFINITION
+directive @immutable on FIELD_DEFINITION
+directive @createdBy on FIELD_DEFINITION
+directive @createdAt on FIELD_DEFINITION
+directive @updatedAt on FIELD_DEFINITION
 directive @set on FIELD_DEFINITION
 directive @unique on FIELD_DEFINITION
 directive @hasMany(index: String!) on FIELD_DEFINITION

@@ -1,6 +1,7 @@
 import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Field, RecordShape } from '../../../models/model.ts';
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
+import { findDirective } from './directives.ts';
 import { schemaLimits } from './limits.ts';
 import type { Problems } from './problems.ts';
 
@@ -72,5 +73,8 @@ export function shapeOf(
     fields,
     enums: Object.fromEntries(enums),
     objects: Object.fromEntries(objects),
+    ...(findDirective(model.fields.get('id')?.directives ?? [], 'generated') && {
+      isGenerated: true,
+    }),
   };
 }

@@ -4,6 +4,7 @@ import { modelNames } from '../../../models/names.ts';
 import type { Declarations, FieldDeclaration, ObjectDeclaration } from './declarations.ts';
 import { findDirective, type Directive } from './directives.ts';
 import { suggest, type Problems } from './problems.ts';
+import { readProtection } from './protection.ts';
 
 export const relationDirectives = ['hasMany', 'belongsTo'];
 const modelOnlyDirectives = ['index', 'allow', 'counter', 'set', 'unique', ...relationDirectives];
@@ -30,7 +31,8 @@ export function readStoredFields(
     if (!named) continue;
     const field = { name, ...wrap(declaration.node.type, named) };
     const merge = object.model && readMerge(field, declaration, problems);
-    object.stored.set(name, { ...declaration, field: { ...field, ...merge } });
+    const protection = object.model && readProtection(declaration);
+    object.stored.set(name, { ...declaration, field: { ...field, ...merge, ...protection } });
   }
 }
 
@@ -42,6 +44,7 @@ function checkModelFields({ name, node, fields }: ObjectDeclaration, problems: P
     problems.add(id.node.type, message, 'Write "id: ID!".');
   }
   for (const directive of id?.directives ?? []) {
+    if (directive.name === 'generated') continue;
     const hint = 'Remove it. An id is always unique, and is generated if it is left out.';
     problems.add(directive.node, `@${directive.name} cannot be used on id.`, hint);
   }

@@ -38,7 +38,8 @@ function writeRecord(
 ): Promise<WriteResult> {
   const { store, principal } = context;
   const idempotencyKey = orUndefined(args.idempotencyKey);
-  const generateId = () => newRecordId(context, { model: mutation.model.name, idempotencyKey });
+  const generateId = (input: string) =>
+    newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input });
   const write = { ...planWrite(mutation, args, generateId), idempotencyKey };
   return store.write({ caller: principal, options }, write);
 }

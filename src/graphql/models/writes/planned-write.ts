@@ -29,15 +29,15 @@ export interface MutationArguments {
 export function planWrite(
   { model, action }: TypedMutation,
   args: MutationArguments,
-  generateId: () => string,
+  generateId: (value: string) => string,
 ): TransactionWrite {
   const { name: keyspace, shape } = model;
   const { input = {} } = args;
   if (action === 'create') {
     const id = orUndefined(memberOf(input, 'id') as string | null | undefined);
-    const key = id === undefined ? generateId() : checkKey(id, 'input.id');
-    const record = { action, shape, isKeyGenerated: id === undefined };
     const value = encodeRecord(shape, input);
+    const key = id === undefined ? generateId(value) : checkKey(id, 'input.id');
+    const record = { action, shape, isKeyGenerated: id === undefined };
     return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
   }
   const key = checkKey(args.id ?? '', 'id');

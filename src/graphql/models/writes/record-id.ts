@@ -1,10 +1,13 @@
 import { hash } from 'node:crypto';
+import type { RecordShape } from '../../../models/model.ts';
 import { userIdOf } from '../../../tenancy/principal.ts';
 import type { RequestContext } from '../../request-context.ts';
 
 /** Identifies one creation across its retries. */
 export interface Creation {
-  readonly model: string;
+  readonly shape: RecordShape;
+  /** The canonical text of the new record's input. Only a `@generated` ID depends on it. */
+  readonly input: string;
   readonly idempotencyKey: string | undefined;
   /** Distinguishes the fields of a transaction, which share an idempotency key. */
   readonly alias?: string | undefined;
@@ -21,15 +24,19 @@ const uuidV7 = /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{
  */
 export function newRecordId(
   { clock, random, principal }: Pick<RequestContext, 'clock' | 'random' | 'principal'>,
-  { model, idempotencyKey, alias }: Creation,
+  { shape, input, idempotencyKey, alias }: Creation,
 ): string {
   if (idempotencyKey === undefined) {
     const time = Math.floor(clock.nowMs()).toString(16).padStart(12, '0');
-    return formatUuid(time + random.hex(10), 7);
+    return shape.isGenerated ? `${time}-${random.hex(16)}` : formatUuid(time + random.hex(10), 7);
   }
-  const inputs = [principal.tenant, userIdOf(principal), model, idempotencyKey, alias];
-  const digest = hash('sha256', JSON.stringify(inputs));
   const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
+  const creation = [userIdOf(principal), shape.name, idempotencyKey, alias];
+  if (shape.isGenerated) {
+    const digest = hash('sha256', JSON.stringify([...creation, input]));
+    return `${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
+  }
+  const digest = hash('sha256', JSON.stringify([principal.tenant, ...creation]));
   return time === undefined ? formatUuid(digest, 8) : formatUuid(time + digest, 7);
 }
 

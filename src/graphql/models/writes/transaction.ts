@@ -68,7 +68,8 @@ function planSteps(request: TransactionRequest, idempotencyKey: string | undefin
     const model = mutation.model.name;
     try {
       authorizeKeyspace(context.principal, model);
-      const generateId = () => newRecordId(context, { model, idempotencyKey, alias });
+      const generateId = (input: string) =>
+        newRecordId(context, { shape: mutation.model.shape, idempotencyKey, alias, input });
       const write = planWrite(mutation, argumentsOf(node, info), generateId);
       checkWrittenOnce(write, steps);
       steps.push({ alias, write });

@@ -39,7 +39,7 @@ export function inputType({ type }: Field, isRequired: boolean): string {
 export function inputField(stored: StoredField): Member {
   const { name, description, deprecation } = outputField(stored);
   const { defaultValue } = stored.field;
-  const isRequired = stored.field.isRequired && defaultValue === undefined;
+  const isRequired = stored.field.isRequired && defaultValue === undefined && !stored.field.setTo;
   return {
     name,
     type: inputType(stored.field, isRequired),

@@ -41,7 +41,7 @@ export function printRecordTypes(
     printType(
       `input ${types.updateInput}`,
       'The fields to change. A field that is left out keeps its value, and null clears an optional field.',
-      stored.map(updateField),
+      stored.filter(({ field }) => !field.isImmutable && !field.setTo).map(updateField),
     ),
   ];
 }

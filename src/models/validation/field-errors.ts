@@ -1,0 +1,28 @@
+import { StoreError } from '../../errors.ts';
+import type { Bounds, RecordShape } from '../model.ts';
+
+/** A value that fails a `@check` or a counter's bound. A form can show `message` beside the field at `path`. */
+export interface FieldError {
+  readonly path: string;
+  readonly message: string;
+}
+
+/** Returns the message for a number outside its bounds, or undefined if it is within them. */
+export function checkBounds({ min, max }: Bounds, value: number): string | undefined {
+  if (min !== undefined && value < min) return `Must be at least ${min}.`;
+  return max !== undefined && value > max ? `Must be at most ${max}.` : undefined;
+}
+
+export function invalidFieldsError(
+  { name }: RecordShape,
+  fields: readonly FieldError[],
+  key?: string,
+): StoreError {
+  const problems = fields.map(({ path, message }) => `Field "${path}": ${message}`).join(' ');
+  const details = { field: fields[0]?.path, fields, keyspace: name, ...(key && { key }) };
+  return new StoreError(
+    'BAD_USER_INPUT',
+    `The write does not fit model ${name}. ${problems}`,
+    details,
+  );
+}

@@ -1,0 +1,143 @@
+/** Enforces `@generated`, `@immutable` and the fields that the gateway sets, for typed and generic writes alike. */
+import { StoreError } from '../../errors.ts';
+import { sameJson } from '../../json/equal.ts';
+import { namesIn } from '../../json/pointer.ts';
+import { memberSpans, rootSource } from '../../json/source.ts';
+import { objectText } from '../../json/tree.ts';
+import type { Edit } from '../../merging/edit.ts';
+import type { Field, RecordShape } from '../../models/model.ts';
+import { misfitError } from '../../models/validation/misfit.ts';
+import type { Caller } from '../store.ts';
+
+export interface Author {
+  readonly isUser: boolean;
+  /** The subject of a USER's token. Undefined for a visitor and for other roles. */
+  readonly sub: string | undefined;
+}
+
+export function authorOf({ role, claims }: Caller): Author {
+  const sub = claims?.['sub'];
+  const isUser = role === 'USER';
+  return { isUser, sub: isUser && typeof sub === 'string' ? sub : undefined };
+}
+
+/** Returns the JSON text of each member. */
+function membersOf(record: string): Map<string, string> {
+  const members = new Map<string, string>();
+  for (const [name, { start, end }] of memberSpans(record, rootSource(record).span))
+    members.set(name, record.slice(start, end));
+  return members;
+}
+
+function isSet(text: string | undefined): text is string {
+  return text !== undefined && text !== 'null';
+}
+
+function timeText(nowMs: number): string {
+  return JSON.stringify(new Date(nowMs));
+}
+
+/**
+ * Returns a whole record with the fields that the gateway sets. A new record keeps the values that it was given. One
+ * that replaces `before` inherits the missing ones, and gets a new `@updatedAt` if anything else has changed.
+ */
+export function completeRecord(
+  shape: RecordShape,
+  record: string,
+  { before, sub, nowMs }: { before: string | undefined; sub: string | undefined; nowMs: number },
+): string {
+  const fields = shape.fields.filter(({ setTo }) => setTo);
+  if (fields.length === 0 || !record.trimStart().startsWith('{')) return record;
+  const members = membersOf(record);
+  const stored = before === undefined ? undefined : membersOf(before);
+  for (const { name, setTo } of fields) {
+    if (isSet(members.get(name)) && !(stored && setTo === 'updatedAt')) continue;
+    const initial = setTo === 'createdBy' ? JSON.stringify(sub ?? null) : timeText(nowMs);
+    const text = stored ? stored.get(name) : initial;
+    if (text === undefined) members.delete(name);
+    else members.set(name, text);
+  }
+  if (before !== undefined && !sameJson(before, objectText(members)))
+    for (const { name, setTo } of fields)
+      if (setTo === 'updatedAt') members.set(name, timeText(nowMs));
+  return objectText(members);
+}
+
+/** Adds the edits that set `@updatedAt`. */
+export function completeEdits(shape: RecordShape, edits: readonly Edit[], nowMs: number): Edit[] {
+  const stamps = shape.fields.flatMap(({ name, setTo }): Edit[] =>
+    setTo === 'updatedAt' ? [{ kind: 'set', path: `/${name}`, value: timeText(nowMs) }] : [],
+  );
+  return [...edits, ...stamps];
+}
+
+/** Returns FORBIDDEN if a USER's new record has an ID or a value that only the gateway or a WRITER may choose. */
+export function checkCreation(
+  shape: RecordShape,
+  { key, value, isKeyChosen }: { key: string; value: string; isKeyChosen: boolean },
+  { isUser, sub }: Author,
+): StoreError | undefined {
+  if (!isUser) return undefined;
+  const { name: model, fields, isGenerated } = shape;
+  const forbid = (field: string, reason: string): StoreError =>
+    new StoreError('FORBIDDEN', `Cannot create a ${model}: ${reason}`, {
+      keyspace: model,
+      key,
+      operation: 'write',
+      field,
+    });
+  if (isGenerated && isKeyChosen)
+    return forbid('id', `its ID is @generated. Call create${model} without "id".`);
+  const members = membersOf(value);
+  for (const { name, setTo, isRequired } of fields) {
+    if (setTo && isSet(members.get(name)))
+      return forbid(name, `the gateway sets "${name}" (@${setTo}). Leave it out.`);
+    if (setTo === 'createdBy' && isRequired && sub === undefined)
+      return forbid(
+        name,
+        `"${name}" records its author, and a visitor has no name. Sign in first.`,
+      );
+  }
+  return undefined;
+}
+
+/** Returns the first of the fields whose value differs between two records. Null and missing are equal. */
+export function findChanged(names: readonly string[], a: string, b: string): string | undefined {
+  if (a === b || names.length === 0) return undefined;
+  const [inA, inB] = [membersOf(a), membersOf(b)];
+  return names.find((name) => !sameJson(inA.get(name) ?? 'null', inB.get(name) ?? 'null'));
+}
+
+/** Returns BAD_USER_INPUT if a whole record would change an immutable field. */
+export function checkReplacement(
+  shape: RecordShape,
+  { key, before, value }: { key: string; before: string; value: string },
+): StoreError | undefined {
+  const names = shape.fields.flatMap(({ name, isImmutable }) => (isImmutable ? name : []));
+  const path = findChanged(names, before, value);
+  return path === undefined ? undefined : misfitError(shape, { path, problem: immutable }, key);
+}
+
+const immutable = 'is set when the record is created, and cannot change';
+
+/** Throws BAD_USER_INPUT if an edit could change an immutable field, or one that the gateway sets. */
+export function checkProtectedEdits(shape: RecordShape, edits: readonly Edit[], key: string): void {
+  for (const edit of edits) {
+    if (edit.path === '') {
+      const problem = 'cannot be replaced by a partial update. Use put, or name each field';
+      throw misfitError(shape, { path: '', problem }, key);
+    }
+    const { name: path = '', isImmutable, setTo } = fieldOf(shape, edit) ?? {};
+    if (isImmutable) throw misfitError(shape, { path, problem: immutable }, key);
+    if (setTo) throw misfitError(shape, { path, problem: 'is set by the gateway' }, key);
+  }
+}
+
+export function editsBoundedCounter(shape: RecordShape, edits: readonly Edit[]): boolean {
+  return edits.some((edit) => fieldOf(shape, edit)?.bounds !== undefined);
+}
+
+function fieldOf({ fields }: RecordShape, { path }: Edit): Field | undefined {
+  const [name] = namesIn(path);
+  return fields.find((field) => field.name === name);
+}
