@@ -18,6 +18,11 @@ const maxStaleness = member(
   'How old the result may be, in milliseconds, as in `get`.',
 );
 const ttl = member('ttlSeconds', 'Int', "The time to live, in seconds. Default: the model's.");
+const expectedId = member(
+  'expectedId',
+  'ID',
+  'The ID that the client computed. The gateway only verifies it.',
+);
 const context = member(
   'context',
   'CausalContext',
@@ -68,7 +73,12 @@ export function mutationFields(model: Model): readonly Member[] {
         type,
         `Creates a ${name} record. Fails with CONFLICT if its ID exists.${race}`,
       ),
-      args: [member('input', `${createInput}!`, 'The new record.'), ttl, ...writeArguments],
+      args: [
+        member('input', `${createInput}!`, 'The new record.'),
+        ...(model.shape.isGenerated ? [expectedId] : []),
+        ttl,
+        ...writeArguments,
+      ],
     },
     {
       ...member(fields.update, type, `${update} Fails with NOT_FOUND if it does not exist.`),
