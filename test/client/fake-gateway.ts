@@ -1,3 +1,4 @@
+import { assembleSchemas } from '../../src/assembly/schemas.ts';
 import { assembleStore } from '../../src/assembly/store.ts';
 import { createEngine } from '../../src/graphql/engine.ts';
 import { rootSource } from '../../src/json/source.ts';
@@ -33,7 +34,7 @@ const entryFields = `__typename id key current { __typename revision exists valu
 /** Runs the real schema and store over in-memory replicas. Only the change feed is faked, as a single log of states. */
 export function createFakeGateway() {
   const shared = { clock, random: systemRandom, log: silentLog, metrics: createMetrics() };
-  const { store } = assembleStore({
+  const assembled = assembleStore({
     ...shared,
     replicas: ['r1', 'r2', 'r3'].map(
       (id) => new MemoryReplica({ id, incarnation: `of-${id}`, clock }),
@@ -42,9 +43,11 @@ export function createFakeGateway() {
     signingKeys: ['a signing key for tests, long enough'],
     timeouts: { requestMs: 2_000, mintMs: 500 },
   });
+  const { store } = assembled;
   const services = {
     ...shared,
     store,
+    schemas: assembleSchemas(assembled),
     tracing: noTracing,
     tenants: memoryTenants(store, clock),
     topology: memoryTopology,
@@ -58,6 +61,8 @@ export function createFakeGateway() {
   });
   const documents = new Map();
   const log = [];
+  /** The models of each tenant that has pushed a schema. */
+  const catalogs = new Map();
   const followers = new Set<() => void>();
 
   async function execute(tenant, { query, variables = {}, extensions = {} }, level?) {
@@ -72,12 +77,41 @@ export function createFakeGateway() {
     });
     if (!documents.has(query))
       documents.set(query, engine.parse(await engine.admit({ query }, context.principal)));
-    const result = await engine.execute({ document: documents.get(query), variables, context });
+    const document = documents.get(query);
+    const models = catalogs.has(tenant)
+      ? await engine.selectSchema(document, context.principal)
+      : undefined;
+    const errors = models ? engine.validate(document, context.principal, { models }) : [];
+    const result =
+      errors.length > 0
+        ? { errors }
+        : await engine.execute({ document, variables, context, models });
     const plain = parseExact(stringifyResult(result));
     const { keyspace, key } = variables;
     if (query.startsWith('mutation') && key !== undefined && !plain.errors)
       publish({ tenant, keyspace, entry: await entry(tenant, keyspace, key) });
+    if (models && query.startsWith('mutation'))
+      for (const [field, payload] of Object.entries(plain.data ?? {}))
+        await publishRecord(tenant, field.replace(/^(create|update|delete)/, ''), payload.id);
     return plain;
+  }
+
+  async function push(tenant, sdl) {
+    await run(tenant, 'mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }', { sdl });
+    catalogs.set(tenant, (await run(tenant, '{ models { models } }')).models.models);
+  }
+
+  /** Appends a record's state to the feed. It is null after a deletion. */
+  async function publishRecord(tenant, name, id) {
+    const model = catalogs.get(tenant).find((one) => one.name === name);
+    const select = (fields) =>
+      fields.map(({ name: field, type }) => {
+        const members = model.shape.objects[(type.item ?? type).name];
+        return members ? `${field} { __typename ${select(members)} }` : field;
+      });
+    const fields = `__typename id ${select(model.shape.fields)} _meta { __typename revision }`;
+    const query = `query ($id: ID!) { record: ${model.names.one}(id: $id) { ${fields} } }`;
+    publish({ tenant, model, id, record: (await run(tenant, query, { id })).record });
   }
 
   async function run(tenant, query, variables = {}) {
@@ -97,5 +131,5 @@ export function createFakeGateway() {
     for (const follower of [...followers]) follower();
   }
 
-  return { execute, run, entry, publish, log, followers };
+  return { execute, run, push, catalogs, entry, publish, log, followers };
 }

@@ -78,7 +78,9 @@ export function createFakeNetwork(gateway) {
       const result = await gateway.execute(request.tenant, request, network.level);
       await sleep(responseMs);
       if (isLost || network.isDown) throw new TypeError('fetch failed');
-      return responseOf(200, JSON.stringify(result));
+      const response = responseOf(200, JSON.stringify(result));
+      if (gateway.catalogs.has(request.tenant)) response.headers.set('quorate-schema-version', '1');
+      return response;
     },
     WebSocket: class {
       static CONNECTING = 0;
@@ -103,7 +105,9 @@ export function createFakeNetwork(gateway) {
         const { type, id, payload } = JSON.parse(text);
         if (type === 'ping') this.#emit({ type: 'pong' }, 0);
         if (type === 'complete') gateway.followers.delete(this.feeds.get(id));
-        if (type === 'subscribe') void this.#follow(id, payload.variables);
+        if (type === 'subscribe' && payload.variables.keyspace)
+          void this.#follow(id, payload.variables);
+        else if (type === 'subscribe') this.#followRecords(id, payload);
         if (type !== 'connection_init') return;
         this.tenant = tenantOf(payload.authorization);
         if (this.tenant) this.#emit({ type: 'connection_ack' });
@@ -150,6 +154,30 @@ export function createFakeNetwork(gateway) {
         gateway.followers.add(follower);
         event({ __typename: 'FeedBookmark' });
         follower();
+      }
+
+      /** Serves a typed subscription whose arguments are all equalities. Departures have no revision, as for a USER. */
+      #followRecords(id, { query, variables }) {
+        const [, field] = /(\w+Changed)/.exec(query);
+        const event = (data) =>
+          this.#emit({ id, type: 'next', payload: { data: { [field]: data } } });
+        const matches = (record) =>
+          record && Object.entries(variables).every(([name, value]) => record[name] === value);
+        let position = gateway.log.length;
+        const follower = () => {
+          for (; position < gateway.log.length; position++) {
+            const { tenant, model, id: key, record } = gateway.log[position];
+            if (tenant !== this.tenant || !field.startsWith(model?.names.one)) continue;
+            const isSame = (one) => one.tenant === tenant && one.model === model && one.id === key;
+            if (matches(record))
+              event({ __typename: `${model.name}Changed`, [model.names.one]: record });
+            else if (matches(gateway.log.slice(0, position).findLast(isSame)?.record))
+              event({ __typename: `${model.name}Left`, id: key, revision: null });
+          }
+        };
+        this.feeds.set(id, follower);
+        gateway.followers.add(follower);
+        event({ __typename: 'FeedBookmark' });
       }
 
       #emit(message, delayMs = network.socketDelayMs) {

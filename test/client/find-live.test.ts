@@ -1,5 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { Departures } from '../../packages/client/src/keys/departures.ts';
+import { RecordState } from '../../packages/client/src/sync/record-state.ts';
 import { createTaskWorld, keysOf, listsSince, task } from './find-support.ts';
 import { finish, pass } from './world.ts';
 
@@ -83,7 +83,7 @@ test.each([
 });
 
 test('control: it flickers if a late EntryLeft is applied blindly', async () => {
-  jest.spyOn(Departures.prototype, 'isAheadOfFeed').mockReturnValue(false);
+  jest.spyOn(RecordState.prototype, 'isAheadOfFeeds', 'get').mockReturnValue(false);
   const lists = await closeAndReopen({ socketDelayMs: 900, responseMs: 5 });
   expect(lists).toEqual(['acdef', 'abcdef', 'acdef', 'abcdef']);
 });

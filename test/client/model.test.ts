@@ -12,6 +12,7 @@ import { KeyState } from '../../packages/client/src/keys/key-state.ts';
 import { KeyStore } from '../../packages/client/src/keys/key-store.ts';
 import { KeyspaceRules } from '../../packages/client/src/keys/keyspace-rules.ts';
 import { Transport } from '../../packages/client/src/sync/transport.ts';
+import { RecordState } from '../../packages/client/src/sync/record-state.ts';
 import { tokenOf } from './fake-network.ts';
 import { createWorld, finish, pass } from './world.ts';
 
@@ -327,11 +328,22 @@ const controls = {
   'a late response replaces a newer state': {
     steps: 'slow slow slow+30 remount+30 remoteIncrement remoteDoc',
     failure: /"shown"/,
-    apply: () =>
-      sabotage(KeyState, 'accept', function (accept, node, startedAt) {
-        this.confirmed = undefined;
-        return accept(node, startedAt);
-      }),
+    apply() {
+      // Every response passes for an event that has just arrived, and no revision is remembered.
+      const asEvent = (evidence) => ({
+        ...evidence,
+        kind: 'event',
+        startedAt: evidence.receivedAt,
+      });
+      sabotage(RecordState, 'accept', function (accept, value, revision, evidence) {
+        this.revision = '';
+        return accept(value, revision, asEvent(evidence));
+      });
+      sabotage(RecordState, 'remove', function (remove, revision, evidence, tombstone) {
+        this.revision = '';
+        return remove(revision, asEvent(evidence), tombstone);
+      });
+    },
   },
   'there is no read after the feed goes live': {
     steps: 'refreshToken+300 switchUser slowFeed remount+300 remoteIncrement',

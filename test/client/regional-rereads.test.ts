@@ -3,8 +3,11 @@ import { expect, test } from '@jest/globals';
 import { of } from 'rxjs';
 import type { User } from '../../packages/client/src/identity/identity.ts';
 import { entryQuery } from '../../packages/client/src/keys/documents.ts';
-import { readMajority } from '../../packages/client/src/keys/majority-read.ts';
+import { KeySource } from '../../packages/client/src/keys/key-source.ts';
 import { Transport } from '../../packages/client/src/sync/transport.ts';
+
+const readMajority = (transport, keyspace, keys) =>
+  new KeySource(transport, undefined).readQuorum(keyspace, keys);
 
 /** Returns a transport whose link responds like a gateway in a region that is cut off. */
 function cutOff(defaultLevel: string) {

@@ -103,17 +103,17 @@ describe('a watched list', () => {
     await list.shows('bc');
   });
 
-  test('keeps its last row when it is complete and grows before it subscribes', async () => {
+  test('keeps its size when it is complete and grows before it subscribes', async () => {
     const [board, ada] = [await world.board('ab'), await world.open('ada')];
     ada.device.hasSockets = false;
     const list = ada.column({ boardId: board.boardId, first: 2 });
     await list.shows('ab');
     await board.add('x', 15);
     ada.device.hasSockets = true;
-    await list.shows('axb');
-    await board.update('b', { title: 'B' });
-    await list.shows('axB');
-    expect(list.history()).toEqual(['ab', 'axb', 'axB']);
+    await list.shows('ax');
+    await board.remove('a');
+    await list.shows('xb');
+    expect(list.history()).toEqual(['ab', 'ax', 'xb']);
   });
 
   test('is not set back by a late response', async () => {
@@ -249,7 +249,7 @@ test('subscriptions are shared, bounded, and closed with their last query', asyn
   tasks.push(...[...'cd'].map(watchTask));
   await until(() => expect(ada.device.subscriptions).toBe(1));
   await board.update('d', { title: 'D', rank: 1 });
-  await Promise.all([tasks[3].matches({ task: { title: 'D' } }), lists[1].shows('DAbc')]);
+  await Promise.all([tasks[3].matches({ task: { title: 'D' } }), lists[1].shows('DAb')]);
   for (const view of [...lists, ...tasks]) view.close();
   await until(() => expect(ada.device.sockets.size).toBe(0));
 });

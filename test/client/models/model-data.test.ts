@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { parse } from 'graphql';
-import { ModelData } from '../../../packages/client/src/sync/sync-data.ts';
-import { applyFirstPage } from '../../../packages/client/src/sync/pages.ts';
-import { Demand } from '../../../packages/client/src/models/live/demand.ts';
+import { PendingEdits } from '../../../packages/client/src/models/data/edits.ts';
 import { findUnused } from '../../../packages/client/src/sync/eviction.ts';
+import { applyFirstPage } from '../../../packages/client/src/sync/pages.ts';
+import { SyncData } from '../../../packages/client/src/sync/sync-data.ts';
 import { Catalog } from '../../../packages/client/src/models/schema/catalog.ts';
 import { listSpecOf } from '../../../packages/client/src/models/schema/list-spec.ts';
 import { looksGenerated } from '../../../packages/client/src/models/writes/pending-mutation.ts';
@@ -18,20 +18,23 @@ const model = {
 };
 const catalog = new Catalog({ version: 1, models: [model] });
 let data;
+let edits;
 
 beforeEach(() => {
   jest.useFakeTimers();
-  data = new ModelData({ catalog: () => catalog, onChange: () => undefined });
+  edits = new PendingEdits(
+    () => catalog,
+    () => data,
+  );
+  data = new SyncData(edits, () => undefined);
 });
 afterEach(() => void jest.useRealTimers());
 
 /** Reports a revision of a record, or its absence. Returns the revision that is then shown. */
 function report(kind, revision, { id = 'a', startedAt = data.tick() } = {}) {
-  const record = data.record(model, id);
-  const source = data.sourceOf(model, kind, startedAt);
-  if (revision === null) record.remove(undefined, source);
-  else record.accept({ id, _meta: { revision } }, source);
-  data.recordChanged(record);
+  const record = data.record('Task', id);
+  if (revision === null) data.remove(record, { kind, startedAt });
+  else data.accept(record, { id, _meta: { revision } }, { kind, startedAt });
   return record.value && record.revision;
 }
 
@@ -67,7 +70,7 @@ test('a hidden record returns only after a majority has had time to see what hid
 test('after a gap, a read at QUORUM may lower the revision', () => {
   report('event', '5');
   expect(report('quorum', '1')).toBe('5');
-  data.noteGap(model);
+  data.noteGap('Task');
   expect([report('read', '1'), report('quorum', '1')]).toEqual(['5', '1']);
 });
 
@@ -76,13 +79,13 @@ test('eviction keeps the rows of watched lists, pending edits and recent records
   const list = data.list(listSpecOf(model, undefined, { first: 1 }));
   const rows = [{ id: 'a', position: { term: '', key: 'a' } }];
   applyFirstPage(data, list, { rows, hasMore: true, startedAt: data.tick() }, true);
-  data.setEdits([{ kind: 'delete', model: 'Task', id: 'b', input: {} }]);
-  const demand = new Demand(data, catalog);
+  edits.replace([{ kind: 'delete', model: 'Task', id: 'b', input: {} }]);
+  const demand = { records: new Set(), lists: new Set() };
   const unused = () => [...findUnused(data, demand).records].map(({ id }) => id);
   expect(unused()).toEqual([]);
   jest.advanceTimersByTime(121_000);
   expect(unused()).toEqual(['a', 'c']);
-  demand.lists.set(list, new Set());
+  demand.lists.add(list);
   expect([unused(), list.hasEvictions]).toEqual([['c'], true]);
 });
 

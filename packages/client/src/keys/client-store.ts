@@ -38,11 +38,11 @@ export class ClientStore {
     if (existing) return existing;
     const store = new UserStore(this.#client, this.#link, user);
     this.#stores.set(user, store);
-    store.writes.restore();
+    store.writes.queue.restore();
     return store;
   };
 
-  /** Checks for a change of user before a hook mounts. The watcher checks asynchronous credentials instead. */
+  /** Checks for a change of user before a hook mounts. The hook's query checks asynchronous credentials instead. */
   checkUser(): void {
     const { identity } = this.#link;
     if (!identity.isAsync || !this.#hasChecked) void identity.tryCheck();
@@ -53,7 +53,10 @@ export class ClientStore {
   readonly subscribe = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
     if (this.#link.storage)
-      this.#claimTimer ??= setInterval(() => this.current().writes.restore(), claimIntervalMs);
+      this.#claimTimer ??= setInterval(
+        () => this.current().writes.queue.restore(),
+        claimIntervalMs,
+      );
     return () => {
       this.#listeners.delete(listener);
       if (this.#listeners.size > 0) return;
@@ -63,7 +66,7 @@ export class ClientStore {
   };
 
   #onIdentity(event: IdentityEvent): void {
-    if (event.type === 'discarded') return this.#stores.get(event.user)?.writes.discard();
+    if (event.type === 'discarded') return this.#stores.get(event.user)?.writes.queue.discard();
     if (event.type === 'claimsChanged') return queueMicrotask(() => this.current().resubscribe());
     if (event.type === 'switched') this.#stores.get(event.previous)?.suspend();
     // Throttle renewals: an application may issue a new token on every call, including retries.

@@ -21,7 +21,7 @@ export async function writeDirectly(
     return send(olderVariables(variables, keys.get(entryKey).confirmed?.current));
   });
   if (!keys.hasGapSince(entryKey.keyspace, startedAt))
-    keys.accept(entryKey.keyspace, written.entry, startedAt);
+    keys.acceptWritten(entryKey.keyspace, written.entry, startedAt);
   // The write has succeeded. If this read fails, the key's feed corrects the view.
   await keys.verifyIfHidden(entryKey.keyspace, written.entry).catch(() => undefined);
   return written;

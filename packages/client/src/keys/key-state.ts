@@ -1,5 +1,5 @@
 import type { EntryKey, EntryNode, EntryState } from './documents.ts';
-import { sameJson } from '../sync/json.ts';
+import type { RecordState } from '../sync/record-state.ts';
 import {
   viewOf,
   withEdit,
@@ -25,13 +25,11 @@ export interface Snapshot extends View {
   readonly log: EditLog;
 }
 
-/** The confirmed state and the pending writes of one key. All hooks of one user share it. */
+/** The pending writes of one key, on top of the engine's confirmed state. All hooks of one user share it. */
 export class KeyState implements EntryKey {
   readonly keyspace: string;
   readonly key: string;
-  confirmed: EntryNode | undefined;
-  /** The logical time at which the request for `confirmed` started; 0 if it came from a cache. */
-  confirmedAt = 0;
+  readonly record: RecordState<EntryNode>;
   readonly pending: PendingWrite[] = [];
   /**
    * The confirmed state at the time the first pending write was sent. The view builds on it until the response arrives,
@@ -40,30 +38,41 @@ export class KeyState implements EntryKey {
   frozen: { readonly state: EntryState | undefined } | undefined;
   #log: EditLog = {};
   #snapshot: Snapshot | undefined;
+  /** The confirmed state that the snapshot was built on. */
+  #builtOn: EntryNode | undefined;
 
-  constructor({ keyspace, key }: EntryKey) {
-    this.keyspace = keyspace;
-    this.key = key;
+  constructor(record: RecordState<EntryNode>) {
+    this.keyspace = record.collection;
+    this.key = record.id;
+    this.record = record;
+  }
+
+  get confirmed(): EntryNode | undefined {
+    return this.record.value ?? this.record.tombstone;
+  }
+
+  /** The logical time at which the request for `confirmed` started; 0 if it came from a cache. */
+  get confirmedAt(): number {
+    return this.record.confirmedAt;
   }
 
   get snapshot(): Snapshot {
+    if (this.#builtOn !== this.confirmed) this.invalidate();
+    this.#builtOn = this.confirmed;
     return (this.#snapshot ??= this.#snapshotOf(this.pending.reduce(withWrite, this.#base())));
   }
 
-  /** Must be called after any change of the fields above. */
-  invalidate(): void {
-    this.#snapshot = undefined;
+  /** The entry by which lists place the key, with its pending writes. */
+  get node(): EntryNode | null | undefined {
+    if (this.pending.length === 0) return this.record.value;
+    const { siblings } = this.snapshot;
+    if (siblings.length === 0) return null;
+    return { id: '', key: this.key, current: { siblings } as EntryState };
   }
 
-  /** Stores a state from a gateway unless a newer one is known. Returns whether the confirmed state changed. */
-  accept(node: EntryNode, startedAt: number): boolean {
-    const current = this.confirmed?.current;
-    const order = current ? compareStates(node.current, current) : 1;
-    if (order < 0) return false;
-    this.confirmedAt = Math.max(this.confirmedAt, startedAt);
-    if (order === 0 && sameJson(node, this.confirmed)) return false;
-    this.confirmed = node;
-    return true;
+  /** Must be called after any change of `pending` or `frozen`. */
+  invalidate(): void {
+    this.#snapshot = undefined;
   }
 
   /** Returns the view that the user has seen: the rendered snapshot plus this client's later edits. */
@@ -95,10 +104,4 @@ export class KeyState implements EntryKey {
     const isLoaded = this.confirmed !== undefined;
     return { ...view, isLoaded, isPending: this.pending.length > 0, log: this.#log };
   }
-}
-
-/** Orders two states of a key. Expiry removes versions without changing the revision. */
-export function compareStates(a: EntryState, b: EntryState): number {
-  if (a.revision !== b.revision) return a.revision > b.revision ? 1 : -1;
-  return b.siblings.length - a.siblings.length;
 }

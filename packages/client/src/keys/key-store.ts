@@ -1,50 +1,65 @@
 import type { ApolloCache } from '@apollo/client';
 import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { resetRevisions } from '../cache/type-policies.ts';
-import {
-  entryFields,
-  entryQuery,
-  type EntryKey,
-  type EntryNode,
-  type Level,
-  type ReadReceipt,
-} from './documents.ts';
-import { compareStates, KeyState } from './key-state.ts';
-import { readMajority } from './majority-read.ts';
-import { addOptimisticUpdate, deletedState, singleValueState } from './optimistic.ts';
-import { boundVariable, documentFor, type StalenessOptions } from './receipt.ts';
+import { Engine } from '../sync/engine.ts';
+import { sameJson } from '../sync/json.ts';
+import type { RecordState } from '../sync/record-state.ts';
+import type { Demand } from '../sync/source.ts';
+import type { Origin, SyncData } from '../sync/sync-data.ts';
 import type { Transport } from '../sync/transport.ts';
+import { entryFields, entryQuery, type EntryKey, type EntryNode } from './documents.ts';
+import type { KeyList, ReadOptions } from './key-lists.ts';
+import { KeySource } from './key-source.ts';
+import { KeyState } from './key-state.ts';
+import { addOptimisticUpdate, deletedState, singleValueState } from './optimistic.ts';
+import { boundVariable, documentFor } from './receipt.ts';
 
-export interface ReadOptions extends StalenessOptions {
-  readonly consistency?: Level | undefined;
+export interface KeyStoreDeps {
+  readonly transport: Transport;
+  /** Returns Apollo's cache while this user is signed in. */
+  readonly cache: () => ApolloCache | undefined;
+  readonly demand: () => Demand<EntryNode> | undefined;
+  readonly onListsChanged: (lists: ReadonlySet<KeyList>) => void;
+  readonly onGap: (keyspace: string) => void;
+  readonly onGatewayReached: () => void;
 }
 
-const verifyBatchSize = 100;
-
-/** Holds the state of every key that one user's hooks have read or written, and mirrors it to Apollo's cache. */
+/** Runs the engine over the keys that one user's hooks have read or written, and mirrors them to Apollo's cache. */
 export class KeyStore {
-  readonly #transport: Transport;
-  /** Returns Apollo's cache while this user is signed in. */
-  readonly #cache: () => ApolloCache | undefined;
-  readonly #onChange: (state: KeyState) => void;
-  readonly #keyspaces = new Map<string, Map<string, KeyState>>();
-  readonly #gaps = new Map<string, number>();
+  readonly engine: Engine<EntryNode>;
+  readonly data: SyncData<EntryNode>;
+  readonly #deps: KeyStoreDeps;
+  readonly #states = new WeakMap<RecordState<EntryNode>, KeyState>();
+  /** The state that Apollo's cache was last given for each key, and when. */
+  readonly #mirrored = new WeakMap<KeyState, { node: EntryNode; at: number }>();
   readonly #optimistic = new Map<KeyState, () => void>();
-  #clock = 0;
   #isUnderRules = false;
 
-  constructor(
-    transport: Transport,
-    cache: () => ApolloCache | undefined,
-    onChange: (state: KeyState) => void,
-  ) {
-    this.#transport = transport;
-    this.#cache = cache;
-    this.#onChange = onChange;
+  constructor(deps: KeyStoreDeps) {
+    this.#deps = deps;
+    this.engine = new Engine<EntryNode>({
+      type: {
+        revisionOf,
+        // Hooks compare by identity.
+        merge: (previous, next) => (sameJson(previous, next) ? previous : next),
+        viewOf: (record) => this.#stateOf(record).node,
+        hasEdits: (record) => this.#stateOf(record).pending.length > 0,
+      },
+      source: new KeySource(deps.transport, this),
+      // A subscription to a whole keyspace could be far larger than those that it replaces.
+      maxSubscriptions: Infinity,
+      publish: () => {
+        this.flush();
+        return deps.demand();
+      },
+      onEvicted: () => undefined,
+      onGatewayReached: deps.onGatewayReached,
+    });
+    this.data = this.engine.data;
   }
 
   get size(): number {
-    return [...this.#keyspaces.values()].reduce((sum, keys) => sum + keys.size, 0);
+    return this.data.recordCount;
   }
 
   /** Whether a response has shown that the user has the USER role. */
@@ -52,46 +67,43 @@ export class KeyStore {
     return this.#isUnderRules;
   }
 
-  /** Advances the logical clock that orders requests, gaps and the starts of feeds. */
   tick(): number {
-    return ++this.#clock;
+    return this.data.tick();
   }
 
   get({ keyspace, key }: EntryKey): KeyState {
-    const keys = this.#keyspaces.get(keyspace) ?? new Map<string, KeyState>();
-    const state = keys.get(key) ?? new KeyState({ keyspace, key });
-    this.#keyspaces.set(keyspace, keys.set(key, state));
-    return state;
+    return this.#stateOf(this.data.record(keyspace, key));
   }
 
   /** Like `get`, but does not add an unknown key. */
   peek({ keyspace, key }: EntryKey): KeyState | undefined {
-    return this.#keyspaces.get(keyspace)?.get(key);
+    const record = this.data.peek(keyspace, key);
+    return record && this.#stateOf(record);
   }
 
-  /** Initializes an unread key from Apollo's cache. It notifies no listeners, so it is safe during a render. */
+  /** Initializes an unread key from a cache. It notifies no listeners, so it is safe during a render. */
   seed(keyspace: string, node: EntryNode): void {
     const state = this.get({ keyspace, key: node.key });
-    if (!state.confirmed && state.accept(node, 0)) state.invalidate();
+    if (state.confirmed) return;
+    this.accept(keyspace, node, { kind: 'cache', startedAt: 0 });
+    this.#mirrored.set(state, { node, at: this.tick() });
   }
 
   /** Seeds a key if Apollo's cache has it, for example because the application persists the cache. */
   seedFromCache({ keyspace, key }: EntryKey): void {
-    const cached = this.#cache()?.readQuery({ query: entryQuery, variables: { keyspace, key } });
+    const variables = { keyspace, key };
+    const cached = this.#deps.cache()?.readQuery({ query: entryQuery, variables });
     if (cached) this.seed(keyspace, cached.get.entry);
   }
 
-  in(keyspace: string): KeyState[] {
-    return [...(this.#keyspaces.get(keyspace)?.values() ?? [])];
-  }
-
-  /** Records that a keyspace may have been replaced: responses to earlier requests are no longer trusted. */
-  recordGap(keyspace: string): void {
-    this.#gaps.set(keyspace, this.tick());
+  /** Notes that a keyspace may have been replaced: responses to earlier requests are no longer trusted. */
+  noteGap(keyspace: string): void {
+    this.data.noteGap(keyspace);
+    this.#deps.onGap(keyspace);
   }
 
   hasGapSince(keyspace: string, time: number): boolean {
-    return (this.#gaps.get(keyspace) ?? 0) > time;
+    return this.data.hasGapSince(keyspace, time);
   }
 
   /** Runs a read, and repeats it if a gap was reported while it was in flight. */
@@ -106,56 +118,48 @@ export class KeyStore {
     }
   }
 
-  /** Reads one key, and returns the receipt if `options` asks for it. See `verify` for `liveAt`. */
-  async readKey(
-    { keyspace, key }: EntryKey,
-    liveAt: number,
-    options: ReadOptions = {},
-  ): Promise<ReadReceipt | undefined> {
+  /** Reads one key. A quorum decides if the response does not confirm a state from before the feed went live. */
+  async readKey({ keyspace, key }: EntryKey, options: ReadOptions = {}, liveAt = Infinity) {
     const { consistency, maxStalenessMs } = options;
     const variables = { keyspace, key, ...(consistency && { consistency }) };
     const sent = { ...variables, ...boundVariable(maxStalenessMs) };
     const { result, startedAt } = await this.read(keyspace, () =>
-      this.#transport.request(documentFor(entryQuery, options), sent),
+      this.#deps.transport.request(documentFor(entryQuery, options), sent),
     );
-    if (maxStalenessMs)
-      await this.verify(keyspace, this.acceptStale(keyspace, [result.get.entry]), startedAt);
-    else {
-      const state = this.accept(keyspace, result.get.entry, startedAt);
-      await this.verify(keyspace, [state], Math.min(startedAt, liveAt));
-    }
-    const entry = this.peek({ keyspace, key })?.confirmed;
-    if (entry)
-      this.#cache()?.writeQuery({
-        query: entryQuery,
-        variables,
-        data: { get: { ...result.get, entry } },
-      });
-    return result.get.receipt;
+    const kind = maxStalenessMs ? 'cache' : 'read';
+    const record = this.accept(keyspace, result.get.entry, { kind, startedAt });
+    const since = Math.min(startedAt, liveAt);
+    if (maxStalenessMs ? record.isInDoubt : record.confirmedAt < since)
+      await this.engine.rereads.verify([record], since);
+    this.flush();
+    const entry = this.#stateOf(record).confirmed;
+    const data = entry && { get: { ...result.get, entry } };
+    if (data) this.#deps.cache()?.writeQuery({ query: entryQuery, variables, data });
+    return result.get;
   }
 
-  /**
-   * Stores the unread keys of a response that may come from a gateway's memory, as if they came from Apollo's cache.
-   * Returns the keys that it contradicts. It cannot replace them, because a deletion can have a lower revision.
-   */
-  acceptStale(keyspace: string, nodes: readonly EntryNode[]): KeyState[] {
-    return nodes.flatMap((node) => {
-      const state = this.get({ keyspace, key: node.key });
-      if (!state.confirmed) this.accept(keyspace, node, 0);
-      const { current = node.current } = state.confirmed ?? {};
-      return compareStates(current, node.current) === 0 ? [] : [state];
-    });
+  /** Takes in a state from a response or an event, unless a newer one is known. */
+  accept(keyspace: string, node: EntryNode, origin: Origin): RecordState<EntryNode> {
+    const { context, revision, siblings } = node.current;
+    const record = this.data.record(keyspace, node.key);
+    this.#isUnderRules ||= isIssuedToUser(context);
+    if (siblings.length > 0) this.data.accept(record, node, origin);
+    else
+      this.data.remove(
+        record,
+        origin,
+        isZeroRevision(revision) ? undefined : revisionOf(node),
+        node,
+      );
+    return record;
   }
 
-  /** Stores a state from a response or an event, unless a newer one is known. */
-  accept(keyspace: string, node: EntryNode, startedAt: number): KeyState {
-    const state = this.get({ keyspace, key: node.key });
-    this.#isUnderRules ||= isIssuedToUser(node.current.context);
-    const predatesGap = this.hasGapSince(keyspace, state.confirmedAt);
-    if (state.accept(node, startedAt)) this.#confirm(state, node);
-    // The gap may have reset or evicted the entry in Apollo's cache.
-    else if (predatesGap && state.confirmedAt === startedAt) this.#writeToCache(node);
-    return state;
+  /** Shows the entry of a write's response. One that a rule hides proves nothing; see `verifyIfHidden`. */
+  acceptWritten(keyspace: string, node: EntryNode, startedAt: number): void {
+    const kind = isZeroRevision(node.current.revision) ? 'read' : 'write';
+    this.accept(keyspace, node, { kind, startedAt });
+    // The queue publishes a queued write's response together with the write's removal.
+    if (this.get({ keyspace, key: node.key }).pending.length === 0) this.flush();
   }
 
   /**
@@ -163,60 +167,39 @@ export class KeyStore {
    * zero revision, so it cannot be ordered against the confirmed state.
    */
   async verifyIfHidden(keyspace: string, { key, current }: EntryNode): Promise<void> {
-    const state = this.get({ keyspace, key });
-    if (isZeroRevision(current.revision) && state.confirmed?.current.exists)
-      await this.verify(keyspace, [state], this.tick());
-  }
-
-  /**
-   * Rereads from a quorum the keys whose confirmed state predates the feed (`liveAt`) and was not returned by a later read.
-   * Either that read hit a stale replica, the key was deleted, a rule hides it, or the keyspace was replaced.
-   */
-  async verify(keyspace: string, states: readonly KeyState[], liveAt: number): Promise<void> {
-    const unverified = states.filter((state) => state.confirmed && state.confirmedAt < liveAt);
-    for (let index = 0; index < unverified.length; index += verifyBatchSize) {
-      const keys = unverified.slice(index, index + verifyBatchSize).map(({ key }) => key);
-      const before = new Map<string, EntryNode | undefined>();
-      const { result, startedAt } = await this.read(keyspace, () => {
-        for (const key of keys) before.set(key, this.get({ keyspace, key }).confirmed);
-        return readMajority(this.#transport, keyspace, keys);
-      });
-      const nodes = new Map(result.map((node) => [node.key, node]));
-      const overtaken: KeyState[] = [];
-      for (const key of keys) {
-        const node = nodes.get(key);
-        const state = node ? this.accept(keyspace, node, startedAt) : this.get({ keyspace, key });
-        if (state.confirmedAt >= liveAt) continue;
-        if (state.confirmed !== before.get(key)) overtaken.push(state);
-        else if (node) this.#replace(state, node, startedAt);
-        else this.forget([state]);
-      }
-      await this.verify(keyspace, overtaken, liveAt);
-    }
+    const record = this.data.record(keyspace, key);
+    if (!isZeroRevision(current.revision) || !record.value) return;
+    record.noteDeparture();
+    await this.engine.rereads.verify([record], this.tick());
+    this.flush();
   }
 
   /** Clears the confirmed state of a dropped keyspace. */
   dropKeyspace(keyspace: string): void {
-    this.forget(this.in(keyspace));
+    this.forget(this.data.records(keyspace).map((record) => this.#stateOf(record)));
+  }
+
+  /** Clears the keys that a list covers, after a read that started at `startedAt` found none of them readable. */
+  dropDenied(list: KeyList, startedAt: number): void {
+    const { data } = this;
+    const covers = (other: KeyList, { value, tombstone }: RecordState<EntryNode>) =>
+      other.collection === list.collection && other.positionOf(value ?? tombstone) !== undefined;
+    const denied = data
+      .candidatesOf(list)
+      .filter((record) => record.confirmedAt < startedAt && covers(list, record));
+    if (denied.length === 0) return;
+    // A response in flight must not bring the keys back.
+    data.noteGap(list.collection);
+    // Gateways notice new access at different times, so another hook may still be allowed to read these keys.
+    for (const other of data.lists.values())
+      if (other !== list && other.deniedAt === 0 && denied.some((record) => covers(other, record)))
+        other.neededAt = data.tick();
+    this.forget(denied.map((record) => this.#stateOf(record)));
   }
 
   /** Clears the confirmed state of keys, also in Apollo's cache. Their pending writes remain. */
   forget(states: readonly KeyState[]): void {
-    for (const state of states) {
-      if (!state.confirmed) continue;
-      const id = this.#cacheId(state.confirmed);
-      if (id !== undefined) this.#cache()?.evict({ id });
-      state.confirmed = undefined;
-      state.confirmedAt = 0;
-      this.changed(state);
-    }
-  }
-
-  /** Evicts the keys that match `isUnused` and have no pending writes. */
-  evict(isUnused: (state: KeyState) => boolean): void {
-    for (const keys of this.#keyspaces.values())
-      for (const [key, state] of keys)
-        if (state.pending.length === 0 && isUnused(state)) keys.delete(key);
+    for (const { confirmed, record } of states) if (confirmed) this.data.forget(record);
   }
 
   /** Rebuilds and publishes a key's view. */
@@ -225,22 +208,22 @@ export class KeyStore {
     this.publish(state);
   }
 
-  /** Publishes a key's current view to hooks and to the application's own queries. */
+  /** Publishes a key's current view now, because a controlled input must see its edit within the same event. */
   publish(state: KeyState): void {
-    const rollBack = this.#optimistic.get(state);
-    this.#optimistic.delete(state);
-    const cache = this.#cache();
-    if (cache && state.pending.length > 0) {
-      const { value, isEdited } = state.snapshot;
-      const change = value === undefined ? deletedState : singleValueState(value);
-      if (isEdited)
-        this.#optimistic.set(
-          state,
-          addOptimisticUpdate(cache, state.confirmed, () => change),
-        );
+    this.data.recordChanged(state.record);
+    this.flush();
+  }
+
+  /** Publishes all changes to hooks and to the application's own queries. */
+  flush(): void {
+    const { records, lists } = this.data.takeChanges();
+    const cache = this.#deps.cache();
+    for (const record of records) {
+      const state = this.#stateOf(record);
+      if (cache) this.#mirror(cache, state);
+      this.#showOptimistic(cache, state);
     }
-    rollBack?.();
-    this.#onChange(state);
+    if (lists.size > 0) this.#deps.onListsChanged(lists);
   }
 
   /** Removes this user's optimistic values from Apollo's cache. */
@@ -249,25 +232,45 @@ export class KeyStore {
     this.#optimistic.clear();
   }
 
-  #replace(state: KeyState, node: EntryNode, startedAt: number): void {
-    const [cache, id] = [this.#cache(), this.#cacheId(node)];
-    if (cache && id !== undefined) resetRevisions(cache, [id]);
-    state.confirmed = node;
-    state.confirmedAt = startedAt;
-    this.#confirm(state, node);
+  #stateOf(record: RecordState<EntryNode>): KeyState {
+    const state = this.#states.get(record) ?? new KeyState(record);
+    this.#states.set(record, state);
+    return state;
   }
 
-  #confirm(state: KeyState, node: EntryNode): void {
-    this.#writeToCache(node);
-    this.changed(state);
+  #mirror(cache: ApolloCache, state: KeyState): void {
+    const { confirmed: node, keyspace, confirmedAt } = state;
+    const last = this.#mirrored.get(state);
+    // A gap may have reset or evicted the entry in Apollo's cache.
+    const isReset = last && this.hasGapSince(keyspace, last.at) && confirmedAt > last.at;
+    if (node === last?.node && !isReset) return;
+    const id = cache.identify({ __typename: 'Entry', id: (node ?? last?.node)?.id });
+    if (id === undefined) return;
+    if (!node) {
+      this.#mirrored.delete(state);
+      return void cache.evict({ id });
+    }
+    this.#mirrored.set(state, { node, at: this.tick() });
+    if (last && revisionOf(node) < revisionOf(last.node)) resetRevisions(cache, [id]);
+    cache.writeFragment({ id, fragment: entryFields, data: node });
   }
 
-  #writeToCache(data: EntryNode): void {
-    const id = this.#cacheId(data);
-    if (id !== undefined) this.#cache()?.writeFragment({ id, fragment: entryFields, data });
+  #showOptimistic(cache: ApolloCache | undefined, state: KeyState): void {
+    const rollBack = this.#optimistic.get(state);
+    this.#optimistic.delete(state);
+    if (cache && state.pending.length > 0 && state.snapshot.isEdited) {
+      const { value } = state.snapshot;
+      const change = value === undefined ? deletedState : singleValueState(value);
+      this.#optimistic.set(
+        state,
+        addOptimisticUpdate(cache, state.confirmed, () => change),
+      );
+    }
+    rollBack?.();
   }
+}
 
-  #cacheId({ id }: EntryNode): string | undefined {
-    return this.#cache()?.identify({ __typename: 'Entry', id });
-  }
+/** Expiry removes versions without changing the revision, so a state with fewer versions is the later one. */
+function revisionOf({ current }: EntryNode): string {
+  return `${current.revision} ${1_999_999 - current.siblings.length}`;
 }

@@ -1,5 +1,6 @@
 import type { Level, EntryState, Version } from './documents.ts';
 import { toJson, withChanges, type DocumentChange } from '../sync/json.ts';
+import type { Queued } from '../sync/queue.ts';
 import type { WriteRequest } from './mutations.ts';
 
 /** Computes the next value from the current value and any conflicting versions. It may run more than once. */
@@ -51,20 +52,15 @@ export interface View {
 /**
  * A write that no gateway has confirmed yet. It is stored as JSON, so its property names are part of the outbox format.
  */
-export interface PendingWrite {
-  readonly id: string;
+export interface PendingWrite extends Queued {
   readonly keyspace: string;
   readonly key: string;
-  /** The creation time in Unix milliseconds, strictly increasing within a tab. It orders restored writes. */
-  readonly createdAt: number;
   readonly options: WriteOptions;
   edit: Edit;
   /** The view that the user was editing. The write may replace only this view. */
   seen: View;
   /** The request, which is fixed before the first attempt. */
   request?: WriteRequest | undefined;
-  /** The start of the first attempt with an unknown outcome, in Unix milliseconds. */
-  uncertainSince?: number | undefined;
 }
 
 export function viewOf(basis: EntryState | undefined): View {

@@ -2,19 +2,23 @@ import { gql, type ApolloClient } from '@apollo/client';
 import type { Identity, User } from '../identity/identity.ts';
 import type { IdentityLink } from '../links/identity-link.ts';
 import { Outbox } from '../outbox/outbox.ts';
-import type { EntryKey } from './documents.ts';
-import { EntryWatcher } from './entry-watcher.ts';
-import type { FindArgs } from './find-options.ts';
-import { FindWatcher } from './find-watcher.ts';
-import type { KeyState } from './key-state.ts';
-import { KeyStore, type ReadOptions } from './key-store.ts';
-import { KeyspaceRules } from './keyspace-rules.ts';
-import { RangeWatcher, type RangeArgs } from './range-watcher.ts';
-import { RowWatcher } from './row-watcher.ts';
+import type { Demand } from '../sync/source.ts';
 import { Transport } from '../sync/transport.ts';
-import type { Watcher, WatcherHost } from './watcher.ts';
-import { WriteJournal } from './write-journal.ts';
-import { WriteQueue } from './write-queue.ts';
+import type { EntryKey, EntryNode } from './documents.ts';
+import type { FindArgs } from './find-options.ts';
+import {
+  entrySpec,
+  findSpec,
+  rangeSpec,
+  type KeyList,
+  type KeyListSpec,
+  type RangeArgs,
+  type ReadOptions,
+} from './key-lists.ts';
+import { KeyQuery, type QueryHost, type QueryOptions } from './key-query.ts';
+import { KeyStore } from './key-store.ts';
+import { KeyWrites } from './key-writes.ts';
+import { KeyspaceRules } from './keyspace-rules.ts';
 
 /** An active query that never reaches a gateway. When `client.refetchQueries` runs it, the hooks refetch. */
 const refetchSignal = gql`
@@ -23,42 +27,43 @@ const refetchSignal = gql`
   }
 `;
 
-/** The number of unused keys and watchers that stay cached for remounts. */
-const maxUnused = 1_000;
+/** The number of unmounted queries that are kept for remounts. */
+const maxIdleQueries = 1_000;
 
-/** Holds all hook state for one user of one client. */
-export class UserStore implements WatcherHost {
+/** Holds all hook state for one user of one client, and tells the engine what the mounted hooks show. */
+export class UserStore implements QueryHost {
   readonly transport: Transport;
   readonly keys: KeyStore;
   readonly outbox = new Outbox();
-  readonly writes: WriteQueue;
+  readonly writes: KeyWrites;
   readonly #client: ApolloClient;
   readonly #identity: Identity;
   readonly #user: User;
   readonly #rules: KeyspaceRules;
-  readonly #watchers = new Map<string, Watcher>();
-  readonly #running = new Set<Watcher>();
-  /** The watchers that were running when the user signed out. */
-  readonly #suspended = new Set<Watcher>();
+  readonly #queries = new Map<string, KeyQuery>();
+  readonly #running = new Set<KeyQuery>();
+  /** The running queries whose first read has not been requested yet. */
+  readonly #starting = new Set<KeyQuery>();
+  /** The queries that were running when the user signed out. */
+  readonly #suspended = new Set<KeyQuery>();
   #refetchSignal: { unsubscribe(): void } | undefined;
-  #sweepAtSize = maxUnused;
-  #isSweepScheduled = false;
 
   constructor(client: ApolloClient, { identity, storage }: IdentityLink, user: User) {
     this.#client = client;
     this.#identity = identity;
     this.#user = user;
-    this.transport = new Transport(client, user);
-    const cache = () => (identity.user === user ? client.cache : undefined);
-    this.keys = new KeyStore(this.transport, cache, (state) => this.#onChange(state));
-    this.#rules = new KeyspaceRules(this.transport);
-    const { transport, keys, outbox } = this;
-    const journal = new WriteJournal(storage, user, (error) => outbox.report(error));
-    this.writes = new WriteQueue(
-      { transport, keys, outbox, journal, rules: this.#rules },
-      identity,
-      user,
-    );
+    const transport = (this.transport = new Transport(client, user));
+    const rules = (this.#rules = new KeyspaceRules(transport));
+    const { outbox } = this;
+    const keys = (this.keys = new KeyStore({
+      transport,
+      cache: () => (identity.user === user ? client.cache : undefined),
+      demand: () => this.#demand(),
+      onListsChanged: (lists) => this.#notify(lists),
+      onGap: (keyspace) => rules.evict(keyspace),
+      onGatewayReached: () => outbox.wake(),
+    }));
+    this.writes = new KeyWrites({ transport, keys, outbox, rules, identity, user, storage });
   }
 
   get needsUserCheck(): boolean {
@@ -70,24 +75,25 @@ export class UserStore implements WatcherHost {
     return this.#identity.tryCheck();
   }
 
-  /** Returns the watcher for a key. Hooks with the same arguments share one watcher and one subscription. */
-  entry(entryKey: EntryKey, options: ReadOptions, subscribe: boolean): EntryWatcher {
-    return this.#getOrCreateWatcher(
-      ['entry', entryKey, options, subscribe],
-      () => new (subscribe ? EntryWatcher : RowWatcher)(this, entryKey, options),
-    );
+  entry(entryKey: EntryKey, options: ReadOptions, isLive: boolean): KeyQuery {
+    const spec = entrySpec(entryKey, options, isLive);
+    if (!this.#queries.has(spec.key)) this.keys.seedFromCache(entryKey);
+    return this.#query(spec, { isLive });
   }
 
-  range(args: RangeArgs): RangeWatcher {
-    return this.#getOrCreateWatcher(['range', args], () => new RangeWatcher(this, args));
+  range(args: RangeArgs): KeyQuery {
+    return this.#query(rangeSpec(args), { isLive: true });
   }
 
-  find(args: FindArgs): FindWatcher {
-    return this.#getOrCreateWatcher(['find', args], () => new FindWatcher(this, args));
+  find(args: FindArgs): KeyQuery {
+    const problem = args.problem === undefined ? undefined : new TypeError(args.problem);
+    return this.#query(findSpec(args), { isLive: true, problem });
   }
 
-  register(watcher: Watcher): () => void {
-    this.#running.add(watcher);
+  register(query: KeyQuery): () => void {
+    this.#running.add(query);
+    this.#starting.add(query);
+    this.keys.engine.schedule();
     this.#refetchSignal ??= this.#client
       .watchQuery({
         query: refetchSignal,
@@ -97,107 +103,96 @@ export class UserStore implements WatcherHost {
       })
       .subscribe(() => undefined);
     return () => {
-      this.#running.delete(watcher);
+      this.#running.delete(query);
+      this.#starting.delete(query);
+      this.keys.engine.schedule();
       if (this.#running.size > 0) return;
       this.#refetchSignal?.unsubscribe();
       this.#refetchSignal = undefined;
     };
   }
 
-  isListed(state: KeyState): boolean {
-    return [...this.#running].some((watcher) => watcher.lists(state));
-  }
-
-  onGap(keyspace: string): void {
-    this.keys.recordGap(keyspace);
-    this.#rules.evict(keyspace);
-  }
-
-  onDenied(source: Watcher, startedAt: number): void {
-    const { keyspace } = source.selection;
-    const denied = this.keys
-      .in(keyspace)
-      .filter((state) => state.confirmed && state.confirmedAt < startedAt)
-      .filter((state) => source.covers(state));
-    if (denied.length === 0) return;
-    const affected = [...this.#running].filter(
-      (watcher) => !watcher.isDenied && denied.some((state) => watcher.uses(state)),
-    );
-    // A response in flight must not bring the keys back.
-    this.keys.recordGap(keyspace);
-    this.keys.forget(denied);
-    // Gateways notice new access at different times, so another hook may still be allowed to read these keys.
-    for (const watcher of affected) watcher.refresh();
-  }
-
-  onGatewayReached(): void {
-    this.outbox.wake();
-  }
-
   /** Resumes work after the user signs in or gets a new credential. */
   resume(): void {
-    this.writes.restore();
-    this.writes.resume();
-    for (const watcher of [...this.#running]) watcher.retryNow();
-    for (const watcher of this.#suspended) watcher.revive();
+    this.writes.queue.restore();
+    this.writes.queue.resume();
+    this.outbox.wake();
+    this.keys.engine.retryNow();
+    for (const query of this.#suspended) query.revive();
     this.#suspended.clear();
   }
 
-  /** Starts new feeds after the user's claims change. Each watcher rereads once its feed is live or denied. */
+  /** Starts new feeds after the user's claims change. Each list is reread once its feed is live or denied. */
   resubscribe(): void {
-    for (const watcher of [...this.#running]) {
-      this.onGap(watcher.selection.keyspace);
-      watcher.resubscribe();
-    }
+    for (const { spec } of this.#running) this.#rules.evict(spec.selection.collection);
+    this.keys.engine.resubscribe();
   }
 
   /** Drops all data except pending writes after the user signs out. */
   suspend(): void {
     this.keys.hideOptimistic();
-    for (const watcher of [...this.#running]) {
-      this.#suspended.add(watcher);
-      watcher.stop();
+    for (const query of [...this.#running]) {
+      this.#suspended.add(query);
+      query.stop();
     }
-    this.#watchers.clear();
-    this.keys.evict(() => true);
+    this.#queries.clear();
+    this.keys.engine.clear();
   }
 
   /** Drops all data except pending writes, and refetches. */
   reset(): void {
-    this.keys.evict(() => true);
-    this.#evictIdleWatchers();
-    for (const watcher of [...this.#running]) watcher.restart();
+    this.keys.engine.clear();
+    for (const query of [...this.#running]) {
+      this.#starting.add(query);
+      query.notify();
+    }
+  }
+
+  #demand(): Demand<EntryNode> {
+    const valid = [...this.#running].filter(({ options }) => !options.problem);
+    for (const query of this.#starting)
+      if (!this.#reliesOnList(query)) query.list.neededAt = this.keys.tick();
+    this.#starting.clear();
+    const lists = valid.map(({ list }) => list);
+    const entries = lists.filter(({ spec }) => spec.selection.id !== undefined);
+    return {
+      records: new Set(entries.flatMap((list) => this.keys.data.candidatesOf(list))),
+      lists: new Set(lists),
+      liveRecords: new Set(),
+      liveLists: new Set(valid.filter(({ options }) => options.isLive).map(({ list }) => list)),
+    };
+  }
+
+  /** Returns whether a running list has read this query's key and shows it, which makes automatic reads unnecessary. */
+  #reliesOnList({ options, list, spec }: KeyQuery): boolean {
+    // Only a successful read clears the query's error.
+    if (options.isLive || list.error) return false;
+    return [...this.#running].some(
+      ({ list: other }) =>
+        other.collection === list.collection &&
+        other.spec.selection.id === undefined &&
+        other.edge !== undefined &&
+        this.keys.data.confirmedRows(other).some(({ id }) => id === spec.selection.id),
+    );
+  }
+
+  #notify(lists: ReadonlySet<KeyList>): void {
+    const keys = new Set([...lists].map(({ spec }) => spec.key));
+    for (const query of [...this.#running]) if (keys.has(query.spec.key)) query.notify();
   }
 
   #refetchAll(): Promise<unknown> {
-    const watchers = [...this.#running].filter((watcher) => !watcher.reliesOnList);
-    return Promise.allSettled(watchers.map((watcher) => watcher.refetch()));
+    const queries = [...this.#running].filter((query) => !this.#reliesOnList(query));
+    return Promise.allSettled(queries.map((query) => query.refetch()));
   }
 
-  #getOrCreateWatcher<T extends Watcher>(args: unknown, create: () => T): T {
-    const name = JSON.stringify(args);
-    const watcher = this.#watchers.get(name) ?? create();
-    this.#watchers.set(name, watcher);
-    return watcher as T;
-  }
-
-  #onChange(state: KeyState): void {
-    for (const watcher of [...this.#running]) if (watcher.selects(state)) watcher.keyChanged(state);
-    if (this.#isSweepScheduled || this.keys.size + this.#watchers.size < this.#sweepAtSize) return;
-    this.#isSweepScheduled = true;
-    queueMicrotask(() => this.#sweep());
-  }
-
-  #sweep(): void {
-    const running = [...this.#running];
-    this.keys.evict((state) => !running.some((watcher) => watcher.uses(state)));
-    this.#evictIdleWatchers();
-    this.#sweepAtSize = 2 * (this.keys.size + this.#watchers.size) + maxUnused;
-    this.#isSweepScheduled = false;
-  }
-
-  #evictIdleWatchers(): void {
-    for (const [name, watcher] of this.#watchers)
-      if (!this.#running.has(watcher)) this.#watchers.delete(name);
+  /** Hooks with the same arguments share one query. */
+  #query(spec: KeyListSpec, options: QueryOptions): KeyQuery {
+    if (this.#queries.size > this.#running.size + maxIdleQueries)
+      for (const [key, query] of this.#queries)
+        if (!this.#running.has(query)) this.#queries.delete(key);
+    const query = this.#queries.get(spec.key) ?? new KeyQuery(this, spec, options);
+    this.#queries.set(spec.key, query);
+    return query;
   }
 }

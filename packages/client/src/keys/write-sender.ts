@@ -3,7 +3,7 @@ import { isIssuedToUser } from '../access.ts';
 import { ConflictError, hasCode, isUnauthenticated, wroteNothing } from '../errors.ts';
 import { hasNetwork } from '../network.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { expiredKeyError, safeRetryMs } from '../outbox/resending.ts';
+import type { Queue } from '../sync/queue.ts';
 import type { EntryNode, Level } from './documents.ts';
 import { sameJson } from '../sync/json.ts';
 import type { KeyState } from './key-state.ts';
@@ -14,13 +14,12 @@ import { isFromOlderGateway, olderVariables } from './older-gateway.ts';
 import type { PendingWrite } from './pending-write.ts';
 import { hasSeenAll, planWrite } from './plan-write.ts';
 import type { Transport } from '../sync/transport.ts';
-import type { WriteJournal } from './write-journal.ts';
 
 export interface SenderDeps {
   readonly transport: Transport;
   readonly keys: KeyStore;
   readonly rules: KeyspaceRules;
-  readonly journal: WriteJournal;
+  readonly queue: Queue<PendingWrite, void>;
   readonly outbox: Outbox;
 }
 
@@ -50,7 +49,7 @@ export async function sendWrite(
       return completeWrite(deps, write, written.entry, startedAt);
     const isTrusted = written && !keys.hasGapSince(write.keyspace, startedAt);
     write.request = write.uncertainSince = undefined;
-    if (isTrusted) keys.accept(write.keyspace, written.entry, startedAt);
+    if (isTrusted) keys.acceptWritten(write.keyspace, written.entry, startedAt);
     if (round > 1) await new Promise((resolve) => setTimeout(resolve, Math.random() * 10 * round));
     if (round > 1 || !isTrusted) await reread(deps, write);
   }
@@ -104,7 +103,7 @@ async function completeWrite(
   const state = keys.get(write);
   await keys.verifyIfHidden(state.keyspace, entry);
   if (!keys.hasGapSince(state.keyspace, startedAt))
-    return () => keys.accept(state.keyspace, entry, startedAt);
+    return () => keys.acceptWritten(state.keyspace, entry, startedAt);
   await reread(deps, write).catch((error: unknown) => {
     // The write has succeeded, even if the user may no longer read the key.
     if (!transport.deniesUser(error)) throw error;
@@ -121,7 +120,8 @@ async function completeWrite(
 export async function isObsolete(
   deps: SenderDeps,
   state: KeyState,
-  [write, next]: readonly [PendingWrite, PendingWrite],
+  write: PendingWrite,
+  next: PendingWrite,
 ): Promise<boolean> {
   const { edit, request, seen } = write;
   if (request?.mutation !== 'put' || edit.kind !== 'set' || next.edit.kind !== 'set') return false;
@@ -178,35 +178,16 @@ async function attemptCompatibly(
 }
 
 async function attempt(
-  { transport, journal }: SenderDeps,
+  { transport, queue }: SenderDeps,
   write: PendingWrite,
-  { mutation, variables }: WriteRequest,
+  request: WriteRequest,
 ): Promise<WriteResponse['written']> {
-  const wasUncertain = write.uncertainSince !== undefined;
-  write.uncertainSince ??= Date.now();
-  const isRepeatable = write.edit.kind === 'set' || mutation === 'put';
-  if (!isRepeatable && Date.now() - write.uncertainSince > safeRetryMs) throw expiredKeyError();
-  if (!(await journal.save(write))) {
-    journal.release(write);
-    throw new Error('Another tab has taken over or discarded this write.');
-  }
-  const errors: unknown[] = [];
-  const context = { quorateOnRetry: (error: unknown) => errors.push(error) };
-  try {
-    return (await transport.request(documentOf({ mutation, variables }), variables, context))
-      .written;
-  } catch (error) {
-    if (
-      !wasUncertain &&
-      [...errors, error].every(
-        (attemptError) => wroteNothing(attemptError) || isFromOlderGateway(attemptError),
-      )
-    ) {
-      write.uncertainSince = undefined;
-      await journal.save(write);
-    }
-    throw error;
-  }
+  const { written } = await queue.transmit(write, {
+    isRepeatable: write.edit.kind === 'set' || request.mutation === 'put',
+    send: (context) => transport.request(documentOf(request), request.variables, context),
+    wroteNothing: (error) => wroteNothing(error) || isFromOlderGateway(error),
+  });
+  return written;
 }
 
 /** Reads a write's key at the regional level that the application uses, or else at the default level. */
@@ -214,9 +195,9 @@ async function reread({ keys, transport }: SenderDeps, write: PendingWrite): Pro
   const named = write.options.consistency;
   const isRegional = named === 'LOCAL_QUORUM' || named === 'EACH_QUORUM';
   const consistency = isRegional ? named : transport.regionalLevelOf(write.keyspace);
-  await keys.readKey(write, Infinity, { consistency }).catch((error: unknown) => {
+  await keys.readKey(write, { consistency }).catch((error: unknown) => {
     if (!consistency || !hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
-    return keys.readKey(write, Infinity);
+    return keys.readKey(write);
   });
 }
 

@@ -22,6 +22,7 @@ export class CatalogSource {
   readonly #deps: CatalogDeps;
   #catalog: Catalog | undefined;
   #isRestored = false;
+  #isFetched = false;
   /** The highest version for which a gateway has been asked. */
   #requestedVersion = 0;
   #refreshing: Promise<void> | undefined;
@@ -41,10 +42,16 @@ export class CatalogSource {
     this.#isRestored = true;
     try {
       const text = this.#deps.storage?.getItem(this.#storageKey);
-      if (text && !this.#catalog) this.#set(new Catalog(JSON.parse(text) as CatalogData));
+      if (text) this.adopt(JSON.parse(text) as CatalogData);
     } catch {
       // An unreadable copy is replaced by the next response that names a version.
     }
+  }
+
+  /** Takes a copy from a cache or from storage, unless it is older than the known one. */
+  adopt(copy: CatalogData): void {
+    const isOutdated = this.#catalog && (this.#isFetched || this.#catalog.version >= copy.version);
+    if (!isOutdated) this.#set(new Catalog(copy));
   }
 
   isBehind(version: number): boolean {
@@ -70,6 +77,7 @@ export class CatalogSource {
       if (!isRefusal || isTransientWriteError(error)) throw error;
       this.#requestedVersion = version;
     }
+    this.#isFetched = true;
     if (JSON.stringify(catalog) === JSON.stringify(this.#catalog)) return;
     this.#set(catalog);
     try {
@@ -77,7 +85,7 @@ export class CatalogSource {
       if (catalog.models.length > 0) storage?.setItem(this.#storageKey, JSON.stringify(catalog));
       else storage?.removeItem(this.#storageKey);
     } catch {
-      // Without a copy, typed mutations fail instead of being queued if the next page starts offline.
+      // Without a copy, typed mutations are queued but not shown if the next page starts offline.
     }
   }
 

@@ -1,5 +1,6 @@
 import { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import type { FormattedExecutionResult } from 'graphql';
 import { asError } from '../errors.ts';
 import type { Transport } from '../sync/transport.ts';
 import type { Response } from './data/response-reader.ts';
@@ -34,8 +35,8 @@ export function isDocumentRefused({ errors = [] }: Response): boolean {
   );
 }
 
-export function errorsOf({ errors = [] }: Response): Error {
-  return new CombinedGraphQLErrors({ errors });
+export function errorsOf(response: Response): Error {
+  return new CombinedGraphQLErrors({ errors: [], ...response } as FormattedExecutionResult);
 }
 
 /** Subscribes to the observable that `start` returns, once it is available. */

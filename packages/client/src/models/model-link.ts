@@ -5,6 +5,8 @@ import {
   type InMemoryCache,
   type ObservableQuery,
 } from '@apollo/client';
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { asError } from '../errors.ts';
 import { andThen, type Identity, type IdentityEvent, type User } from '../identity/identity.ts';
 import { operationTypeOf, usesCache } from '../links/operation.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
@@ -12,19 +14,17 @@ import type { OutboxStorage } from '../outbox/outbox-storage.ts';
 import { splitStorage } from '../outbox/split-storage.ts';
 import { claimIntervalMs, storeOf } from '../keys/client-store.ts';
 import { addModelPolicies } from './cache/model-policies.ts';
+import { carrySnapshots } from './cache/snapshot.ts';
 import { Watches } from './cache/watches.ts';
 import { selectedFields } from './documents/selections.ts';
+import type { Response } from './data/response-reader.ts';
 import { deferred } from './exchange.ts';
+import { mayBeTyped, Recovery } from './live/recovery.ts';
 import { membersOf, type Catalog } from './schema/catalog.ts';
 import { isTyped, just, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
-import { MutationQueue } from './writes/mutation-queue.ts';
-import {
-  isQueueable,
-  looksGenerated,
-  mutationIdPrefix,
-  planMutation,
-} from './writes/pending-mutation.ts';
+import { ModelWrites } from './writes/model-writes.ts';
+import { isQueueable, looksGenerated, mutationIdPrefix } from './writes/pending-mutation.ts';
 
 export interface ModelOptions {
   /**
@@ -63,9 +63,10 @@ export class ModelLink extends ApolloLink {
   readonly #deps: ModelLinkDeps;
   readonly #storage: OutboxStorage | undefined;
   readonly #models = new WeakMap<User, UserModels>();
-  readonly #queues = new WeakMap<User, MutationQueue>();
+  readonly #writes = new WeakMap<User, ModelWrites>();
   #shared!: UserModelsDeps;
-  /** Pending while a mutation waits to learn its user or the models. Later mutations wait behind it. */
+  #recovery!: Recovery;
+  /** Pending while a mutation waits to learn its user. Later mutations wait behind it. */
   #admitting: Promise<unknown> | undefined;
   #claimTimer: ReturnType<typeof setInterval> | undefined;
 
@@ -94,6 +95,11 @@ export class ModelLink extends ApolloLink {
       onCatalog: (catalog, user) => this.#onCatalog(catalog, user),
       onGatewayReached: () => storeOf(client).current().outbox.wake(),
     };
+    this.#recovery = new Recovery(this.#shared, () => this.#current());
+    carrySnapshots(cache, {
+      models: () => this.#current(),
+      onForeignRestore: () => this.#recovery.adoptCachedQueries(),
+    });
     identity.subscribe((event) => this.#onIdentity(event));
     const [watchQuery, stop] = [client.watchQuery.bind(client), client.stop.bind(client)];
     client.watchQuery = (watchOptions) => {
@@ -103,6 +109,7 @@ export class ModelLink extends ApolloLink {
     };
     client.stop = () => {
       clearInterval(this.#claimTimer);
+      this.#recovery.stop();
       this.#models.get(identity.user)?.stop();
       stop();
     };
@@ -113,9 +120,19 @@ export class ModelLink extends ApolloLink {
     const call = { operation, forward, models: () => this.#current() };
     if (operationTypeOf(operation) === 'mutation') return deferred(() => this.#mutate(call));
     return deferred(() => {
+      // The stored copy of the models is found by the user's name.
+      if (this.#deps.identity.user.name === undefined && this.#shared.storage)
+        void this.#deps.identity.tryCheck();
       const models = this.#current();
-      if (!isTyped(models, operation)) return sendOperation(call);
-      const [root] = selectedFields(operation);
+      const fields = selectedFields(operation);
+      const isQuery = operationTypeOf(operation) === 'query';
+      if (!isTyped(models, operation))
+        return isQuery && mayBeTyped(models, fields)
+          ? this.#withCatchUp(sendOperation(call))
+          : sendOperation(call);
+      const data = isQuery && models.readDrafts(operation);
+      if (data) return just({ data });
+      const [root] = fields;
       const feed = models.catalog.root('subscription', root?.name ?? '');
       if (feed) operation.setContext({ quorateModel: feed.model.name });
       const results = sendOperation(call);
@@ -138,12 +155,10 @@ export class ModelLink extends ApolloLink {
     const login = this.#deps.identity.tryCheck();
     // A mutation belongs to the user who is signed in now, however long it waits below.
     const author = andThen(login, () => this.#current());
-    if (!this.#admitting && !(author instanceof Promise) && author.source.current)
-      return this.#admit(call, author);
-    const admitted = Promise.all([author, this.#admitting]).then(async ([models]) => {
-      if (!models.source.current) await models.source.refresh();
-      return this.#admit(call, models);
-    });
+    if (!this.#admitting && !(author instanceof Promise)) return this.#admit(call, author);
+    const admitted = Promise.all([author, this.#admitting]).then(([models]) =>
+      this.#admit(call, models),
+    );
     const admitting = Promise.allSettled([admitted]).then(() => {
       if (this.#admitting === admitting) this.#admitting = undefined;
     });
@@ -156,12 +171,16 @@ export class ModelLink extends ApolloLink {
     const { identity } = this.#deps;
     const refusal = identity.refusalFor(models.user);
     if (refusal) throw refusal;
-    if (!isQueueable(models.catalog, operation)) return sendOperation(call);
-    const context = operation.getContext();
-    const mutation = planMutation(models.catalog, operation, membersOf(context)['headers']);
-    const delivery = this.#queueOf(models).add(mutation, context);
+    // While the models are unknown, the queue decides this when it reaches a gateway.
+    if (models.source.current && !isQueueable(models.catalog, operation))
+      return sendOperation(call);
+    const delivery = this.#writesOf(models).add({
+      request: { query: operation.query, variables: operation.variables },
+      context: operation.getContext(),
+      sendDirectly: () => firstResultOf(sendOperation(call)),
+    });
     return deferred(async () => {
-      const response = await delivery;
+      const response = await delivery.catch(responseOf);
       // The result must not reach the next user's page.
       const changed = identity.refusalFor(models.user);
       if (changed) throw changed;
@@ -170,16 +189,17 @@ export class ModelLink extends ApolloLink {
   }
 
   /** Must be called while `models.user` is signed in. */
-  #queueOf(models: UserModels): MutationQueue {
-    const existing = this.#queues.get(models.user);
+  #writesOf(models: UserModels): ModelWrites {
+    const existing = this.#writes.get(models.user);
     if (existing) return existing;
     const { outbox } = storeOf(this.#shared.client).current();
     const { identity } = this.#deps;
-    const queue = new MutationQueue({ models, identity, outbox, storage: this.#storage });
-    this.#queues.set(models.user, queue);
-    queue.restore();
+    const { user } = models;
+    const writes = new ModelWrites({ identity, user, outbox, storage: this.#storage }, models);
+    this.#writes.set(user, writes);
+    writes.queue.restore();
     if (this.#storage) this.#claimTimer ??= ModelLink.#pollStorage(new WeakRef(this));
-    return queue;
+    return writes;
   }
 
   /** Checks for mutations that closed tabs leave behind. The timer keeps neither the client nor the process alive. */
@@ -196,26 +216,26 @@ export class ModelLink extends ApolloLink {
   #restore(): void {
     const models = this.#current();
     if (!models.isActive || this.#deps.identity.isSignedOut) return;
-    const queue = this.#queues.get(models.user);
-    if (queue) queue.restore();
-    else this.#queueOf(models);
+    const writes = this.#writes.get(models.user);
+    if (writes) writes.queue.restore();
+    else this.#writesOf(models);
   }
 
   #onCatalog(catalog: Catalog, user: User): void {
     const { identity } = this.#deps;
     if (catalog.models.length === 0) return;
-    const current = () => this.#models.get(identity.user)?.catalog;
+    const current = () => this.#models.get(identity.user);
     addModelPolicies(this.#shared.cache, catalog, current);
     queueMicrotask(() => user === identity.user && this.#restore());
   }
 
   #onIdentity(event: IdentityEvent): void {
-    if (event.type === 'discarded') return this.#queues.get(event.user)?.discard();
+    if (event.type === 'discarded') return this.#writes.get(event.user)?.queue.discard();
     if (event.type === 'switched') this.#models.get(event.previous)?.clear();
     // The change may have been detected during a render, when React forbids updates.
     queueMicrotask(() => {
       const models = this.#current();
-      this.#queues.get(models.user)?.resume();
+      this.#writes.get(models.user)?.queue.resume();
       // An application may issue a new token on every call, so a renewal must not cause requests.
       if (event.type === 'renewed') return;
       models.retryNow();
@@ -225,7 +245,11 @@ export class ModelLink extends ApolloLink {
 
   #withCatchUp(results: Observable<Result>): Observable<Result> {
     return new Observable((observer) => {
-      observer.add(() => void setTimeout(() => this.#shared.watches.catchUp()));
+      const afterwards = (): void => {
+        this.#shared.watches.catchUp();
+        this.#recovery.check();
+      };
+      observer.add(() => void setTimeout(afterwards));
       return results.subscribe(observer);
     });
   }
@@ -239,6 +263,21 @@ export class ModelLink extends ApolloLink {
       return fetchMore({ ...options, context: { ...context, queryDeduplication: false } });
     };
   }
+}
+
+/** Turns a gateway's rejection back into a response, so that the mutation's `errorPolicy` applies. */
+function responseOf(error: unknown): Response {
+  if (!CombinedGraphQLErrors.is(error)) throw error;
+  return { ...(error.data !== undefined && { data: error.data }), errors: error.errors };
+}
+
+function firstResultOf(results: Observable<Result>): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    results.subscribe({
+      next: (result) => resolve(result as Response),
+      error: (error: unknown) => reject(asError(error)),
+    });
+  });
 }
 
 function browserStorage(): TokenStorage | undefined {

@@ -1,18 +1,19 @@
 /** Sends the application's typed operations, and takes their responses into the user's data before Apollo sees them. */
 import { Observable, type ApolloLink, type ObservableQuery } from '@apollo/client';
+import { OperationTypeNode } from 'graphql';
 import { isDenial } from '../access.ts';
 import { inheritedLevel } from '../links/named-level.ts';
 import { bypassGatewayCache } from '../links/no-cache.ts';
 import { cloneOperation } from '../links/reconnect.ts';
 import type { Watch } from './cache/watches.ts';
-import type { ListState } from '../sync/list-state.ts';
-import { applyNextPage } from '../sync/pages.ts';
-import type { Response } from './data/response-reader.ts';
+import { applyMore } from '../sync/pages.ts';
+import type { AcceptOptions, Response } from './data/response-reader.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
 import { deferred, isDocumentRefused } from './exchange.ts';
 import { markStaleLists } from './live/stale-reads.ts';
-import { listSpecOf, type ListSpec } from './schema/list-spec.ts';
-import type { AcceptOptions, UserModels } from './user-models.ts';
+import { listSpecOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
+import type { UserModels } from './user-models.ts';
+import { withoutTypenames } from './writes/typenames.ts';
 
 type Operation = ApolloLink.Operation;
 type Result = ApolloLink.Result;
@@ -52,7 +53,13 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
   const { catalog } = before;
   const request = isTyped(before, operation) ? before.extend(operation) : undefined;
   const sent = request
-    ? Object.assign(cloneOperation(operation), { query: request.query })
+    ? Object.assign(cloneOperation(operation), {
+        query: request.query,
+        variables:
+          operation.operationType === OperationTypeNode.MUTATION
+            ? withoutTypenames(catalog, request)
+            : operation.variables,
+      })
     : operation;
   const isFresh = request !== undefined && rereadsLiveList(before, operation);
   if (isFresh) bypassGatewayCache(sent);
@@ -67,7 +74,7 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
         ? takeIn(call, { request, response, startedAt, isFresh })
         : just(result);
     const isRefused = request !== undefined && isDocumentRefused(response);
-    const isQuery = (operation.operationType as string) === 'query';
+    const isQuery = operation.operationType === OperationTypeNode.QUERY;
     if (!mayRepeat || !(isQuery || isRefused)) {
       models.noteVersion(version);
       return deliver();
@@ -84,7 +91,8 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
 /** Returns whether a query refetches or extends a live list, whose rows a stale page would hide or restore. */
 function rereadsLiveList({ catalog, data, demand }: UserModels, operation: Operation): boolean {
   const { quorateExtends: query } = operation.getContext() as FetchMoreContext;
-  if (query) return [...demand.liveLists].some((list) => isShownBy(demand.lists.get(list), query));
+  if (query)
+    return [...demand.liveLists].some((list) => isShownBy(demand.watchesOf.get(list), query));
   return selectedFields(operation).some(({ name, args }) => {
     const root = catalog.root(operation.operationType, name);
     const list =
@@ -111,7 +119,7 @@ function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange)
   const { operation } = call;
   const models = call.models();
   const kind = sourceKinds[operation.operationType];
-  const lists = new Set<ListState>();
+  const lists = new Set<ModelList>();
   const pages = appendingPages(models, operation);
   const records = models.accept(request, response, {
     kind,
@@ -145,15 +153,18 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
   const { quorateExtends: query } = operation.getContext() as FetchMoreContext;
   if (!query) return {};
   const { data, demand } = models;
-  const shown = [...demand.lists]
+  const shown = [...demand.watchesOf]
     .filter(([, watches]) => isShownBy(watches, query))
     .map(([list]) => list);
-  const listOf = (spec: ListSpec): ListState => {
+  const listOf = (spec: ListSpec): ModelList => {
     if (spec.origin === undefined || shown.some((list) => list.spec.key === spec.key))
       return data.list(spec);
-    const isContinued = ({ spec: { selection, isBackward } }: ListState) =>
+    const isContinued = ({ spec: { selection, isBackward } }: ModelList) =>
       selection.key === spec.selection.key && isBackward === spec.isBackward;
-    return shown.find(isContinued) ?? data.list(spec);
+    const continued = shown.filter(isContinued);
+    // A query may show one selection under several aliases.
+    const isSameSize = (list: ModelList) => list.spec.pageSize === spec.pageSize;
+    return continued.find(isSameSize) ?? continued[0] ?? data.list(spec);
   };
   return {
     listOf,
@@ -162,8 +173,7 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
         models.acceptFirstPage(list, page);
         return;
       }
-      applyNextPage(data, list, page);
-      list.minRows = Math.max(list.minRows, data.countConfirmed(list));
+      applyMore(data, list, page);
     },
   };
 }
@@ -176,7 +186,7 @@ function unloadDeniedLists(models: UserModels, request: Request, { errors = [] }
     const isDenied = errors.some((error) => isDenial(error) && error.path?.join() === key);
     if (root?.kind !== 'list' || !isDenied) continue;
     const list = data.list(listSpecOf(root.model, root.index, args));
-    for (const { id } of data.rows(list)) data.doubt(data.record(root.model, id));
+    for (const { id } of data.rows(list)) data.doubt(data.record(root.model.name, id));
     list.edge = undefined;
     data.listChanged(list);
   }

@@ -1,25 +1,26 @@
-import { Observable, type ApolloClient, type InMemoryCache } from '@apollo/client';
+import type { ApolloClient, InMemoryCache } from '@apollo/client';
 import { getMainDefinition } from '@apollo/client/utilities';
 import type { OperationDefinitionNode } from 'graphql';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
-import { Transport } from '../sync/transport.ts';
-import { CacheWriter } from './cache/cache-writer.ts';
-import type { Watches } from './cache/watches.ts';
-import { CatalogSource, noModels } from './catalog-source.ts';
-import type { ListState, Page } from '../sync/list-state.ts';
-import { ModelData } from '../sync/sync-data.ts';
+import { Engine } from '../sync/engine.ts';
 import { applyFirstPage } from '../sync/pages.ts';
 import type { RecordState } from '../sync/record-state.ts';
-import { ResponseReader, type ReaderDeps, type Response } from './data/response-reader.ts';
+import type { Page } from '../sync/list-spec.ts';
+import type { SyncData } from '../sync/sync-data.ts';
+import { Transport } from '../sync/transport.ts';
+import { CacheWriter } from './cache/cache-writer.ts';
+import type { PolicySource } from './cache/model-policies.ts';
+import type { Watches } from './cache/watches.ts';
+import { CatalogSource, noModels } from './catalog-source.ts';
+import { PendingEdits } from './data/edits.ts';
+import { ResponseReader, type AcceptOptions, type Response } from './data/response-reader.ts';
 import { RecordSelections } from './documents/record-selections.ts';
-import { selectedFields, type Request } from './documents/selections.ts';
-import { exchange, isDocumentRefused } from './exchange.ts';
-import { Demand } from './live/demand.ts';
-import { findUnused } from '../sync/eviction.ts';
-import { Feeds } from '../sync/feeds.ts';
-import { Rereads, type ReadOptions } from '../sync/rereads.ts';
-import type { Catalog } from './schema/catalog.ts';
+import { selectedFields, type Request, type Selected } from './documents/selections.ts';
+import { ModelDemand } from './live/demand.ts';
+import { ModelSource } from './live/model-source.ts';
+import type { Catalog, Values } from './schema/catalog.ts';
+import { listSpecOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 
 export interface UserModelsDeps {
   readonly client: ApolloClient;
@@ -34,56 +35,49 @@ export interface UserModelsDeps {
   readonly onGatewayReached: () => void;
 }
 
-export type AcceptOptions = Pick<ReaderDeps, 'kind' | 'startedAt'> &
-  Partial<Pick<ReaderDeps, 'listOf' | 'onPage'>>;
-
-/** The number of unused records and lists that stay cached for remounts. */
-const maxUnused = 1_000;
-
-/** Holds one user's typed data, and keeps the watched part of it current while that user is signed in. */
-export class UserModels {
+/** Runs the engine over one user's typed data, and copies the result to Apollo's cache while that user is signed in. */
+export class UserModels implements PolicySource {
   readonly user: User;
   readonly transport: Transport;
   readonly source: CatalogSource;
-  readonly data: ModelData;
+  readonly data: SyncData<Values>;
+  readonly edits: PendingEdits;
+  /** The records that a query shows as null until they are read. */
+  readonly provisional = new Set<RecordState<Values>>();
+  selections = new RecordSelections(noModels);
+  demand: ModelDemand;
   readonly #deps: UserModelsDeps;
+  readonly #engine: Engine<Values>;
   readonly #writer: CacheWriter;
-  readonly #feeds: Feeds;
-  readonly #rereads: Rereads;
-  #selections = new RecordSelections(noModels);
-  #demand: Demand;
-  #isScheduled = false;
+  /** The read levels of each query whose records are being verified. Such a query may not be watched. */
+  readonly #verifiedLevels = new Set<readonly unknown[]>();
   #isStopped = false;
-  #sweepAtSize = maxUnused;
 
   constructor(deps: UserModelsDeps, user: User) {
-    const { client, url, storage, maxSubscriptions } = deps;
-    const onChange = (): void => this.schedule();
+    const { client, url, storage, maxSubscriptions, onGatewayReached } = deps;
     this.#deps = deps;
     this.user = user;
     const transport = (this.transport = new Transport(client, user));
-    const onCatalog = (catalog: Catalog): void => this.#onCatalog(catalog);
-    this.source = new CatalogSource({ transport, user, url, storage, onChange: onCatalog });
-    const data = (this.data = new ModelData({ catalog: () => this.catalog, onChange }));
-    this.#demand = new Demand(data, noModels);
-    this.#writer = new CacheWriter(deps.cache, data);
-    this.#rereads = new Rereads({
-      data,
-      onChange,
-      read: (...args) => this.#read(...args),
-      levelsOf: (owner) => this.#demand.levels.get(owner),
-    });
-    this.#feeds = new Feeds({
-      data,
+    const onChange = (catalog: Catalog): void => this.#onCatalog(catalog);
+    this.source = new CatalogSource({ transport, user, url, storage, onChange });
+    this.edits = new PendingEdits(
+      () => this.catalog,
+      () => this.data,
+    );
+    this.#engine = new Engine({
+      type: this.edits,
+      source: new ModelSource(this),
       maxSubscriptions,
-      onChange,
-      signatureOf: (model) => this.#selections.signatureOf(model),
-      subscribe: (request) => this.#subscribe(request),
-      onLive: () => {
-        this.#rereads.wake();
-        deps.onGatewayReached();
+      publish: () => {
+        this.publish();
+        return this.isActive ? this.demand : undefined;
       },
+      onEvicted: (evicted) => this.#writer.evict(evicted),
+      onGatewayReached,
     });
+    this.data = this.#engine.data;
+    this.demand = new ModelDemand(this);
+    this.#writer = new CacheWriter(deps.cache, this.data, this.provisional);
   }
 
   get catalog(): Catalog {
@@ -94,23 +88,24 @@ export class UserModels {
     return !this.#isStopped && this.#deps.identity.user === this.user;
   }
 
-  get demand(): Demand {
-    return this.#demand;
-  }
-
   /** Adds the selections that `accept` needs. */
   extend({ query, variables }: Request): Request {
-    return { query: this.#selections.extend(query), variables };
+    return { query: this.selections.extend(query), variables };
   }
 
   /** Takes in the response to an extended request, and returns the records that it mentioned. */
-  accept(request: Request, response: Response, options: AcceptOptions): ReadonlySet<RecordState> {
-    const { data, catalog } = this;
+  accept(
+    request: Request,
+    response: Response,
+    options: AcceptOptions,
+  ): ReadonlySet<RecordState<Values>> {
+    const { data, catalog, provisional } = this;
     if (!this.isActive) return new Set();
     const reader = new ResponseReader(
       {
         data,
         catalog,
+        provisional,
         listOf: (spec) => data.list(spec),
         onPage: (list, page) => this.acceptFirstPage(list, page),
         ...options,
@@ -122,20 +117,22 @@ export class UserModels {
     return reader.records;
   }
 
-  acceptFirstPage(list: ListState, page: Page): void {
-    applyFirstPage(this.data, list, page, this.#demand.liveLists.has(list));
+  acceptFirstPage(list: ModelList, page: Page): void {
+    applyFirstPage(this.data, list, page, this.demand.liveLists.has(list));
   }
 
   /** Tries once to settle the doubts about these records, which a query read at `levels`. */
-  async verify(records: readonly RecordState[], levels: readonly unknown[] = []): Promise<void> {
-    const reads = this.catalog.models.map((model) =>
-      this.#rereads.readRecords(
-        model,
-        records.filter((record) => record.model === model.name),
-        levels,
-      ),
-    );
-    await Promise.allSettled(reads);
+  async verify(records: readonly RecordState<Values>[], levels: readonly unknown[]): Promise<void> {
+    this.#verifiedLevels.add(levels);
+    // The engine retries for the records that stay in use.
+    await this.#engine.rereads.verify(records, 0).catch(() => undefined);
+    this.#verifiedLevels.delete(levels);
+  }
+
+  /** Returns the levels at which the application reads a list, or a model by name. */
+  levelsOf(owner: ModelList | string): unknown[] {
+    const verified = typeof owner === 'string' ? [...this.#verifiedLevels].flat() : [];
+    return [...(this.demand.levels.get(owner) ?? []), ...verified];
   }
 
   /** Refreshes the catalog in the background if a response came from a newer schema. */
@@ -144,50 +141,82 @@ export class UserModels {
     if (this.source.isBehind(version)) this.source.refresh(version).catch(() => undefined);
   };
 
+  draftList(spec: ListSpec): unknown {
+    if (!this.edits.belongsToDraft(spec.selection)) return undefined;
+    const list = this.data.list(spec);
+    list.isProvisional = true;
+    this.data.listChanged(list);
+    return this.#writer.connectionOf(list);
+  }
+
+  isDraftRelation(from: { model: string; id: unknown }, model: string, id: string): boolean {
+    if (!this.edits.isDraft(from.model, from.id)) return false;
+    const record = this.data.record(model, id);
+    this.provisional.add(record);
+    this.data.recordChanged(record);
+    return true;
+  }
+
+  /** Returns the result of a query that asks only about drafts, which a gateway would deny or report as absent. */
+  readDrafts({ query, variables }: Request): Values | undefined {
+    const isDraft = ({ name, args }: Selected): boolean => {
+      const root = this.catalog.root('query', name);
+      if (root?.kind !== 'list') return this.edits.isDraft(root?.model.name ?? '', args['id']);
+      return this.edits.belongsToDraft(listSpecOf(root.model, root.index, args).selection);
+    };
+    if (!selectedFields({ query, variables }).every(isDraft)) return undefined;
+    return this.#deps.cache.readQuery<Values>({ query, variables }) ?? undefined;
+  }
+
   schedule(): void {
-    if (this.#isScheduled || this.catalog.models.length === 0) return;
-    this.#isScheduled = true;
-    queueMicrotask(() => {
-      this.#isScheduled = false;
-      this.publish();
-      if (this.isActive) this.#follow();
-    });
+    if (this.catalog.models.length > 0) this.#engine.schedule();
   }
 
   /** Brings Apollo's cache up to date now. */
   publish(): void {
-    if (!this.isActive) return;
-    const { data, catalog } = this;
-    const demand = (this.#demand = new Demand(data, catalog));
+    if (!this.isActive || !this.source.current) return;
+    const { data, edits, provisional } = this;
+    const demand = (this.demand = new ModelDemand(this));
     const { watches, isLiveByDefault } = this.#deps;
-    for (const watch of watches.all) demand.add(watch, watch.isLive(isLiveByDefault));
-    for (const record of data.provisional) {
-      if (demand.records.has(record) && record.value === undefined) continue;
-      data.provisional.delete(record);
+    for (const watch of watches.all) {
+      // A query that the cache has served never reaches a link, but rereads must select its `_meta` too.
+      if (watch.query) this.selections.extend(watch.options.query);
+      demand.add(watch, watch.isLive(isLiveByDefault));
+    }
+    for (const record of provisional) {
+      // React may not have subscribed yet to a query that has read a draft's relation.
+      if (record.value === undefined && (demand.records.has(record) || edits.hasDrafts)) continue;
+      provisional.delete(record);
       data.recordChanged(record);
     }
     for (const list of data.lists.values()) {
       if (!list.isProvisional || demand.lists.has(list)) continue;
+      if (edits.belongsToDraft(specOf(list).selection)) continue;
       list.isProvisional = false;
       data.listChanged(list);
     }
     this.#writer.publish(data.takeChanges());
   }
 
+  /** Writes everything to Apollo's cache again. */
+  republish(): void {
+    const { data } = this;
+    for (const list of data.lists.values()) data.listChanged(list);
+    for (const record of data.records()) data.recordChanged(record);
+    this.publish();
+  }
+
   /** Retries without waiting, because the user has a new credential. */
   retryNow(): void {
-    this.#rereads.wake();
-    this.#feeds.retryNow();
-    this.schedule();
+    this.#engine.retryNow();
   }
 
   /** Drops all data except pending edits, and closes the subscriptions. */
   clear(): void {
-    this.#feeds.close();
-    this.#rereads.stop();
-    this.data.clear();
-    this.#demand = new Demand(this.data, this.catalog);
-    this.schedule();
+    this.#engine.clear();
+    for (const record of this.data.records()) this.data.forget(record);
+    this.provisional.clear();
+    this.demand = new ModelDemand(this);
   }
 
   stop(): void {
@@ -195,68 +224,10 @@ export class UserModels {
     this.clear();
   }
 
-  #follow(): void {
-    const { data, catalog } = this;
-    const demand = this.#demand;
-    const readAfter = this.#feeds.follow(demand, catalog);
-    for (const record of demand.liveRecords) data.doubt(record, readAfter.get(record) ?? 0);
-    for (const list of demand.lists.keys()) {
-      const isUnread = list.isProvisional && list.readAt === 0;
-      const liveAt = readAfter.get(list) ?? 0;
-      if (isUnread || (liveAt > 0 && list.readAt < Math.max(liveAt, list.staleAt)))
-        this.#rereads.reread(list);
-      else if (demand.liveLists.has(list)) this.#rereads.refill(list);
-    }
-    const shownModels = new Set([
-      ...[...demand.records].map(({ model }) => model),
-      ...[...demand.lists.keys()].map(({ spec }) => spec.selection.model.name),
-    ]);
-    const doubted = data.doubted().filter(({ model }) => shownModels.has(model));
-    this.#rereads.verify(doubted, (name) => catalog.model(name));
-    if (data.size < this.#sweepAtSize) return;
-    const unused = findUnused(data, demand);
-    data.forget(unused);
-    this.#writer.evict(unused);
-    this.#sweepAtSize = Math.round(1.5 * data.size) + maxUnused;
-  }
-
-  async #read(original: Request, { kind, list, onPage }: ReadOptions): Promise<Response> {
-    const request = this.extend(original);
-    const startedAt = this.data.tick();
-    const context = { quorateOnSchemaVersion: this.noteVersion };
-    const response = await exchange(this.transport, request, context);
-    if (isDocumentRefused(response)) await this.source.refresh();
-    this.accept(request, response, {
-      kind,
-      startedAt,
-      listOf: (spec) => list ?? this.data.list(spec),
-      onPage: (_, page) => onPage?.(page),
-    });
-    return response;
-  }
-
-  #subscribe(original: Request): Observable<Response> {
-    const request = this.extend(original);
-    const source = this.transport.observe(request.query, request.variables, {
-      quorateRestart: false,
-    });
-    return new Observable<Response>((observer) =>
-      source.subscribe({
-        next: (event) => {
-          this.accept(request, event as Response, { kind: 'event', startedAt: this.data.tick() });
-          observer.next(event as Response);
-        },
-        error: (error: unknown) => observer.error(error),
-        complete: () => observer.complete(),
-      }),
-    );
-  }
-
   #onCatalog(catalog: Catalog): void {
-    this.#selections = new RecordSelections(catalog, this.#selections);
+    this.selections = new RecordSelections(catalog, this.selections);
     this.#deps.onCatalog(catalog, this.user);
     for (const record of this.data.records()) this.data.recordChanged(record);
-    if (catalog.models.length === 0) this.#feeds.close();
-    this.schedule();
+    this.#engine.schedule();
   }
 }

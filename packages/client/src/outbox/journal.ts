@@ -9,7 +9,10 @@ interface Journaled {
 }
 
 export interface JournalFormat<Write> {
-  readonly version: number;
+  /** The format versions that can be read. A release reports a stored write of any other version, and leaves it alone. */
+  readonly versions: readonly number[];
+  /** Returns the version to store a write with. Default: the first. */
+  readonly versionOf?: (write: Write) => number;
   /** Returns a write as plain JSON, or undefined if it cannot be stored yet. */
   readonly storedForm: (write: Write) => Write | undefined;
 }
@@ -106,17 +109,18 @@ export class Journal<Write extends Journaled> {
     const { name: user } = this.#user;
     const write = this.#format.storedForm(original);
     if (user === undefined || !write) return undefined;
-    const text = JSON.stringify({ formatVersion: this.#format.version, write });
+    const formatVersion = this.#format.versionOf?.(write) ?? this.#format.versions[0];
+    const text = JSON.stringify({ formatVersion, write });
     return { id: write.id, user, text };
   }
 
   #parse({ text }: StoredWrite): Write[] {
-    const { version: formatVersion } = this.#format;
+    const { versions } = this.#format;
     try {
       const record = JSON.parse(text) as { formatVersion: number; write: Write };
-      if (record.formatVersion === formatVersion) return [record.write];
+      if (versions.includes(record.formatVersion)) return [record.write];
       throw new Error(
-        `A stored write has format ${record.formatVersion}; expected ${formatVersion}.`,
+        `A stored write has format ${record.formatVersion}; expected ${versions.join(' or ')}.`,
       );
     } catch (error) {
       this.#fail(error);

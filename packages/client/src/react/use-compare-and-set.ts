@@ -37,8 +37,8 @@ export function useCompareAndSet<Value = unknown>(
   keyspace: string,
   key: string,
 ): CompareAndSetEntry<Value> {
-  const { store, watcher, view, rendered, track, status } = useKey(keyspace, key);
-  const [phase, setPhase] = useScopedState<'pending' | 'rejected'>(watcher);
+  const { store, query, view, rendered, track, status } = useKey(keyspace, key);
+  const [phase, setPhase] = useScopedState<'pending' | 'rejected'>(query);
   const compareAndSet = useMemo(() => {
     let isInFlight = false;
     let written: { value: unknown } | undefined;

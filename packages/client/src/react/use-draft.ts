@@ -45,8 +45,8 @@ export function useDraft<Value = unknown>(
   key: string,
   entryOptions?: EntryOptions,
 ): Draft<Value> {
-  const { watcher, view, rendered, write, status } = useKey(keyspace, key, entryOptions);
-  const [draft, showDraft] = useScopedState<Edited<Value>>(watcher);
+  const { query, view, rendered, write, status } = useKey(keyspace, key, entryOptions);
+  const [draft, showDraft] = useScopedState<Edited<Value>>(query);
   const actions = useMemo(() => {
     let current: Edited<Value> | undefined;
     let saves = 0;

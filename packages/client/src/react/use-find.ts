@@ -16,12 +16,12 @@ export function useFind<Value = unknown>(keyspace: string, options: FindOptions)
   const name = serializeFindArgs(keyspace, options);
   const args = useMemo(() => JSON.parse(name) as FindArgs, [name]);
   const store = useStore(name);
-  const watcher = useMemo(() => store.find(args), [store, args]);
+  const query = useMemo(() => store.find(args), [store, args]);
   const isValid = args.problem === undefined;
   const prefetched = usePrefetched(
     documentFor(findQuery, args),
-    isValid && watcher.variablesAfter(undefined),
+    isValid && { ...query.variables, withIndexes: true },
   );
-  if (prefetched) watcher.seed(prefetched);
-  return useList(watcher);
+  if (prefetched) query.seed(prefetched.find, prefetched);
+  return useList(query);
 }

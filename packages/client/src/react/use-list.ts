@@ -2,7 +2,7 @@ import type { ErrorLike } from '@apollo/client';
 import { useCallback, useSyncExternalStore } from 'react';
 import { asError } from '../errors.ts';
 import type { RangeEntry, ReadReceipt } from '../keys/documents.ts';
-import type { ListWatcher } from '../keys/list-watcher.ts';
+import type { KeyQuery } from '../keys/key-query.ts';
 import { useScopedState, type Done } from './use-outcome.ts';
 import { useRefetch } from './use-store.ts';
 
@@ -21,32 +21,32 @@ export interface LiveRange<Value> {
 }
 
 /** Subscribes to a paged list. Both list hooks build on this. */
-export function useList<Value, Position>(watcher: ListWatcher<Position>): LiveRange<Value> {
-  const { subscribe, getSnapshot } = watcher;
-  const { entries, hasMore, isLoaded, pagesRead, error, receipt } = useSyncExternalStore(
+export function useList<Value>(query: KeyQuery): LiveRange<Value> {
+  const { subscribe, getList } = query;
+  const { entries, hasMore, isLoaded, reads, error, receipt } = useSyncExternalStore(
     subscribe,
-    getSnapshot,
-    getSnapshot,
+    getList,
+    getList,
   );
-  const [failure, setFailure] = useScopedState<{ error: Error; pagesRead: number }>(watcher);
+  const [failure, setFailure] = useScopedState<{ error: Error; reads: number }>(query);
   // Any later page clears the error. It may be the last one, and then `loadMore` never runs again.
-  const loadMoreError = failure && failure.pagesRead >= pagesRead ? failure.error : undefined;
+  const loadMoreError = failure && failure.reads >= reads ? failure.error : undefined;
   const loadMore = useCallback(async (): Done => {
-    if (!watcher.getSnapshot().hasMore) return false;
+    if (!query.getList().hasMore) return false;
     try {
-      await watcher.loadMore();
+      await query.loadMore();
       setFailure(undefined);
       return true;
     } catch (caught) {
-      setFailure({ error: asError(caught), pagesRead: watcher.pagesRead });
+      setFailure({ error: asError(caught), reads: query.list.reads });
       return false;
     }
-  }, [watcher, setFailure]);
+  }, [query, setFailure]);
   return {
     entries: entries as readonly RangeEntry<Value>[],
     hasMore,
     loadMore,
-    refetch: useRefetch(watcher),
+    refetch: useRefetch(query),
     loading: !isLoaded && !error,
     error: loadMoreError ?? error,
     ...(receipt && { receipt }),

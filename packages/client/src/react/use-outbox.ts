@@ -8,13 +8,13 @@ import { useStore } from './use-store.ts';
  * makes the browser ask before closing the page.
  */
 export function useOutbox(): OutboxState {
-  const { outbox, writes } = useStore();
+  const { outbox } = useStore();
   const state = useSyncExternalStore(
     useCallback((listener: () => void) => outbox.subscribe(listener), [outbox]),
     () => outbox.state,
     () => outbox.state,
   );
-  const hasUnsaved = () => writes.hasUnsaved || [...outbox.unsavedChecks].some((check) => check());
+  const hasUnsaved = () => [...outbox.unsavedChecks].some((check) => check());
   const wouldLose =
     state.isOffline && state.waiting > 0 && (hasUnsaved() || state.error !== undefined);
   useEffect(() => (wouldLose ? warnBeforeUnload() : undefined), [wouldLose]);

@@ -7,7 +7,6 @@ import { randomId } from '../random-id.ts';
 import { writeDirectly } from '../keys/direct-write.ts';
 import type { EntryKey } from '../keys/documents.ts';
 import type { UserStore } from '../keys/user-store.ts';
-import { queueKeyOf } from '../keys/write-queue.ts';
 import { effectiveTtlSeconds, onPageHide, onVisibilityChange } from './page-lifecycle.ts';
 import { useOutcome, type Done } from './use-outcome.ts';
 import { useRange } from './use-range.ts';
@@ -141,7 +140,7 @@ function useMembers(keyspace: string, prefix: string, ownKey: string) {
  */
 function presenceWriter(store: UserStore, entryKey: EntryKey) {
   const send = (mutation: 'put' | 'delete', variables: Record<string, unknown>, context?: object) =>
-    store.outbox.enqueue(queueKeyOf(entryKey), () =>
+    store.outbox.enqueue(JSON.stringify(entryKey), () =>
       writeDirectly(store, entryKey, { mutation, variables }, context),
     );
   return {

@@ -1,6 +1,6 @@
 import { useMemo } from 'react';
 import { rangeQuery, type Level } from '../keys/documents.ts';
-import type { RangeArgs } from '../keys/range-watcher.ts';
+import type { RangeArgs } from '../keys/key-lists.ts';
 import { documentFor, stalenessOf, type StalenessOptions } from '../keys/receipt.ts';
 import { useList, type LiveRange } from './use-list.ts';
 import { usePrefetched, useStore } from './use-store.ts';
@@ -61,11 +61,11 @@ export function useRange<Value = unknown>(
     ...stalenessOf(staleness),
   });
   const store = useStore(args);
-  const watcher = useMemo(() => store.range(JSON.parse(args) as RangeArgs), [store, args]);
+  const query = useMemo(() => store.range(JSON.parse(args) as RangeArgs), [store, args]);
   const prefetched = usePrefetched(
     documentFor(rangeQuery, stalenessOf(staleness)),
-    watcher.variablesAfter(undefined),
+    query.variables,
   );
-  if (prefetched) watcher.seed(prefetched.range);
-  return useList(watcher);
+  if (prefetched) query.seed(prefetched.range);
+  return useList(query);
 }

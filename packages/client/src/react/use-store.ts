@@ -65,7 +65,7 @@ export function useKey(
   const reads = { consistency, ...stalenessOf(staleness) };
   const { maxStalenessMs, withReceipt } = reads;
   const store = useStore(JSON.stringify([keyspace, key]));
-  const watcher = useMemo(
+  const query = useMemo(
     () => store.entry({ keyspace, key }, reads, subscribe),
     [store, keyspace, key, consistency, maxStalenessMs, withReceipt, subscribe],
   );
@@ -80,39 +80,39 @@ export function useKey(
   );
   if (prefetched) store.keys.seed(keyspace, prefetched.get.entry);
   const { view, error, receipt } = useSyncExternalStore(
-    watcher.subscribe,
-    watcher.getSnapshot,
-    watcher.getSnapshot,
+    query.subscribe,
+    query.getEntry,
+    query.getEntry,
   );
   // Use one holder per key and user, so that a callback from an earlier render never sees another key's view.
-  const rendered = useMemo(() => ({ view }), [watcher]);
+  const rendered = useMemo(() => ({ view }), [query]);
   useInsertionEffect(() => {
     rendered.view = view;
   }, [rendered, view]);
-  const [writeError, track] = useOutcome(watcher);
+  const [writeError, track] = useOutcome(query);
   const write = useCallback(
     (edit: () => Edit, options?: WriteOptions, seen: Snapshot = rendered.view): Done =>
       track(() => store.writes.add({ keyspace, key }, edit(), seen, options)),
     [store, keyspace, key, rendered, track],
   );
-  const refetch = useRefetch(watcher);
+  const refetch = useRefetch(query);
   const status = {
     loading: !view.isLoaded && !error,
     error: writeError ?? error,
     refetch,
     ...(receipt && { receipt }),
   };
-  return { store, watcher, view, rendered, write, track, status };
+  return { store, query, view, rendered, write, track, status };
 }
 
 /** Returns a function that refetches and resolves to whether it succeeded. */
-export function useRefetch(watcher: { refetch(): Promise<void> }): () => Done {
+export function useRefetch(query: { refetch(): Promise<void> }): () => Done {
   return useCallback(
     () =>
-      watcher.refetch().then(
+      query.refetch().then(
         () => true,
         () => false,
       ),
-    [watcher],
+    [query],
   );
 }

@@ -1,11 +1,11 @@
-import type { Changes, ModelData } from './sync-data.ts';
-import type { Demand } from '../models/live/demand.ts';
+import type { Demand } from './source.ts';
+import type { Changes, SyncData } from './sync-data.ts';
 
 /** Longer than any request, so that no response can arrive that an evicted record would have shown to be stale. */
 const minIdleMs = 120_000;
 
-/** Finds the records and lists that no watched query shows and no recent response has mentioned. */
-export function findUnused(data: ModelData, demand: Demand): Changes {
+/** Finds the records and lists that the application does not show and no recent response has mentioned. */
+export function findUnused<Value>(data: SyncData<Value>, demand: Demand<Value>): Changes<Value> {
   const isIdle = ({ touchedAtMs }: { touchedAtMs: number }) => Date.now() - touchedAtMs > minIdleMs;
   const all = [...data.lists.values()];
   const lists = new Set(all.filter((list) => !demand.lists.has(list) && isIdle(list)));
@@ -16,14 +16,19 @@ export function findUnused(data: ModelData, demand: Demand): Changes {
   );
   for (const list of all) {
     if (lists.has(list)) continue;
-    const { name } = list.spec.selection.model;
-    for (const record of data.records(name)) {
+    // A window, such as the latest messages of a room, would otherwise keep every row that has passed through it.
+    const last = list.isWindow && list.edge && data.confirmedRows(list).slice(list.minRows, -1)[0];
+    if (last) {
+      list.endAt(last);
+      data.listChanged(list);
+    }
+    for (const record of data.candidatesOf(list)) {
       const position = records.has(record) && list.positionOf(record.value);
       if (position && list.contains(position)) records.delete(record);
       else if (position) list.hasEvictions = true;
     }
-    const shown = new Set(data.rows(list).map(({ id }) => id));
-    for (const id of list.cursors?.keys() ?? []) if (!shown.has(id)) list.cursors?.delete(id);
+    const loaded = new Set(data.confirmedRows(list).map(({ id }) => id));
+    for (const id of list.cursors.keys()) if (!loaded.has(id)) list.cursors.delete(id);
   }
   return { records, lists };
 }

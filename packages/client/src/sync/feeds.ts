@@ -1,143 +1,145 @@
-import type { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { isZeroRevision } from '../access.ts';
 import { backoffMs, withJitter } from '../backoff.ts';
+import { asError } from '../errors.ts';
 import { feedRetryAfterMs } from '../links/resume-policy.ts';
 import { scheduleRetry } from '../network.ts';
 import type { ListState } from './list-state.ts';
-import type { ModelData } from './sync-data.ts';
 import type { RecordState } from './record-state.ts';
-import type { Response } from '../models/data/response-reader.ts';
-import { feedRequest } from '../models/documents/requests.ts';
-import type { Request } from '../models/documents/selections.ts';
-import { membersOf, type Catalog, type Model, type Values } from '../models/schema/catalog.ts';
-import type { ListSelection } from '../models/schema/list-spec.ts';
-import type { Demand } from '../models/live/demand.ts';
+import type { Demand, FeedEvent, Source, Target } from './source.ts';
+import type { SyncData } from './sync-data.ts';
 
-export interface FeedDeps {
-  readonly data: ModelData;
+export interface FeedDeps<Value> {
+  readonly data: SyncData<Value>;
+  readonly source: Source<Value>;
   readonly maxSubscriptions: number;
-  readonly signatureOf: (model: Model) => string;
-  /** Subscribes. The records in each event have reached `data` when the observable emits it. */
-  readonly subscribe: (request: Request) => Observable<Response>;
   readonly onChange: () => void;
   readonly onLive: () => void;
+  readonly onEvent: () => void;
 }
 
-/** A subscription, and the gets and lists that it keeps current. */
-interface Plan {
-  readonly model: Model;
-  /** A list, a record's ID, or undefined for all records of the model. */
-  readonly target: ListSelection | string | undefined;
-  readonly followers: (RecordState | ListState)[];
+export type Follower<Value> = RecordState<Value> | ListState<Value>;
+
+/** A subscription, and the records and lists that it keeps current. */
+interface Plan<Value> {
+  readonly target: Target<Value>;
+  readonly followers: Follower<Value>[];
 }
 
 const backoff = { firstMs: 250, maxMs: 15_000 };
 
 /** Opens the subscriptions that live queries need, shares them, and closes the others. */
-export class Feeds {
-  readonly #deps: FeedDeps;
-  readonly #open = new Map<string, Feed>();
+export class Feeds<Value> {
+  readonly #deps: FeedDeps<Value>;
+  #open = new Map<string, Feed<Value>>();
 
-  constructor(deps: FeedDeps) {
+  constructor(deps: FeedDeps<Value>) {
     this.#deps = deps;
   }
 
-  /** Returns, for each get and list, the time after which a read must start so that no change is missed. */
-  follow(demand: Demand, catalog: Catalog): Map<RecordState | ListState, number> {
-    const plans = new Map(
-      planFeeds(demand, catalog, this.#deps.maxSubscriptions).map((plan) => [
-        this.#keyOf(plan),
-        plan,
-      ]),
-    );
-    const unused = [...this.#open].filter(([key]) => !plans.has(key));
-    const readAfter = new Map<RecordState | ListState, number>();
-    for (const [key, plan] of plans) {
-      const feed = this.#open.get(key) ?? new Feed(this.#deps, plan);
+  /** Returns each open feed with its followers. */
+  follow(demand: Demand<Value>): Map<Feed<Value>, Follower<Value>[]> {
+    const { source, maxSubscriptions } = this.#deps;
+    const previous = this.#open;
+    const followed = new Map<Feed<Value>, Follower<Value>[]>();
+    this.#open = new Map();
+    for (const { target, followers } of planFeeds(demand, maxSubscriptions)) {
+      const key = JSON.stringify([keyOf(target), source.signatureOf(target.collection)]);
+      const feed = previous.get(key) ?? new Feed(this.#deps, target);
+      previous.delete(key);
       this.#open.set(key, feed);
-      for (const follower of plan.followers) readAfter.set(follower, feed.readAfter);
+      followed.set(feed, followers);
     }
     // Close last, because the socket closes with its last subscription.
-    for (const [key, feed] of unused) {
-      feed.close();
-      this.#open.delete(key);
-    }
-    return readAfter;
+    for (const feed of previous.values()) feed.close();
+    return followed;
   }
 
-  /** Retries the failed subscriptions without waiting for their backoff. */
-  retryNow(): void {
-    for (const feed of this.#open.values()) feed.retryNow();
+  /** Retries the subscriptions that lost their connection, and optionally those that a gateway refused. */
+  retryNow({ includesRefused }: { includesRefused: boolean }): void {
+    for (const feed of this.#open.values())
+      if (feed.phase === 'disconnected' || (includesRefused && feed.phase === 'refused'))
+        feed.start();
+  }
+
+  /** Starts all subscriptions anew, because the user's access may have changed. */
+  restart(): void {
+    for (const feed of this.#open.values()) {
+      this.#deps.data.noteGap(feed.target.collection);
+      feed.start();
+    }
   }
 
   close(): void {
     for (const feed of this.#open.values()) feed.close();
     this.#open.clear();
   }
-
-  #keyOf({ model, target }: Plan): string {
-    const selected = typeof target === 'object' ? [target.key] : target;
-    return JSON.stringify([model.name, this.#deps.signatureOf(model), selected]);
-  }
 }
 
-/** Plans one feed for each get and list. Beyond the limit, the models with the most feeds get a single one each. */
-function planFeeds(demand: Demand, catalog: Catalog, maxSubscriptions: number): Plan[] {
-  const byModel = new Map<Model, Map<string, Plan>>();
-  const add = (name: string, target: ListSelection | string, follower: RecordState | ListState) => {
-    const model = catalog.model(name);
-    if (!model) return;
-    const plans = byModel.get(model) ?? new Map<string, Plan>();
-    const key = typeof target === 'string' ? `id ${target}` : target.key;
-    const plan = plans.get(key) ?? { model, target, followers: [] };
+/** Apollo also wraps some socket failures in CombinedGraphQLErrors, but only a gateway's errors have a code. */
+function isRefusal(error: unknown): boolean {
+  return (
+    CombinedGraphQLErrors.is(error) && error.errors.some(({ extensions }) => extensions?.['code'])
+  );
+}
+
+function keyOf<Value>({ collection, selection, id }: Target<Value>): string {
+  return JSON.stringify([collection, selection?.key, id]);
+}
+
+/** Plans one feed for each record and selection. Beyond the limit, the collections with the most get a single one each. */
+function planFeeds<Value>(demand: Demand<Value>, maxSubscriptions: number): Plan<Value>[] {
+  const byCollection = new Map<string, Map<string, Plan<Value>>>();
+  const add = (target: Target<Value>, follower: Follower<Value>): void => {
+    const plans = byCollection.get(target.collection) ?? new Map<string, Plan<Value>>();
+    const key = keyOf(target);
+    const plan = plans.get(key) ?? { target, followers: [] };
     plan.followers.push(follower);
-    byModel.set(model, plans.set(key, plan));
+    byCollection.set(target.collection, plans.set(key, plan));
   };
-  for (const record of demand.liveRecords) add(record.model, record.id, record);
+  for (const record of demand.liveRecords)
+    add({ collection: record.collection, id: record.id }, record);
   for (const list of demand.liveLists)
-    add(list.spec.selection.model.name, list.spec.selection, list);
-  const groups = [...byModel].sort(([, a], [, b]) => b.size - a.size);
+    add({ collection: list.collection, selection: list.spec.selection }, list);
+  const groups = [...byCollection].sort(([, a], [, b]) => b.size - a.size);
   let count = groups.reduce((sum, [, plans]) => sum + plans.size, 0);
-  return groups.flatMap(([model, plans]) => {
+  return groups.flatMap(([collection, plans]) => {
     if (count <= maxSubscriptions || plans.size === 1) return [...plans.values()];
     count -= plans.size - 1;
     const followers = [...plans.values()].flatMap((plan) => plan.followers);
-    return [{ model, target: undefined, followers }];
+    return [{ target: { collection }, followers }];
   });
 }
 
 /**
- * One subscription. After a disconnect it restarts and has its followers reread, instead of resuming from a cursor:
- * no event would report access that was lost meanwhile.
+ * One subscription. When it ends, it restarts and has its followers reread. A source may instead resume it from a cursor
+ * below this class, which then sees no interruption.
  */
-class Feed {
-  /** When the feed last went live, reported a gap or was refused. Zero until then. */
+export class Feed<Value> {
+  readonly target: Target<Value>;
+  phase: 'starting' | 'live' | 'disconnected' | 'refused' = 'starting';
+  /** When the feed last went live, reported a gap or was refused. Its followers need a read that starts later. */
   readAfter = 0;
-  readonly #deps: FeedDeps;
-  readonly #plan: Plan;
-  #isLive = false;
-  #isWaiting = false;
+  /** The same moment in Unix milliseconds. */
+  readAfterMs = 0;
+  /** Why the last attempt failed, until the feed is live again. */
+  error: Error | undefined;
+  readonly #deps: FeedDeps<Value>;
   #failures = 0;
   #stop = (): void => undefined;
 
-  constructor(deps: FeedDeps, plan: Plan) {
+  constructor(deps: FeedDeps<Value>, target: Target<Value>) {
     this.#deps = deps;
-    this.#plan = plan;
-    this.#start();
-  }
-
-  retryNow(): void {
-    if (this.#isWaiting) this.#start();
+    this.target = target;
+    this.start();
   }
 
   close(): void {
     this.#stop();
   }
 
-  #start(): void {
+  start(): void {
     this.#stop();
-    this.#isLive = this.#isWaiting = false;
+    this.phase = 'starting';
     const attempt = { isOver: false, unsubscribe: (): void => undefined };
     this.#stop = () => {
       attempt.isOver = true;
@@ -146,12 +148,9 @@ class Feed {
     const fail = (error?: unknown): void => {
       if (!attempt.isOver) this.#fail(error);
     };
-    const { model, target } = this.#plan;
-    const subscription = this.#deps.subscribe(feedRequest(model, target)).subscribe({
-      next: ({ data, errors }) => {
-        const [event] = Object.values(membersOf(data));
-        if (!event) fail(errors);
-        else if (!attempt.isOver) this.#onEvent(membersOf(event));
+    const subscription = this.#deps.source.subscribe(this.target).subscribe({
+      next: (event) => {
+        if (!attempt.isOver) this.#onEvent(event);
       },
       error: fail,
       complete: fail,
@@ -162,56 +161,54 @@ class Feed {
 
   #fail(error: unknown): void {
     this.#stop();
+    this.error = error === undefined ? undefined : asError(error);
+    this.phase = isRefusal(error) ? 'refused' : 'disconnected';
     // While a gateway refuses the feed, each attempt is followed by a read, so its followers are polled.
-    if (Array.isArray(error) || CombinedGraphQLErrors.is(error)) this.#requireRead();
+    if (this.phase === 'refused') this.#requireRead();
     const delayMs = feedRetryAfterMs(error) + withJitter(backoffMs(this.#failures++, backoff));
-    this.#isWaiting = true;
-    this.#stop = scheduleRetry(delayMs, () => this.#start());
+    this.#stop = scheduleRetry(delayMs, () => this.start());
+    this.#deps.onChange();
   }
 
-  #onEvent(event: Values): void {
-    const { data, onLive } = this.#deps;
-    const { model } = this.#plan;
-    const type = event['__typename'];
+  #onEvent(event: FeedEvent): void {
+    const { data, onLive, onEvent } = this.#deps;
+    const { collection } = this.target;
+    const isFirst = this.phase !== 'live';
     // The keyspace may also have been restored while the feed was disconnected.
-    if (type === 'FeedGap' || (!this.#isLive && this.#failures > 0)) data.noteGap(model);
-    if (type === 'FeedGap' || !this.#isLive) this.#requireRead();
-    if (!this.#isLive) onLive();
-    this.#isLive = true;
+    if (event.type === 'gap' || (isFirst && this.#failures > 0)) data.noteGap(collection);
+    if (isFirst) data.noteFeedStart(collection);
+    if (event.type === 'gap' || isFirst) this.#requireRead();
+    this.phase = 'live';
+    this.error = undefined;
     this.#failures = 0;
-    if (type === `${model.name}Left`) this.#onLeft(event['id'] as string, event['revision']);
-    if (type !== `${model.name}Changed`) return;
-    const id = membersOf(event[model.names.one])['id'] as string;
-    for (const list of this.#lists()) {
-      list.arrive(id);
-      data.listChanged(list);
-    }
+    if (isFirst) onLive();
+    if (event.type === 'left') this.#onLeft(event.id);
+    // A feed delivers each record's states in order, so this one replaces an earlier departure.
+    if (event.type === 'changed' && this.#lists()[0]?.departures.delete(event.id))
+      for (const list of this.#lists()) data.listChanged(list);
+    onEvent();
   }
 
-  #onLeft(id: string, revision: unknown): void {
+  #onLeft(id: string): void {
     const { data } = this.#deps;
-    const { model, target } = this.#plan;
-    // With a revision, the event has already removed the record.
-    if (revision !== null && !isZeroRevision(revision)) return;
-    const record = data.record(model, id);
-    if (typeof target !== 'object' || !target.index)
-      record.remove(undefined, data.sourceOf(model, 'event', data.tick()));
-    else {
-      record.noteDeparture();
-      // The event may precede this client's write, which put the record back. Hiding it would make it flicker.
-      if (record.isAheadOfFeeds) data.doubt(record);
-      else for (const list of this.#lists()) list.depart(id, data.tick());
-    }
+    const { collection, selection } = this.target;
+    const record = data.record(collection, id);
+    if (!selection?.isIndex) return data.remove(record, { kind: 'event', startedAt: data.tick() });
+    record.noteDeparture();
+    // The event may precede this client's write, which put the record back. Hiding it would make it flicker.
+    if (record.isAheadOfFeeds) data.doubt(record);
+    else this.#lists()[0]?.depart(id, data.tick());
     data.recordChanged(record);
   }
 
-  #lists(): ListState[] {
-    const { target } = this.#plan;
-    return typeof target === 'object' ? this.#deps.data.listsOf(target.key) : [];
+  #lists(): ListState<Value>[] {
+    const { selection } = this.target;
+    return selection ? this.#deps.data.listsOf(selection.key) : [];
   }
 
   #requireRead(): void {
     this.readAfter = this.#deps.data.tick();
+    this.readAfterMs = Date.now();
     this.#deps.onChange();
   }
 }

@@ -1,23 +1,6 @@
 import { comparePositions, type Position } from './index-order.ts';
-import type { Values } from '../models/schema/catalog.ts';
-import { createLocator, type ListSpec, type Locate } from '../models/schema/list-spec.ts';
 import type { RecordState } from './record-state.ts';
-
-export interface Row {
-  readonly id: string;
-  readonly position: Position;
-  readonly cursor?: string | undefined;
-}
-
-/** One response of a list field. Everything is in the list's direction, so backward lists are reversed. */
-export interface Page {
-  readonly rows: readonly Row[];
-  readonly hasMore: boolean;
-  readonly hasEarlier: boolean;
-  readonly firstCursor: string | undefined;
-  readonly lastCursor: string | undefined;
-  readonly startedAt: number;
-}
+import type { ListSpec, Locate, Page, Row } from './list-spec.ts';
 
 /** The far end of the loaded part of a list. */
 export interface Edge {
@@ -27,53 +10,102 @@ export interface Edge {
   readonly hasMore: boolean;
 }
 
-/** The number of departures that are remembered, in case a stale response brings their records back. */
-const maxDepartures = 1_000;
+/** The paging details that the application shows. Keeping them exact takes reads, so it is done only on demand. */
+export interface Details {
+  hasMore?: boolean;
+  /** These two are in ascending order, also for a list that reads backward. */
+  startCursor?: boolean;
+  endCursor?: boolean;
+  rowCursors?: boolean;
+}
+
+/** The number of departures that a selection remembers, in case a stale response brings their records back. */
+const maxDepartures = 10_000;
 
 /**
  * The loaded part of a list. It holds no rows: they are the known records whose positions lie within it, so events,
  * responses and pending writes all move records in the same way.
  */
-export class ListState {
-  spec: ListSpec;
+export class ListState<Value> {
+  spec: ListSpec<Value>;
   /** Undefined until a page arrives. */
   edge: Edge | undefined;
   /** The first page, which says where a list that starts from a cursor begins. */
-  head: Omit<Page, 'rows' | 'lastCursor' | 'hasMore'> | undefined;
+  head: Pick<Page, 'hasEarlier' | 'firstCursor' | 'startedAt'> | undefined;
   /** The start of the oldest request that the loaded part depends on. */
   readAt = 0;
+  /** When the last complete reread started, in Unix milliseconds. */
+  readAtMs = -Infinity;
+  /** The list needs a read that starts after this time. */
+  neededAt = 0;
   /** When a result that may come from a gateway's memory last affected the list. */
   staleAt = 0;
-  /** The number of rows that the list refills to. */
-  minRows: number;
-  /** Whether a watched query shows the list before its first page arrives. */
+  /** The time since which the list's feed has missed nothing, or Infinity while there is no feed. */
+  liveAt = Infinity;
+  /** The number of rows that the application has asked for. */
+  size: number;
+  /** Whether the application has loaded a second page. From then on, a row that enters pushes no other row out. */
+  isPaged = false;
+  details: Details = {};
+  isWatched = false;
+  /** Whether the application wants the list kept current, even while it has no feed. */
+  isLive = false;
+  /** Whether the application shows the list before its first page arrives. */
   isProvisional = false;
   /** When the gateway refused the last read, or zero. The list then shows only records that have changed since. */
   deniedAt = 0;
   /** Whether matching records beyond the edge were evicted, which a later page may not return. */
   hasEvictions = false;
-  /** The connection's other fields, such as `receipt`. */
-  extras: Values = {};
-  /** Undefined until a response has edges. */
-  cursors: Map<string, string> | undefined;
+  /** Why the last read failed. It is retried with backoff. */
+  error: Error | undefined;
+  feedError: Error | undefined;
+  /** Counts the reads that succeeded. */
+  reads = 0;
+  /** The source's own notes, such as the last receipt. */
+  extras: Readonly<Record<string, unknown>> = {};
   touchedAtMs = Date.now();
-  #start: Position | undefined;
-  readonly #locate: Locate;
-  readonly #positions = new WeakMap<Values, Position | undefined>();
-  /** When each record was reported to have left. It stays hidden until a later read settles its state. */
-  readonly #departures = new Map<string, number>();
+  /** The rows whose cursors are known. A cursor is valid only while its record keeps its position. */
+  readonly cursors = new Map<string, Row>();
+  /** When each record was reported to have left. The lists of one selection share this map. */
+  readonly departures: Map<string, number>;
+  /** The first position that is known to lie after `spec.origin`. */
+  start: Position | undefined;
+  #locate: Locate<Value>;
+  #positions = new WeakMap<object, Position | undefined>();
 
-  constructor(spec: ListSpec) {
+  constructor(spec: ListSpec<Value>, departures = new Map<string, number>()) {
     this.spec = spec;
-    this.minRows = spec.pageSize;
-    this.#locate = createLocator(spec.selection);
+    this.size = spec.pageSize;
+    this.departures = departures;
+    this.#locate = spec.selection.createLocator();
+  }
+
+  get collection(): string {
+    return this.spec.selection.collection;
   }
 
   get isShown(): boolean {
     return this.edge !== undefined || this.isProvisional;
   }
 
-  positionOf(value: Values | null | undefined): Position | undefined {
+  /** Whether the list shows at most `size` rows. */
+  get isWindow(): boolean {
+    return this.spec.isWindow && !this.isPaged;
+  }
+
+  /** The number of rows that the list refills to. One row beyond a window proves that more follow. */
+  get minRows(): number {
+    return this.size + (this.isWindow && this.details.hasMore ? 1 : 0);
+  }
+
+  /** Starts over with another order, as when an index has been recreated. */
+  relocate(locate: Locate<Value>): void {
+    this.#locate = locate;
+    this.#positions = new WeakMap();
+    this.edge = undefined;
+  }
+
+  positionOf(value: Value | null | undefined): Position | undefined {
     if (!value) return undefined;
     if (!this.#positions.has(value)) this.#positions.set(value, this.#locate(value));
     return this.#positions.get(value);
@@ -85,11 +117,15 @@ export class ListState {
 
   /** Returns whether a position is within the loaded part. */
   contains(position: Position, edge = this.edge): boolean {
-    const { origin, limit } = this.spec;
-    if (origin !== undefined && !(this.#start && this.compare(position, this.#start) >= 0))
-      return false;
-    if (!edge || (!edge.hasMore && limit === undefined)) return true;
+    if (this.#precedesStart(position)) return false;
+    if (!edge || (!edge.hasMore && this.spec.limit === undefined)) return true;
     return edge.position !== undefined && this.compare(position, edge.position) <= 0;
+  }
+
+  /** Returns whether only a gateway can tell if a position is in the list, because the list's cursors are opaque. */
+  isUndecided(position: Position): boolean {
+    if (this.#precedesStart(position)) return true;
+    return this.edge?.hasMore === false && !this.contains(position);
   }
 
   /** Returns whether a list that ends at `edge` includes the whole loaded part. */
@@ -99,34 +135,49 @@ export class ListState {
     return !this.edge.position || (!!position && this.compare(position, this.edge.position) >= 0);
   }
 
+  /** Unloads everything after a row. */
+  endAt(row: Row): void {
+    this.edge = { position: row.position, cursor: this.cursorOf(row), hasMore: true };
+  }
+
   setHead({ rows, hasEarlier, firstCursor, startedAt }: Page): void {
     this.head = { hasEarlier, firstCursor, startedAt };
     this.deniedAt = 0;
     const first = rows[0]?.position;
-    if (first && (!this.#start || this.compare(first, this.#start) < 0)) this.#start = first;
+    if (first && (!this.start || this.compare(first, this.start) < 0)) this.start = first;
   }
 
-  noteCursors(rows: readonly Row[]): void {
-    for (const { id, cursor } of rows) if (cursor !== undefined) this.cursors?.set(id, cursor);
+  noteCursors({ rows, firstCursor, lastCursor }: Page): void {
+    for (const [at, row] of rows.entries()) {
+      const ofPage = at === rows.length - 1 ? lastCursor : at === 0 ? firstCursor : undefined;
+      const cursor = row.cursor ?? this.cursorOf(row) ?? ofPage;
+      if (cursor !== undefined) this.cursors.set(row.id, { ...row, cursor });
+    }
   }
 
+  cursorOf({ id, position }: Row): string | undefined {
+    const known = this.cursors.get(id);
+    return known?.position.term === position.term ? known.cursor : undefined;
+  }
+
+  /** Hides a record until a later read settles its state. */
   depart(id: string, at: number): void {
-    this.#departures.delete(id);
-    this.#departures.set(id, at);
-    const [oldest = id] = this.#departures.keys();
-    if (this.#departures.size > maxDepartures) this.#departures.delete(oldest);
-  }
-
-  /** Handles an event that puts a record in the list. A feed delivers each record's states in order. */
-  arrive(id: string): void {
-    this.#departures.delete(id);
+    this.departures.delete(id);
+    this.departures.set(id, at);
+    const [oldest = id] = this.departures.keys();
+    if (this.departures.size > maxDepartures) this.departures.delete(oldest);
   }
 
   /** Returns when a record left, if its known value still belongs in the list and no later read has confirmed that. */
-  contradiction(record: RecordState): number | undefined {
-    const at = this.#departures.get(record.id);
+  contradiction(record: RecordState<Value>): number | undefined {
+    const at = this.departures.get(record.id);
     if (at === undefined || record.verifiedAt > at) return undefined;
     return this.positionOf(record.value) ? at : undefined;
+  }
+
+  #precedesStart(position: Position): boolean {
+    if (this.spec.origin === undefined) return false;
+    return !this.start || this.compare(position, this.start) < 0;
   }
 }
 

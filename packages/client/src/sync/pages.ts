@@ -1,65 +1,149 @@
-/** Applies pages to the loaded part of a list. */
-import { edgeAfter, type ListState, type Page } from './list-state.ts';
-import type { ModelData } from './sync-data.ts';
+/** Applies pages to the loaded part of a list, and derives the page that the list shows. */
+import type { Position } from './index-order.ts';
+import { edgeAfter, type ListState } from './list-state.ts';
+import type { RecordState } from './record-state.ts';
+import type { Page, Row } from './list-spec.ts';
+import type { SyncData } from './sync-data.ts';
 
 /**
- * Applies a list's first page. A live list keeps its later pages, because its feed keeps them current. Any other list
- * starts over, as Apollo's lists do after a refetch.
+ * Applies a first page that the application has requested. A live list keeps its later pages, because its feed keeps
+ * them current. Any other list starts over, as Apollo's lists do after a refetch.
  */
-export function applyFirstPage(
-  data: ModelData,
-  list: ListState,
+export function applyFirstPage<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
   page: Page,
   keepsLaterPages: boolean,
 ): void {
   const edge = edgeAfter(page);
-  const isLatest = page.startedAt > (list.head?.startedAt ?? 0);
+  const isLatest = page.startedAt > (list.head?.startedAt ?? -1);
   if (isLatest) list.setHead(page);
   if (!list.edge || (isLatest && (!keepsLaterPages || list.isCoveredBy(edge)))) {
     list.edge = edge;
     list.readAt = page.startedAt;
-    if (!keepsLaterPages) list.minRows = list.spec.pageSize;
+    if (!keepsLaterPages) [list.size, list.isPaged] = [list.spec.pageSize, false];
   }
-  data.noteMissing(list, page, ({ position }) => list.contains(position, edge));
+  finish(data, list, page, (position) => list.contains(position, edge));
 }
 
-/** Appends a page that continues from the list's edge, or from an earlier one. */
-export function applyNextPage(data: ModelData, list: ListState, page: Page): void {
+/** Appends a page that the application has requested. It continues from the last row shown, or from an earlier one. */
+export function applyMore<Value>(data: SyncData<Value>, list: ListState<Value>, page: Page): void {
+  const last = data.overflows(list) && data.rows(list).at(-1);
+  // The application has not seen the rows beyond the window, so they must not be added to the page that it asked for.
+  if (last) list.endAt(last);
+  list.isPaged = true;
+  applyNextPage(data, list, page, list.isCoveredBy(edgeAfter(page, list.edge)));
+  list.size = Math.max(list.size, data.confirmedRows(list).length);
+}
+
+/** Appends a page. Unless it `advances` the edge, it lies within the loaded part. */
+export function applyNextPage<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
+  page: Page,
+  advances = true,
+): void {
   const previous = list.edge;
   if (!previous) return;
   const edge = edgeAfter(page, previous);
-  if (list.isCoveredBy(edge)) {
+  if (advances) {
     list.edge = edge;
-    list.readAt = list.hasEvictions ? 0 : Math.min(list.readAt, page.startedAt);
+    list.readAt = Math.min(list.readAt, page.startedAt);
+    if (list.hasEvictions) list.neededAt = data.tick();
     list.hasEvictions = false;
   }
-  data.noteMissing(
-    list,
-    page,
-    ({ position }) => list.contains(position, edge) && !list.contains(position, previous),
-  );
+  finish(data, list, page, (at) => list.contains(at, edge) && !list.contains(at, previous));
 }
 
-/** Replaces a list's loaded part with consecutive pages from its start, which cover at least that part. */
-export function applyReread(data: ModelData, list: ListState, page: Page): void {
+/** Replaces a list's loaded part with consecutive pages from its start, which cover at least the rows that it shows. */
+export function applyReread<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
+  page: Page,
+): void {
   const { edge: previous, minRows } = list;
   const { rows } = page;
+  // A later read has overtaken this one.
+  if (previous && page.startedAt < list.readAt) return;
   list.setHead(page);
   // Rereading must not load more and more of a long list.
-  const keptRows = previous ? rows.filter(({ position }) => list.contains(position)).length : 0;
+  const keepsRows = previous && !list.isWindow;
+  const keptRows = keepsRows ? rows.filter(({ position }) => list.contains(position)).length : 0;
   const last = rows[Math.max(keptRows, minRows) - 1];
-  if (!last || last === rows.at(-1))
-    list.edge = edgeAfter(page, page.hasMore ? previous : undefined);
+  if (last?.cursor === undefined || last === rows.at(-1)) list.edge = edgeAfter(page);
   else list.edge = { position: last.position, cursor: last.cursor, hasMore: true };
   list.readAt = page.startedAt;
-  data.noteMissing(list, page, ({ position }) => list.contains(position));
+  finish(data, list, page, (position) => list.contains(position));
 }
 
 /** Empties a list that the user may no longer read. Its records may be hidden too, so they are reread. */
-export function applyDenial(data: ModelData, list: ListState, startedAt: number): void {
-  const { model } = list.spec.selection;
-  for (const { id } of data.rows(list)) data.doubt(data.record(model, id));
-  list.deniedAt = list.readAt = startedAt;
+export function applyDenial<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
+  at: number,
+): void {
+  for (const { id } of data.confirmedRows(list)) data.doubt(data.record(list.collection, id));
+  list.deniedAt = list.readAt = at;
   if (list.edge) list.edge = { position: undefined, cursor: undefined, hasMore: false };
   data.listChanged(list);
+}
+
+/** Returns the known records that a page should have returned, but did not. */
+export function missingFrom<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
+  page: Page,
+  isInPage: (position: Position) => boolean,
+): RecordState<Value>[] {
+  const returned = new Set(page.rows.map(({ id }) => id));
+  return data.candidatesOf(list).filter(({ id, value, confirmedAt }) => {
+    const position = list.positionOf(value);
+    return position && !returned.has(id) && confirmedAt < page.startedAt && isInPage(position);
+  });
+}
+
+/** Notes a page's cursors, and hides the records that it lacks until they are reread. */
+function finish<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
+  page: Page,
+  isInPage: (position: Position) => boolean,
+): void {
+  list.noteCursors(page);
+  list.touchedAtMs = Date.now();
+  list.reads++;
+  for (const record of missingFrom(data, list, page, isInPage)) {
+    const isFollowed = record.confirmedAt > list.liveAt;
+    // The page may reflect a write of this client whose response has not arrived, or lag behind the feed.
+    if (data.hasEdits(record)) data.doubt(record);
+    else if (isFollowed || record.changedAt > page.startedAt)
+      data.doubt(record, data.tick(), record.settledAtMs);
+    else list.depart(record.id, data.tick());
+  }
+  for (const other of data.listsOf(list.spec.selection.key)) data.listChanged(other);
+}
+
+/** Returns the rows that a list shows, with the paging details that a gateway would return for them. */
+export function shownPage<Value>(
+  data: SyncData<Value>,
+  list: ListState<Value>,
+): Omit<Page, 'kind' | 'startedAt'> {
+  const { edge, head } = list;
+  let known: string | undefined;
+  // A row that arrived in an event has no cursor until it is reread. Continuing from the previous one skips nothing.
+  const rows = data.rows(list).map((row): Row => {
+    known = list.cursorOf(row) ?? known;
+    return { ...row, cursor: known ?? head?.firstCursor };
+  });
+  const overflows = data.overflows(list);
+  const endsAtEdge = !overflows && edge?.hasMore === true;
+  // Under access rules, the edge's cursor may lie past hidden records.
+  const lastCursor = endsAtEdge ? (edge.cursor ?? known) : rows[0] && (known ?? edge?.cursor);
+  return {
+    rows,
+    hasMore: overflows || endsAtEdge,
+    hasEarlier: head?.hasEarlier ?? false,
+    firstCursor: rows[0]?.cursor ?? (endsAtEdge ? head?.firstCursor : undefined),
+    lastCursor,
+  };
 }

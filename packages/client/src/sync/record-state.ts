@@ -1,14 +1,17 @@
-import { membersOf, recordKey, type Model, type Values } from '../models/schema/catalog.ts';
-
-/** The origin of a piece of evidence about a record. Times are logical, from `ModelData.tick`. */
-export interface Source {
-  /** `read` may come from a stale replica, and `quorum` may not. `write` is the response to this client's mutation. */
-  readonly kind: 'read' | 'quorum' | 'write' | 'event';
+/** The origin of a report about a record. Times are logical, from `SyncData.tick`. */
+export interface Evidence {
+  /**
+   * `cache` has an unknown age. `read` may come from a stale replica, and `quorum` may not. `write` is the response to
+   * this client's write.
+   */
+  readonly kind: 'cache' | 'read' | 'quorum' | 'write' | 'event';
   /** When the request started, or when the event arrived. */
   readonly startedAt: number;
   readonly receivedAt: number;
-  /** When a feed of the model last reported a gap. */
+  /** When a feed of the collection last reported a gap. */
   readonly gapAt: number;
+  /** When a feed of the collection last started. Nothing may have been watching the record before. */
+  readonly followedAt: number;
 }
 
 type Verdict = 'accept' | 'ignore' | 'doubt';
@@ -19,19 +22,22 @@ const settleMs = 2_000;
 const maxLagMs = 10_000;
 
 /**
- * The newest known state of one record. Revisions order most evidence. An absence usually has none, and a rule can hide
- * a record without changing its revision, so evidence that cannot be ordered leads to a quorum read.
+ * The newest known state of one key or record. Revisions order most evidence. An absence often has none, and a rule can
+ * hide a record without changing its revision, so evidence that cannot be ordered leads to a quorum read.
  */
-export class RecordState {
-  readonly key: string;
-  readonly model: string;
+export class RecordState<Value> {
+  readonly collection: string;
   readonly id: string;
   /** Null if the record is deleted or hidden, and undefined if nothing is known. */
-  value: Values | null | undefined;
+  value: Value | null | undefined;
+  /** The gateway's description of an absent record, if it gives one. That of a key holds the context for recreating it. */
+  tombstone: Value | undefined;
   revision = '';
   changedAt = 0;
+  /** The start of the last request that returned the known state. Zero if only a cache has. */
+  confirmedAt = 0;
   /** When the last response or event mentioned the record, in Unix milliseconds. */
-  touchedAtMs = Date.now();
+  touchedAtMs = -Infinity;
   /** The start of the last request whose result settled the record's state. */
   verifiedAt = 0;
   /** The record needs a quorum read that starts after this time, unless `verifiedAt` is later. */
@@ -40,14 +46,15 @@ export class RecordState {
   verifyAfterMs = 0;
   /** Whether `revision` is that of the deletion, rather than of the last value. */
   #isAbsenceDated = false;
+  /** Whether `revision` may belong to a keyspace that has since been replaced. */
+  #isRevisionSuspect = false;
   #deliveredRevision = '';
   #writtenAtMs = -Infinity;
   #reportedAtMs = -Infinity;
   #leftAtMs = -Infinity;
 
-  constructor(model: Model, id: string) {
-    this.key = recordKey(model.name, id);
-    this.model = model.name;
+  constructor(collection: string, id: string) {
+    this.collection = collection;
     this.id = id;
   }
 
@@ -60,78 +67,134 @@ export class RecordState {
     return this.#deliveredRevision < this.revision && Date.now() - this.#writtenAtMs < maxLagMs;
   }
 
-  doubt(at: number): void {
+  /** When a majority can be expected to have the last reported value, in Unix milliseconds. */
+  get settledAtMs(): number {
+    // The clock may have been set back.
+    return this.#reportedAtMs > Date.now() ? -Infinity : this.#reportedAtMs + settleMs;
+  }
+
+  doubt(at: number, afterMs = 0): void {
     this.doubtedAt = Math.max(this.doubtedAt, at);
-    this.verifyAfterMs = 0;
+    this.verifyAfterMs = afterMs;
   }
 
   /** Notes that a feed no longer selects the record, for a reason that it does not give. */
   noteDeparture(): void {
-    this.#leftAtMs = Date.now();
+    this.touchedAtMs = this.#leftAtMs = Date.now();
   }
 
-  accept(value: Values, source: Source): void {
-    const revision = membersOf(value['_meta'])['revision'] as string;
+  accept(value: Value, revision: string, evidence: Evidence): void {
+    if (evidence.kind === 'cache') return this.#seed(value, revision, evidence);
     const isNewer = revision > this.revision;
-    this.#noteReport(revision, source);
-    const verdict = this.#judge(revision, source);
-    if (verdict === 'accept') this.#set(value, revision, source);
-    if (verdict === 'doubt') this.doubt(source.receivedAt);
-    else if (source.kind === 'quorum') this.#verified(source, isNewer ? -Infinity : this.#leftAtMs);
-    else if (source.kind === 'write' && verdict === 'accept') this.#verified(source, -Infinity);
+    this.#noteReport(revision, evidence);
+    const verdict = this.#judge(revision, evidence);
+    if (verdict === 'accept') this.#set(value, revision, evidence);
+    if (verdict === 'doubt') this.doubt(evidence.receivedAt);
+    else if (evidence.kind === 'quorum')
+      this.#verified(evidence, isNewer ? -Infinity : this.#leftAtMs);
+    else if (evidence.kind === 'write' && verdict === 'accept') this.#verified(evidence, -Infinity);
   }
 
-  /** Handles evidence that the record is deleted or hidden. `revision` is that of the absence, if the source has one. */
-  remove(revision: string | undefined, source: Source): void {
+  /** Handles evidence that the record is deleted or hidden. `revision` is that of the absence, if it has one. */
+  remove(revision: string | undefined, evidence: Evidence, tombstone?: Value): void {
     this.touchedAtMs = Date.now();
-    const { kind, receivedAt } = source;
-    if (kind === 'event' || kind === 'write') this.noteDeparture();
-    if (revision !== undefined) {
-      if (revision >= this.revision) this.#clear(revision, source);
-      return;
+    const { kind } = evidence;
+    if (kind === 'cache') {
+      if (this.value === undefined) this.tombstone = tombstone;
+      return this.#seed(null, revision, evidence);
     }
-    if (this.value && !this.#provesAbsence(source)) return this.doubt(receivedAt);
-    if (this.value !== null) this.#clear(undefined, source);
+    if (kind === 'event' || kind === 'write') this.noteDeparture();
+    if (revision === undefined) this.#removeUndated(evidence, tombstone);
+    else this.#removeAt(revision, evidence, tombstone);
+  }
+
+  #removeUndated(evidence: Evidence, tombstone: Value | undefined): void {
+    const { kind, receivedAt } = evidence;
+    if (this.value && !this.#provesAbsence(evidence)) return this.doubt(receivedAt);
+    const isSuspect = kind === 'quorum' && this.#mayBeReplaced(evidence);
+    if (this.value !== null || !this.#isAbsenceDated || isSuspect)
+      this.#clear(undefined, evidence, tombstone);
+    this.#isRevisionSuspect ||= isSuspect;
     // The response may repeat an earlier outcome, after which the record was created again.
     if (kind === 'write') this.doubt(receivedAt);
     if (kind === 'quorum')
-      this.#verified(source, this.#reportedAtMs > this.#leftAtMs ? this.#reportedAtMs : -Infinity);
+      this.#verified(
+        evidence,
+        this.#reportedAtMs > this.#leftAtMs ? this.#reportedAtMs : -Infinity,
+      );
   }
 
-  #provesAbsence({ kind, startedAt }: Source): boolean {
+  /** Drops everything that is known, because the user may no longer read the record or its keyspace is gone. */
+  forget(at: number): void {
+    this.value = this.tombstone = undefined;
+    this.revision = this.#deliveredRevision = '';
+    this.confirmedAt = 0;
+    this.verifiedAt = this.changedAt = at;
+    this.#isAbsenceDated = this.#isRevisionSuspect = false;
+  }
+
+  /** A cached value fills a blank, but cannot replace anything: a deletion can have a lower revision. */
+  #seed(value: Value | null, revision: string | undefined, { receivedAt }: Evidence): void {
+    this.touchedAtMs = Date.now();
+    if (this.value === undefined) {
+      this.value = value;
+      this.revision = revision ?? '';
+      this.#isAbsenceDated = value === null && revision !== undefined;
+    } else if ((value ?? this.value) !== null && (!this.value || revision !== this.revision))
+      this.doubt(receivedAt);
+  }
+
+  #removeAt(revision: string, evidence: Evidence, tombstone: Value | undefined): void {
+    const verdict = revision < this.revision ? this.#judgeOlder(evidence) : 'accept';
+    if (verdict === 'accept') this.#clear(revision, evidence, tombstone);
+    if (verdict === 'doubt') this.doubt(evidence.receivedAt);
+    else if (evidence.kind === 'quorum') this.#verified(evidence, -Infinity);
+  }
+
+  #provesAbsence({ kind, startedAt }: Evidence): boolean {
     if (kind === 'event') return !this.isAheadOfFeeds;
     return kind === 'write' || (kind === 'quorum' && startedAt > this.changedAt);
   }
 
-  #judge(revision: string, source: Source): Verdict {
-    const { startedAt, gapAt } = source;
-    if (revision < this.revision) {
-      // A restored keyspace has lower revisions, and its feeds report a gap.
-      const mayBeRestored = this.changedAt < gapAt && startedAt > gapAt;
-      return mayBeRestored ? this.#acceptIfProven(source) : 'ignore';
-    }
+  #judge(revision: string, evidence: Evidence): Verdict {
+    if (revision < this.revision) return this.#judgeOlder(evidence);
     return this.value === null && this.revision !== ''
-      ? this.#judgeReturn(revision, source)
+      ? this.#judgeReturn(revision, evidence)
       : 'accept';
   }
 
-  /** Judges a value for a record that was deleted or hidden. */
-  #judgeReturn(revision: string, source: Source): Verdict {
-    const { kind, startedAt } = source;
-    if (revision === this.revision) {
-      const isEarly = kind === 'quorum' && isUnsettled(this.#leftAtMs);
-      return isEarly ? 'ignore' : this.#acceptIfProven(source);
-    }
-    const isLaterWrite = kind === 'write' && startedAt > this.changedAt;
-    const isOrdered = this.#isAbsenceDated || kind === 'event' || isLaterWrite;
-    return isOrdered ? 'accept' : this.#acceptIfProven(source);
+  /** A lower revision is stale, unless the keyspace was restored or recreated. */
+  #judgeOlder(evidence: Evidence): Verdict {
+    if (this.#isRevisionSuspect)
+      return this.#isLater(evidence) ? 'accept' : this.#acceptIfProven(evidence);
+    return this.#mayBeReplaced(evidence) ? this.#acceptIfProven(evidence) : 'ignore';
   }
 
-  #acceptIfProven({ kind, startedAt }: Source): Verdict {
+  /** Returns whether the keyspace may have been replaced between the last confirmation and this evidence. */
+  #mayBeReplaced({ startedAt, gapAt, followedAt }: Evidence): boolean {
+    const isBetween = (at: number) => this.confirmedAt < at && at < startedAt;
+    return isBetween(gapAt) || (isBetween(followedAt) && !isUnsettled(this.#reportedAtMs));
+  }
+
+  /** Judges a value for a record that was deleted or hidden. */
+  #judgeReturn(revision: string, evidence: Evidence): Verdict {
+    if (revision === this.revision) {
+      const isEarly = evidence.kind === 'quorum' && isUnsettled(this.#leftAtMs);
+      return isEarly ? 'ignore' : this.#acceptIfProven(evidence);
+    }
+    const isOrdered = this.#isAbsenceDated || this.#isLater(evidence);
+    return isOrdered ? 'accept' : this.#acceptIfProven(evidence);
+  }
+
+  #isLater({ kind, startedAt }: Evidence): boolean {
+    return kind === 'event' || (kind === 'write' && startedAt > this.changedAt);
+  }
+
+  #acceptIfProven({ kind, startedAt }: Evidence): Verdict {
     return kind === 'quorum' && startedAt > this.changedAt ? 'accept' : 'doubt';
   }
 
-  #noteReport(revision: string, { kind }: Source): void {
+  #noteReport(revision: string, { kind }: Evidence): void {
     this.touchedAtMs = Date.now();
     if (kind === 'event' && revision > this.#deliveredRevision) this.#deliveredRevision = revision;
     if (revision < this.revision) return;
@@ -140,26 +203,32 @@ export class RecordState {
   }
 
   /** `contradictedAtMs` is when a feed or a write said otherwise. If that was recent, the read is repeated later. */
-  #verified({ startedAt }: Source, contradictedAtMs: number): void {
-    if (isUnsettled(contradictedAtMs)) {
-      this.doubt(startedAt);
-      this.verifyAfterMs = contradictedAtMs + settleMs;
-    } else this.verifiedAt = Math.max(this.verifiedAt, startedAt);
+  #verified({ startedAt }: Evidence, contradictedAtMs: number): void {
+    if (isUnsettled(contradictedAtMs)) this.doubt(startedAt, contradictedAtMs + settleMs);
+    else this.verifiedAt = Math.max(this.verifiedAt, startedAt);
   }
 
-  #set(value: Values, revision: string, { receivedAt }: Source): void {
-    if (revision !== this.revision || !this.value) this.changedAt = receivedAt;
-    // A request that was already in flight may lack a field that a later query added.
-    const _meta = { ...membersOf(this.value?.['_meta']), ...membersOf(value['_meta']) };
-    this.value = { ...this.value, ...value, _meta };
+  #set(value: Value, revision: string, evidence: Evidence): void {
+    this.#confirm(revision !== this.revision || !this.value, evidence);
+    this.value = value;
+    this.tombstone = undefined;
     this.revision = revision;
+    this.#isRevisionSuspect = false;
   }
 
-  #clear(revision: string | undefined, { receivedAt }: Source): void {
+  #clear(revision: string | undefined, evidence: Evidence, tombstone: Value | undefined): void {
+    this.#confirm(this.value !== null || (revision ?? this.revision) !== this.revision, evidence);
+    this.tombstone = tombstone ?? this.tombstone;
     this.value = null;
-    this.changedAt = receivedAt;
     this.revision = revision ?? this.revision;
     this.#isAbsenceDated = revision !== undefined;
+    if (revision !== undefined) this.#isRevisionSuspect = false;
+  }
+
+  #confirm(isChanged: boolean, { startedAt, receivedAt }: Evidence): void {
+    if (isChanged) this.changedAt = receivedAt;
+    // A late response says nothing about the time since it was requested.
+    this.confirmedAt = isChanged ? startedAt : Math.max(this.confirmedAt, startedAt);
   }
 }
 

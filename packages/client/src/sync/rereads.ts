@@ -1,236 +1,324 @@
-import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { isDenied } from '../access.ts';
 import { backoffMs, withJitter } from '../backoff.ts';
-import { hasCode } from '../errors.ts';
+import { asError, hasCode } from '../errors.ts';
 import type { RereadLevel } from '../links/named-level.ts';
 import { retryAfterMsOf } from '../links/retry-policy.ts';
 import { scheduleRetry } from '../network.ts';
-import { edgeAfter, type ListState, type Page, type Row } from './list-state.ts';
-import type { ModelData } from './sync-data.ts';
-import { applyDenial, applyNextPage, applyReread } from './pages.ts';
+import type { Position } from './index-order.ts';
+import { edgeAfter, type ListState } from './list-state.ts';
+import { applyDenial, applyNextPage, applyReread, missingFrom } from './pages.ts';
 import type { RecordState } from './record-state.ts';
-import type { Response } from '../models/data/response-reader.ts';
-import { pageRequest, recordsRequest } from '../models/documents/requests.ts';
-import type { Request } from '../models/documents/selections.ts';
-import type { Model } from '../models/schema/catalog.ts';
-import type { ListSpec } from '../models/schema/list-spec.ts';
-import { rereadLevel } from '../models/live/reread-levels.ts';
+import type { Page, Row } from './list-spec.ts';
+import type { Source } from './source.ts';
+import type { SyncData } from './sync-data.ts';
 
-export interface ReadOptions {
-  readonly kind: 'quorum' | 'read';
-  /** The list that the response's page belongs to. */
-  readonly list?: ListState;
-  readonly onPage?: (page: Page) => void;
+export interface RereadDeps<Value> {
+  readonly data: SyncData<Value>;
+  readonly source: Source<Value>;
+  /** Requests another pass over the demand: now, or at a Unix time. */
+  readonly schedule: (atMs?: number) => void;
+  /** Called when a list's read succeeds after a failure. */
+  readonly onRecovered: () => void;
 }
 
-export interface RereadDeps {
-  readonly data: ModelData;
-  /** Sends a query. Its records have reached `data` when the promise resolves. */
-  readonly read: (request: Request, options: ReadOptions) => Promise<Response>;
-  /** Returns the levels at which the application watches a list, or a model by name. */
-  readonly levelsOf: (owner: ListState | string) => Iterable<unknown> | undefined;
-  readonly onChange: () => void;
-}
+/** A list, or the name of a collection whose records are verified. */
+type Owner<Value> = ListState<Value> | string;
 
-/** Keeps a document well within the gateway's limit of 1,000 tokens. */
-const maxRecordsPerRead = 20;
 const maxPageSize = 100;
-/** Leaves most of the client's concurrent operations to the application. */
-const maxConcurrentReads = 8;
 const backoff = { firstMs: 500, maxMs: 15_000 };
 
-/** Makes the reads that events cannot replace: after a feed goes live or has a gap, and to settle a doubt. */
-export class Rereads {
-  readonly #deps: RereadDeps;
-  readonly #running = new Set<object>();
-  /** Cancels the wait of each list or model whose last read failed. */
-  readonly #waiting = new Map<object, () => void>();
-  readonly #failures = new WeakMap<object, number>();
-  #settleTimer: ReturnType<typeof setTimeout> | undefined;
+/** Makes the reads that events cannot replace: after a feed goes live or has a gap, to refill, and to settle a doubt. */
+export class Rereads<Value> {
+  readonly #deps: RereadDeps<Value>;
+  /** The latest task of each owner that is in flight. */
+  readonly #running = new Map<Owner<Value>, { startedAt: number; done: Promise<void> }>();
+  /** Cancels the wait of each owner whose last task failed. */
+  readonly #waiting = new Map<Owner<Value>, () => void>();
+  readonly #failures = new Map<Owner<Value>, number>();
+  /** The start of the quorum read of each record that is in flight. */
+  readonly #verifying = new Map<RecordState<Value>, number>();
 
-  constructor(deps: RereadDeps) {
+  constructor(deps: RereadDeps<Value>) {
     this.#deps = deps;
   }
 
-  /** Reads the records that are in doubt. Each model has one read in flight, so later doubts share the next. */
-  verify(records: readonly RecordState[], modelOf: (name: string) => Model | undefined): void {
-    const now = Date.now();
-    const due = records.filter(({ verifyAfterMs }) => verifyAfterMs <= now);
-    for (const name of new Set(due.map(({ model }) => model))) {
-      const model = modelOf(name);
-      const batch = due.filter((record) => record.model === name);
-      if (model) this.#run(model, () => this.readRecords(model, batch));
-    }
-    clearTimeout(this.#settleTimer);
-    const times = records.map(({ verifyAfterMs }) => verifyAfterMs).filter((atMs) => atMs > now);
-    if (times.length > 0)
-      this.#settleTimer = setTimeout(this.#deps.onChange, Math.min(...times) - now + 1);
+  /** Starts whichever read a watched list needs. */
+  follow(list: ListState<Value>): void {
+    if (this.#waiting.has(list)) return;
+    const task = this.#running.get(list);
+    const neededAt = Math.max(list.neededAt, list.liveAt < Infinity ? list.staleAt : 0);
+    if (list.readAt < neededAt && (task?.startedAt ?? 0) < neededAt)
+      return ignore(this.#runOnList(list, () => this.#reread(list)));
+    if (task || !list.edge) return;
+    const dueAtMs = this.#dueAtMs(list);
+    if (dueAtMs <= Date.now()) return ignore(this.#runOnList(list, () => this.#reread(list)));
+    if (dueAtMs < Infinity) this.#deps.schedule(dueAtMs);
+    if (list.isLive && this.#missingRows(list) > 0)
+      ignore(this.#runOnList(list, () => this.#fill(list)));
+    if (list.liveAt < Infinity) this.#doubtLateRows(list);
   }
 
-  /** `levels` are those of a query that may not be watched. */
-  async readRecords(
-    model: Model,
-    records: readonly RecordState[],
-    levels: readonly unknown[] = [],
-  ): Promise<void> {
-    const { data, levelsOf } = this.#deps;
-    const quorum = rereadLevel(model, [...(levelsOf(model.name) ?? []), ...levels]);
-    for (let start = 0; start < records.length; start += maxRecordsPerRead) {
-      const batch = records.slice(start, start + maxRecordsPerRead);
-      const ids = batch.map(({ id }) => id);
-      const startedAt = data.tick();
-      const { errors = [] } = await this.#atQuorum(
-        quorum,
-        (level) => recordsRequest(model, ids, level),
-        {},
-      );
-      // A record that does not fit its model fails again until it is rewritten, which a feed reports.
-      for (const { path } of errors) {
-        const record = batch[Number(String(path?.[0]).replace('record', ''))];
-        record?.remove(undefined, data.sourceOf(model, 'quorum', startedAt));
-        if (record) data.recordChanged(record);
-      }
-    }
-  }
-
-  /** Reads the whole loaded part of a list again. */
-  reread(list: ListState): void {
-    this.#runOnList(list, async () => {
-      const { data } = this.#deps;
-      const rows = Math.max(list.minRows, data.countConfirmed(list));
-      const pageSize = Math.min(rows, Math.max(list.spec.pageSize, maxPageSize));
-      const lastShown = data.rows(list).at(-1);
-      let all = await this.#readPage(list, { ...list.spec, pageSize });
-      while (all.hasMore && pageSize > 0 && !isEnough(list, all, lastShown)) {
-        const page = await this.#readPage(list, { ...list.spec, pageSize, origin: all.lastCursor });
-        const { hasMore, lastCursor = all.lastCursor } = page;
-        all = { ...all, rows: [...all.rows, ...page.rows], hasMore, lastCursor };
-      }
-      applyReread(data, list, all);
-    });
-  }
-
-  /** Reads on from a list's edge if rows have left, or if a page was short. */
-  refill(list: ListState): void {
+  /** A late response may bring a record that left before the feed went live, and no event would remove it. */
+  #doubtLateRows(list: ListState<Value>): void {
     const { data } = this.#deps;
-    const origin = list.edge?.cursor;
-    if (!list.edge?.hasMore || origin === undefined) return;
-    const missing = list.minRows - data.countConfirmed(list);
-    if (missing <= 0) return;
-    const spec = { ...list.spec, origin, pageSize: Math.min(missing, maxPageSize) };
-    this.#runOnList(list, async () => {
-      try {
-        applyNextPage(data, list, await this.#readPage(list, spec));
-      } catch (error) {
-        // A full read replaces a cursor that is no longer valid.
-        list.readAt = 0;
+    for (const { id } of data.confirmedRows(list)) {
+      const record = data.record(list.collection, id);
+      if (record.confirmedAt < list.liveAt) data.doubt(record, list.liveAt);
+    }
+  }
+
+  /** Reads the loaded part of a list again now. A failure is also retried in the background. */
+  refetch(list: ListState<Value>): Promise<void> {
+    list.neededAt = this.#deps.data.tick();
+    return this.#runOnList(list, () => this.#reread(list));
+  }
+
+  /** Loads one more page. A failure is not retried. */
+  async extend(list: ListState<Value>): Promise<void> {
+    for (let task = this.#running.get(list); task; task = this.#running.get(list))
+      await task.done.catch(() => undefined);
+    const { size } = list;
+    list.size = Math.max(size, this.#deps.data.confirmedRows(list).length) + list.spec.pageSize;
+    await this.#track(list, () =>
+      this.#fill(list).catch((error: unknown) => {
+        list.size = size;
+        if (this.#deps.source.isDenied(error)) list.neededAt = this.#deps.data.tick();
         throw error;
-      }
-    });
-  }
-
-  /** Ends all backoff delays. */
-  wake(): void {
-    for (const cancel of this.#waiting.values()) cancel();
-    this.#waiting.clear();
-  }
-
-  stop(): void {
-    this.wake();
-    clearTimeout(this.#settleTimer);
-  }
-
-  async #readPage(list: ListState, spec: ListSpec): Promise<Page> {
-    const pages: Page[] = [];
-    const options = { list, onPage: (page: Page) => pages.push(page) };
-    const quorum = rereadLevel(spec.selection.model, this.#deps.levelsOf(list));
-    const { errors = [] } = await this.#atQuorum(
-      quorum,
-      (level) => pageRequest(spec, level),
-      options,
+      }),
     );
-    const page = pages.at(-1);
-    if (!page) throw new CombinedGraphQLErrors({ errors });
-    return page;
+  }
+
+  /** Reads the records that are in doubt. Each collection has one read in flight, so later doubts share the next. */
+  settle(records: readonly RecordState<Value>[]): void {
+    const due = records.filter((record) => {
+      if ((this.#verifying.get(record) ?? 0) > record.doubtedAt) return false;
+      if (record.verifyAfterMs > Date.now()) this.#deps.schedule(record.verifyAfterMs);
+      return record.verifyAfterMs <= Date.now();
+    });
+    for (const [collection, batch] of byCollection(due))
+      if (!this.#running.has(collection) && !this.#waiting.has(collection))
+        ignore(this.#run(collection, () => this.#readRecords(collection, batch)));
+  }
+
+  /** Reads records at a quorum now, unless such a read has started since `since`. */
+  async verify(records: readonly RecordState<Value>[], since: number): Promise<void> {
+    const unverified = records.filter((record) => record.verifiedAt < since || record.isInDoubt);
+    for (const record of unverified) this.#deps.data.doubt(record, since);
+    const batches = [...byCollection(unverified)];
+    await Promise.all(batches.map(([collection, batch]) => this.#readRecords(collection, batch)));
+  }
+
+  /** Ends the backoff of one list, or of everything. */
+  wake(list?: ListState<Value>): void {
+    for (const owner of list ? [list] : [...this.#waiting.keys()]) {
+      this.#waiting.get(owner)?.();
+      this.#waiting.delete(owner);
+      this.#failures.delete(owner);
+    }
+  }
+
+  async #readRecords(collection: string, records: readonly RecordState<Value>[]): Promise<void> {
+    const startedAt = this.#deps.data.tick();
+    for (const record of records) this.#verifying.set(record, startedAt);
+    try {
+      await this.#deps.source.readRecords(collection, records);
+    } finally {
+      for (const record of records)
+        if (this.#verifying.get(record) === startedAt) this.#verifying.delete(record);
+      this.#deps.schedule();
+    }
+  }
+
+  async #reread(list: ListState<Value>): Promise<void> {
+    const { data, source } = this.#deps;
+    const { spec } = list;
+    const startedAtMs = Date.now();
+    const loaded = list.edge && !list.isWindow ? data.confirmedRows(list) : [];
+    const maxRows = Math.max(spec.pageSize, maxPageSize);
+    const wanted = Math.max(list.minRows, loaded.length);
+    let all = await source.readPage(list, { ...spec, pageSize: Math.min(wanted, maxRows) });
+    while (all.hasMore && wanted > 0 && !isEnough(list, all, loaded.at(-1))) {
+      const missing = wanted - all.rows.length;
+      const pageSize = Math.min(missing > 0 ? missing : spec.pageSize, maxRows);
+      const page = await source.readPage(list, { ...spec, pageSize, origin: all.lastCursor });
+      const { hasMore, lastCursor = all.lastCursor } = page;
+      all = { ...all, rows: [...all.rows, ...page.rows], hasMore, lastCursor };
+    }
+    await this.#crossCheck(list, all, (position) => list.contains(position, edgeAfter(all)));
+    list.readAtMs = startedAtMs;
+    applyReread(data, list, all);
+  }
+
+  /** Reads on from a list's edge until it has enough rows or ends, because rows leave and pages can be short. */
+  async #fill(list: ListState<Value>): Promise<void> {
+    const { data, source } = this.#deps;
+    for (let missing = this.#missingRows(list); missing > 0; missing = this.#missingRows(list)) {
+      const { edge, spec } = list;
+      if (edge?.cursor === undefined) return this.#reread(list);
+      const pageSize = Math.min(missing, Math.max(spec.pageSize, maxPageSize));
+      const page = await source.readPage(list, { ...spec, origin: edge.cursor, pageSize });
+      const end = edgeAfter(page, edge);
+      await this.#crossCheck(
+        list,
+        page,
+        (at) => list.contains(at, end) && !list.contains(at, edge),
+      );
+      // If the list has started over meanwhile, this page would leave a hole.
+      if (list.edge === edge) applyNextPage(data, list, page);
+    }
+  }
+
+  #missingRows(list: ListState<Value>): number {
+    if (!list.isWatched || !list.edge?.hasMore) return 0;
+    return list.minRows - this.#deps.data.confirmedRows(list).length;
   }
 
   /**
-   * Reads at `quorum`. If that is not allowed, it tries QUORUM and then the model's default level. Without a majority, it
-   * shows what the default level returns and then throws, so that the read is repeated.
+   * Lets a quorum decide where a weaker read disagrees with what was known before the feed went live. Either the read
+   * hit a stale replica, or the record is deleted or hidden, or the keyspace was replaced.
    */
-  async #atQuorum(
-    quorum: RereadLevel,
-    requestAt: (level?: string) => Request,
-    options: Omit<ReadOptions, 'kind'>,
-  ): Promise<Response> {
-    const { read } = this.#deps;
-    let response = await read(requestAt(quorum), { ...options, kind: 'quorum' });
-    for (const level of quorum === 'QUORUM' ? [undefined] : ['QUORUM', undefined])
-      if (hasCode(failureOf(response), 'LEVEL_NOT_ALLOWED'))
-        response = await read(requestAt(level), { ...options, kind: 'quorum' });
-    const failure = failureOf(response);
-    if (!failure) return response;
-    if (hasCode(failure, 'QUORUM_UNAVAILABLE') || hasCode(failure, 'READ_TIMEOUT'))
-      await read(requestAt(), { kind: 'read' });
-    throw failure;
+  async #crossCheck(
+    list: ListState<Value>,
+    page: Page,
+    isInPage: (position: Position) => boolean,
+  ): Promise<void> {
+    if (page.kind === 'quorum') return;
+    const { data } = this.#deps;
+    const since = Math.min(list.liveAt, page.startedAt);
+    const isOld = ({ confirmedAt }: RecordState<Value>) => confirmedAt < since;
+    const returned = page.rows.map(({ id }) => data.record(list.collection, id));
+    const disputed = returned.filter((one) => (page.kind === 'cache' ? one.isInDoubt : isOld(one)));
+    await this.verify(
+      [...disputed, ...missingFrom(data, list, page, isInPage).filter(isOld)],
+      since,
+    );
   }
 
-  #runOnList(list: ListState, task: () => Promise<void>): void {
+  /**
+   * Returns when to reread a list for what no event says: the cursor of a new row, and whether a record lies within the
+   * list's own cursors. A majority may lack a change that a feed has just reported, so such a read is repeated once.
+   */
+  #dueAtMs(list: ListState<Value>): number {
     const { data } = this.#deps;
-    this.#run(list, async () => {
-      const startedAt = data.tick();
-      await task().catch((error: unknown) => {
-        if (!isDenied(error)) throw error;
-        applyDenial(data, list, startedAt);
-      });
+    const { details, spec } = list;
+    if (list.deniedAt > 0) return Infinity;
+    const rows = data.confirmedRows(list).slice(0, list.isWindow ? list.size : undefined);
+    const [start, end] = spec.isBackward ? [rows.at(-1), rows[0]] : [rows[0], rows.at(-1)];
+    const ends = [details.startCursor && start, details.endCursor && end];
+    const needsCursor = (row: Row) =>
+      (details.rowCursors ?? ends.includes(row)) && list.cursorOf(row) === undefined;
+    const open = rows.filter(needsCursor).map(({ id }) => data.record(list.collection, id));
+    if ((spec.origin ?? spec.limit) !== undefined)
+      for (const record of data.candidatesOf(list)) {
+        const position = list.positionOf(record.value);
+        if (position && list.isUndecided(position)) open.push(record);
+      }
+    return open.reduce((earliest, { changedAt, settledAtMs }) => {
+      if (changedAt > list.readAt) return 0;
+      const wasEarly = settledAtMs > list.readAtMs && settledAtMs > -Infinity;
+      return wasEarly ? Math.min(earliest, settledAtMs) : earliest;
+    }, Infinity);
+  }
+
+  #runOnList(list: ListState<Value>, task: () => Promise<void>): Promise<void> {
+    const { data, source, onRecovered } = this.#deps;
+    const startedAt = data.tick();
+    return this.#run(list, task, (error) => {
+      if (list.error && !error) onRecovered();
+      list.error = error;
+      const isDenied = source.isDenied(error);
+      if (isDenied) applyDenial(data, list, startedAt);
+      // A full read also replaces a cursor that is no longer valid.
+      if (error && (!isDenied || list.isLive)) list.neededAt = data.tick();
+      data.listChanged(list);
     });
   }
 
-  /** Runs a task unless its owner is busy. The next pass over the watched queries starts whatever is still needed. */
-  #run(owner: object, task: () => Promise<void>): void {
-    const isBusy = this.#running.has(owner) || this.#waiting.has(owner);
-    if (isBusy || this.#running.size >= maxConcurrentReads) return;
-    this.#running.add(owner);
-    void task()
-      .then(
-        () => this.#failures.delete(owner),
-        (error: unknown) => this.#backOff(owner, error),
-      )
-      .then(() => {
-        this.#running.delete(owner);
-        this.#deps.onChange();
-      });
+  /** Runs a task, and backs off if it fails. A later task of the same owner supersedes it. */
+  #run(owner: Owner<Value>, task: () => Promise<void>, onEnd?: (error?: Error) => void) {
+    this.#waiting.get(owner)?.();
+    this.#waiting.delete(owner);
+    const isLatest = () => this.#running.get(owner)?.done === done;
+    const done: Promise<void> = this.#track(owner, async () => {
+      try {
+        await task();
+      } catch (error) {
+        if (!isLatest() || (typeof owner !== 'string' && !owner.isWatched)) throw error;
+        onEnd?.(asError(error));
+        this.#backOff(owner, error);
+        throw error;
+      }
+      if (!isLatest()) return;
+      this.#failures.delete(owner);
+      onEnd?.();
+    });
+    return done;
   }
 
-  #backOff(owner: object, error: unknown): void {
+  #track(owner: Owner<Value>, task: () => Promise<void>): Promise<void> {
+    const startedAt = this.#deps.data.tick();
+    const done: Promise<void> = task().finally(() => {
+      if (this.#running.get(owner)?.done === done) this.#running.delete(owner);
+      this.#deps.schedule();
+    });
+    this.#running.set(owner, { startedAt, done });
+    return done;
+  }
+
+  #backOff(owner: Owner<Value>, error: unknown): void {
     const failures = this.#failures.get(owner) ?? 0;
     this.#failures.set(owner, failures + 1);
     const delayMs = retryAfterMsOf(error) + withJitter(backoffMs(failures, backoff));
     const cancel = scheduleRetry(delayMs, () => {
       this.#waiting.delete(owner);
-      this.#deps.onChange();
+      this.#deps.schedule();
     });
     this.#waiting.set(owner, cancel);
   }
 }
 
-/**
- * A list that had reached its end is read as far as the last row that it showed. No shown row drops out, and rows that
- * were appended meanwhile, however many, wait for `fetchMore`.
- */
-function isEnough(list: ListState, all: Page, lastShown: Row | undefined): boolean {
-  if (all.rows.length < list.minRows) return false;
-  if (list.edge?.hasMore !== false) return list.isCoveredBy(edgeAfter(all));
-  const lastRead = all.rows.at(-1);
-  return !lastShown || (!!lastRead && list.compare(lastRead.position, lastShown.position) >= 0);
+/** Reads at `quorum`. If that is not allowed, it tries QUORUM, and last the default level, which may be weaker. */
+export async function readAtQuorum<Result>(
+  quorum: RereadLevel,
+  read: (level?: RereadLevel) => Promise<Result>,
+): Promise<Result> {
+  for (const level of new Set([quorum, 'QUORUM' as const])) {
+    try {
+      return await read(level);
+    } catch (error) {
+      if (!hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
+    }
+  }
+  return read();
 }
 
-/** These errors concern one record or list, and reading again would not help. */
-const finalCodes: readonly unknown[] = ['FORBIDDEN', 'INVALID_RECORD', 'BAD_USER_INPUT'];
+/** Returns whether a read failed because too few replicas responded. */
+export function lacksQuorum(error: unknown): boolean {
+  return hasCode(error, 'QUORUM_UNAVAILABLE') || hasCode(error, 'READ_TIMEOUT');
+}
 
-function failureOf({ errors = [] }: Response): Error | undefined {
-  const failures = errors.filter(
-    ({ path, extensions }) => !path || !finalCodes.includes(extensions?.['code']),
-  );
-  return failures.length > 0 ? new CombinedGraphQLErrors({ errors: failures }) : undefined;
+/**
+ * A list that had reached its end is read as far as its last row. No shown row drops out, and rows that were appended
+ * meanwhile, however many, wait for the next page.
+ */
+function isEnough<Value>(list: ListState<Value>, all: Page, lastLoaded: Row | undefined): boolean {
+  if (all.rows.length < list.minRows) return false;
+  if (list.isWindow) return true;
+  if (list.edge?.hasMore !== false) return list.isCoveredBy(edgeAfter(all));
+  const lastRead = all.rows.at(-1);
+  return !lastLoaded || (!!lastRead && list.compare(lastRead.position, lastLoaded.position) >= 0);
+}
+
+function byCollection<Value>(records: readonly RecordState<Value>[]) {
+  const groups = new Map<string, RecordState<Value>[]>();
+  for (const record of records) {
+    const group = groups.get(record.collection) ?? [];
+    groups.set(record.collection, group);
+    group.push(record);
+  }
+  return groups;
+}
+
+/** A background read reports its failure through its list, and is retried. */
+function ignore(task: Promise<void>): void {
+  task.catch(() => undefined);
 }

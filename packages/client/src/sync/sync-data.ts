@@ -1,195 +1,188 @@
-import { recordKey, type Catalog, type Model, type Values } from '../models/schema/catalog.ts';
-import type { ListSpec } from '../models/schema/list-spec.ts';
-import { countersOf, withEdit, type RecordEdit } from '../models/data/edits.ts';
-import { ListState, type Page, type Row } from './list-state.ts';
-import { RecordState, type Source } from './record-state.ts';
+import { ListState } from './list-state.ts';
+import { RecordState, type Evidence } from './record-state.ts';
+import type { ListSpec, Row } from './list-spec.ts';
+import type { ValueType } from './source.ts';
 
-export interface DataDeps {
-  readonly catalog: () => Catalog;
-  readonly onChange: () => void;
+export interface Changes<Value> {
+  readonly records: ReadonlySet<RecordState<Value>>;
+  readonly lists: ReadonlySet<ListState<Value>>;
 }
 
-export interface Changes {
-  readonly records: ReadonlySet<RecordState>;
-  readonly lists: ReadonlySet<ListState>;
+/** The kind of a response or an event, and when its request started. */
+export type Origin = Pick<Evidence, 'kind' | 'startedAt'>;
+
+/** The rows of a list's loaded part, in its direction. */
+interface Rows {
+  /** With pending edits. */
+  readonly viewed: readonly Row[];
+  readonly confirmed: readonly Row[];
 }
 
-/** One user's records and lists, with their pending edits. Apollo's cache holds a copy of the result. */
-export class ModelData {
-  readonly lists = new Map<string, ListState>();
-  /** Records that a watched query shows as null until they are read. */
-  readonly provisional = new Set<RecordState>();
-  readonly #deps: DataDeps;
-  readonly #records = new Map<string, Map<string, RecordState>>();
+/** One user's records and lists. It orders the evidence about them, and tracks what has changed. It does no I/O. */
+export class SyncData<Value> {
+  readonly lists = new Map<string, ListState<Value>>();
+  readonly #type: ValueType<Value>;
+  readonly #onChange: () => void;
+  readonly #records = new Map<string, Map<string, RecordState<Value>>>();
   readonly #gaps = new Map<string, number>();
-  readonly #views = new WeakMap<RecordState, Values | null | undefined>();
-  readonly #rows = new WeakMap<ListState, readonly Row[]>();
-  readonly #doubted = new Set<RecordState>();
-  #edits = new Map<string, RecordEdit[]>();
-  #changes = { records: new Set<RecordState>(), lists: new Set<ListState>() };
+  readonly #follows = new Map<string, number>();
+  readonly #views = new WeakMap<RecordState<Value>, Value | null | undefined>();
+  readonly #rows = new WeakMap<ListState<Value>, Rows>();
+  readonly #doubted = new Set<RecordState<Value>>();
+  #changes = { records: new Set<RecordState<Value>>(), lists: new Set<ListState<Value>>() };
   #time = 0;
 
-  constructor(deps: DataDeps) {
-    this.#deps = deps;
+  constructor(type: ValueType<Value>, onChange: () => void) {
+    this.#type = type;
+    this.#onChange = onChange;
   }
 
-  get size(): number {
-    return [...this.#records.values()].reduce((sum, { size }) => sum + size, this.lists.size);
+  get recordCount(): number {
+    return [...this.#records.values()].reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Advances the logical clock. */
+  /** Advances the logical clock that orders requests, events, gaps and the starts of feeds. */
   tick(): number {
     return ++this.#time;
   }
 
-  sourceOf(model: Model, kind: Source['kind'], startedAt: number): Source {
-    return { kind, startedAt, receivedAt: this.tick(), gapAt: this.#gaps.get(model.name) ?? 0 };
+  /** Notes that a collection may have been replaced, or that the user's access to it has changed. */
+  noteGap(collection: string): void {
+    this.#gaps.set(collection, this.tick());
   }
 
-  noteGap(model: Model): void {
-    this.#gaps.set(model.name, this.tick());
+  hasGapSince(collection: string, time: number): boolean {
+    return (this.#gaps.get(collection) ?? 0) > time;
   }
 
-  peek(model: string, id: string): RecordState | undefined {
-    return this.#records.get(model)?.get(id);
+  noteFeedStart(collection: string): void {
+    this.#follows.set(collection, this.tick());
   }
 
-  record(model: Model, id: string): RecordState {
-    const records = this.#records.get(model.name) ?? new Map<string, RecordState>();
-    const record = records.get(id) ?? new RecordState(model, id);
-    this.#records.set(model.name, records.set(id, record));
+  peek(collection: string, id: string): RecordState<Value> | undefined {
+    return this.#records.get(collection)?.get(id);
+  }
+
+  record(collection: string, id: string): RecordState<Value> {
+    const records = this.#records.get(collection) ?? new Map<string, RecordState<Value>>();
+    const record = records.get(id) ?? new RecordState<Value>(collection, id);
+    this.#records.set(collection, records.set(id, record));
     return record;
   }
 
-  records(model?: string): RecordState[] {
-    const groups = model === undefined ? [...this.#records.values()] : [this.#records.get(model)];
+  records(collection?: string): RecordState<Value>[] {
+    const groups =
+      collection === undefined ? [...this.#records.values()] : [this.#records.get(collection)];
     return groups.flatMap((records) => [...(records?.values() ?? [])]);
   }
 
-  list(spec: ListSpec): ListState {
-    const list = this.lists.get(spec.key) ?? new ListState(spec);
+  /** Returns the known records that a list may select. */
+  candidatesOf({ spec, collection }: ListState<Value>): RecordState<Value>[] {
+    const { id } = spec.selection;
+    return id === undefined ? this.records(collection) : [this.record(collection, id)];
+  }
+
+  list(spec: ListSpec<Value>): ListState<Value> {
+    const list =
+      this.lists.get(spec.key) ??
+      new ListState(spec, this.listsOf(spec.selection.key)[0]?.departures);
     this.lists.set(spec.key, list);
     list.spec = spec;
     return list;
   }
 
-  listsOf(selectionKey: string): ListState[] {
+  listsOf(selectionKey: string): ListState<Value>[] {
     return [...this.lists.values()].filter(({ spec }) => spec.selection.key === selectionKey);
   }
 
-  recordChanged(record: RecordState): void {
+  /** Takes in a record's value, unless a newer one is known. */
+  accept(record: RecordState<Value>, value: Value, origin: Origin): void {
+    const merged = record.value ? this.#type.merge(record.value, value) : value;
+    record.accept(merged, this.#type.revisionOf(value), this.#evidenceOf(record, origin));
+    this.recordChanged(record);
+  }
+
+  /** Takes in a record's absence. `revision` is that of the deletion, if the gateway reveals it. */
+  remove(record: RecordState<Value>, origin: Origin, revision?: string, tombstone?: Value): void {
+    const previous = record.tombstone;
+    const merged = previous && tombstone ? this.#type.merge(previous, tombstone) : tombstone;
+    record.remove(revision, this.#evidenceOf(record, origin), merged);
+    this.recordChanged(record);
+  }
+
+  /** Drops a record's confirmed state. Its pending edits remain. */
+  forget(record: RecordState<Value>): void {
+    record.forget(this.tick());
+    this.recordChanged(record);
+  }
+
+  recordChanged(record: RecordState<Value>): void {
     this.#views.delete(record);
     if (record.isInDoubt) this.#doubted.add(record);
     for (const list of this.lists.values())
-      if (list.spec.selection.model.name === record.model && this.#affects(record, list))
+      if (list.collection === record.collection && this.#affects(record, list))
         this.listChanged(list);
     this.#changes.records.add(record);
-    this.#deps.onChange();
+    this.#onChange();
   }
 
-  listChanged(list: ListState): void {
+  listChanged(list: ListState<Value>): void {
     this.#rows.delete(list);
-    this.#changes.lists.add(list);
-    this.#deps.onChange();
+    // A read may end after its list has been evicted.
+    if (this.lists.get(list.spec.key) === list) this.#changes.lists.add(list);
+    this.#onChange();
   }
 
-  takeChanges(): Changes {
+  takeChanges(): Changes<Value> {
     const changes = this.#changes;
     this.#changes = { records: new Set(), lists: new Set() };
     return changes;
   }
 
-  /** Requests a quorum read that starts after `at`. */
-  doubt(record: RecordState, at = this.tick()): void {
+  /** Requests a quorum read that starts after `at`, and not before the Unix time `afterMs`. */
+  doubt(record: RecordState<Value>, at = this.tick(), afterMs = 0): void {
     if (record.doubtedAt >= at || record.verifiedAt > at) return;
-    record.doubt(at);
+    record.doubt(at, afterMs);
     this.#doubted.add(record);
-    this.#deps.onChange();
+    this.#onChange();
   }
 
-  doubted(): RecordState[] {
+  doubted(): RecordState<Value>[] {
     for (const record of this.#doubted) if (!record.isInDoubt) this.#doubted.delete(record);
     return [...this.#doubted];
   }
 
-  hasEdits({ key }: RecordState): boolean {
-    return this.#edits.has(key);
-  }
-
-  /** Replaces the pending edits, which are in the order in which they will be sent. */
-  setEdits(edits: readonly RecordEdit[]): void {
-    const affected = [...[...this.#edits.values()].flat(), ...edits];
-    this.#edits = new Map();
-    for (const edit of edits) {
-      const key = recordKey(edit.model, edit.id);
-      this.#edits.set(key, [...(this.#edits.get(key) ?? []), edit]);
-    }
-    for (const { model: name, id } of affected) {
-      const model = this.#deps.catalog().model(name);
-      if (model) this.recordChanged(this.record(model, id));
-    }
-  }
-
-  /** Pins the counters that these edits increment, just before they are first sent. */
-  pinCounters(edits: readonly RecordEdit[]): void {
-    const before = new Map<string, Values | null | undefined>();
-    for (const edit of edits) {
-      const model = this.#deps.catalog().model(edit.model);
-      if (!model) continue;
-      const { key, value } = this.record(model, edit.id);
-      const record = before.has(key) ? before.get(key) : value;
-      const names = countersOf(model, edit);
-      edit.counters = Object.fromEntries(names.map((name) => [name, record?.[name]]));
-      before.set(key, withEdit(model, record, edit));
-    }
+  hasEdits(record: RecordState<Value>): boolean {
+    return this.#type.hasEdits(record);
   }
 
   /** Returns a record with its pending edits: null if it is absent, and undefined if it is unknown. */
-  view(record: RecordState): Values | null | undefined {
-    if (!this.#views.has(record)) {
-      const model = this.#deps.catalog().model(record.model);
-      const edits = this.#edits.get(record.key) ?? [];
-      const view = model && edits.reduce((last, edit) => withEdit(model, last, edit), record.value);
-      this.#views.set(record, view);
-    }
+  view(record: RecordState<Value>): Value | null | undefined {
+    if (!this.#views.has(record)) this.#views.set(record, this.#type.viewOf(record));
     return this.#views.get(record);
   }
 
   /** Returns the rows that a list shows, in its direction. */
-  rows(list: ListState): readonly Row[] {
-    const rows = this.#rows.get(list) ?? this.#findRows(list);
-    this.#rows.set(list, rows);
-    return rows;
+  rows(list: ListState<Value>): readonly Row[] {
+    const { viewed } = this.#rowsOf(list);
+    return list.isWindow && viewed.length > list.size ? viewed.slice(0, list.size) : viewed;
   }
 
-  /** Counts a list's confirmed rows. Pending edits are ignored, so that a rollback restores the same list. */
-  countConfirmed(list: ListState): number {
-    return this.records(list.spec.selection.model.name).filter((record) => {
-      const position = list.positionOf(record.value);
-      return position && list.contains(position) && list.contradiction(record) === undefined;
-    }).length;
+  /** Returns whether loaded rows follow those that a list shows. */
+  overflows(list: ListState<Value>): boolean {
+    return list.isWindow && this.#rowsOf(list).viewed.length > list.size;
   }
 
-  /** Hides the records that a page should have returned, but did not. They stay hidden until they are reread. */
-  noteMissing(list: ListState, page: Page, isInPage: (row: Row) => boolean): void {
-    const returned = new Set(page.rows.map(({ id }) => id));
-    for (const record of this.records(list.spec.selection.model.name)) {
-      const { id, value, changedAt } = record;
-      const position = list.positionOf(value);
-      if (!position || returned.has(id) || changedAt > page.startedAt) continue;
-      if (!isInPage({ id, position })) continue;
-      // The page may reflect a write of this client whose response has not arrived.
-      if (this.hasEdits(record)) this.doubt(record);
-      else list.depart(id, this.tick());
-    }
-    this.listChanged(list);
+  /** Returns all loaded rows without pending edits. Reads depend on these, so that a rollback restores the same list. */
+  confirmedRows(list: ListState<Value>): readonly Row[] {
+    return this.#rowsOf(list).confirmed;
   }
 
-  forget({ records, lists }: Changes): void {
+  evict({ records, lists }: Changes<Value>): void {
     for (const record of records) {
-      this.#records.get(record.model)?.delete(record.id);
-      for (const set of [this.#doubted, this.provisional, this.#changes.records])
-        set.delete(record);
+      this.#records.get(record.collection)?.delete(record.id);
+      this.#doubted.delete(record);
+      this.#changes.records.delete(record);
     }
     for (const list of lists) {
       this.lists.delete(list.spec.key);
@@ -198,28 +191,54 @@ export class ModelData {
     for (const list of this.lists.values()) this.#rows.delete(list);
   }
 
-  /** Forgets everything except the pending edits. */
+  /** Evicts all lists, and the records that have no pending edits. */
   clear(): void {
-    this.forget({ records: new Set(this.records()), lists: new Set(this.lists.values()) });
-    this.setEdits([...this.#edits.values()].flat());
+    const records = new Set(this.records().filter((record) => !this.hasEdits(record)));
+    this.evict({ records, lists: new Set(this.lists.values()) });
   }
 
-  #affects(record: RecordState, list: ListState): boolean {
+  #evidenceOf({ collection }: RecordState<Value>, origin: Origin): Evidence {
+    return {
+      kind: origin.kind,
+      startedAt: origin.startedAt,
+      receivedAt: this.tick(),
+      gapAt: this.#gaps.get(collection) ?? 0,
+      followedAt: this.#follows.get(collection) ?? 0,
+    };
+  }
+
+  #affects(record: RecordState<Value>, list: ListState<Value>): boolean {
+    const { id } = list.spec.selection;
+    if (id !== undefined) return id === record.id;
     const rows = this.#rows.get(list);
     if (!rows) return !this.#changes.lists.has(list);
-    return !!list.positionOf(this.view(record)) || rows.some(({ id }) => id === record.id);
+    if (list.positionOf(this.view(record)) ?? list.positionOf(record.value)) return true;
+    const isRecord = (row: Row) => row.id === record.id;
+    return rows.viewed.some(isRecord) || rows.confirmed.some(isRecord);
   }
 
-  #findRows(list: ListState): Row[] {
-    const rows: Row[] = [];
-    for (const record of this.records(list.spec.selection.model.name)) {
-      const position = list.positionOf(this.view(record));
-      if (!position || !list.contains(position)) continue;
+  #rowsOf(list: ListState<Value>): Rows {
+    const rows = this.#rows.get(list) ?? this.#findRows(list);
+    this.#rows.set(list, rows);
+    return rows;
+  }
+
+  #findRows(list: ListState<Value>): Rows {
+    const [viewed, confirmed]: [Row[], Row[]] = [[], []];
+    for (const record of this.candidatesOf(list)) {
       if (record.value && record.changedAt < list.deniedAt) continue;
       const leftAt = list.contradiction(record);
-      if (leftAt === undefined) rows.push({ id: record.id, position });
-      else this.doubt(record, leftAt);
+      const add = (rows: Row[], value: Value | null | undefined): void => {
+        const position = list.positionOf(value);
+        if (!position || !list.contains(position)) return;
+        if (leftAt === undefined) rows.push({ id: record.id, position });
+        else this.doubt(record, leftAt);
+      };
+      add(viewed, this.view(record));
+      add(confirmed, record.value);
     }
-    return rows.sort((a, b) => list.compare(a.position, b.position));
+    for (const rows of [viewed, confirmed])
+      rows.sort((a, b) => list.compare(a.position, b.position));
+    return { viewed, confirmed };
   }
 }

@@ -20,7 +20,7 @@ export function prepareCacheUpdate(connection: Connection): (entries: Entries) =
       updateIfCached(client.cache, node);
       return;
     }
-    if (!keys.hasGapSince(keyspace, startedAt)) keys.accept(keyspace, node, startedAt);
+    if (!keys.hasGapSince(keyspace, startedAt)) keys.acceptWritten(keyspace, node, startedAt);
     await keys.verifyIfHidden(keyspace, node);
   };
   // A failure here must not hide the commit's outcome. The key's feed corrects the view.

@@ -1,73 +1,78 @@
 import type { InMemoryCache } from '@apollo/client';
 import { parse, type DocumentNode } from 'graphql';
-import type { ListState } from '../../sync/list-state.ts';
-import type { Changes, ModelData } from '../../sync/sync-data.ts';
+import { shownPage } from '../../sync/pages.ts';
 import type { RecordState } from '../../sync/record-state.ts';
+import type { Changes, SyncData } from '../../sync/sync-data.ts';
 import { recordKey, type Values } from '../schema/catalog.ts';
+import type { ModelList } from '../schema/list-spec.ts';
 import { stateField } from './model-policies.ts';
 
 /** Copies records and lists to Apollo's cache, with their pending edits. Nothing else writes these entries. */
 export class CacheWriter {
   readonly #cache: InMemoryCache;
-  readonly #data: ModelData;
+  readonly #data: SyncData<Values>;
+  readonly #provisional: ReadonlySet<RecordState<Values>>;
   readonly #documents = new Map<string, DocumentNode>();
 
-  constructor(cache: InMemoryCache, data: ModelData) {
+  constructor(
+    cache: InMemoryCache,
+    data: SyncData<Values>,
+    provisional: ReadonlySet<RecordState<Values>>,
+  ) {
     this.#cache = cache;
     this.#data = data;
+    this.#provisional = provisional;
   }
 
   /** Writes all changes at once, so that a record never appears in two lists or in none while it moves. */
-  publish({ records, lists }: Changes): void {
+  publish({ records, lists }: Changes<Values>): void {
     if (records.size + lists.size === 0) return;
     this.#cache.batch({
       update: () => {
         for (const record of records) this.#publishRecord(record);
         for (const list of lists)
-          if (list.isShown) this.#write(list.spec.key, { [stateField]: this.#connectionOf(list) });
+          if (list.isShown) this.#write(list.spec.key, { [stateField]: this.connectionOf(list) });
           else this.#evict(list.spec.key);
       },
     });
   }
 
-  evict({ records, lists }: Changes): void {
+  evict({ records, lists }: Changes<Values>): void {
     if (records.size + lists.size === 0) return;
     this.#cache.batch({
       update: () => {
-        for (const { key } of records) this.#evict(key);
+        for (const { collection, id } of records) this.#evict(recordKey(collection, id));
         for (const { spec } of lists) this.#evict(spec.key);
       },
     });
   }
 
-  #publishRecord(record: RecordState): void {
-    const view = this.#data.view(record);
-    if (view) return this.#write(record.key, { ...view, [stateField]: true });
-    this.#evict(record.key);
-    if (view === null || this.#data.provisional.has(record))
-      this.#write(record.key, { [stateField]: false });
-  }
-
-  #connectionOf(list: ListState): Values {
-    const { spec, edge, head, cursors, extras } = list;
-    const { name } = spec.selection.model;
-    let cursor = head?.firstCursor ?? '';
-    const edges = this.#data.rows(list).map(({ id }) => {
-      // A record that arrived in an event has no cursor. Continuing from the previous one skips nothing.
-      cursor = cursors?.get(id) ?? cursor;
+  connectionOf(list: ModelList): Values {
+    const { collection: name, spec, edge, extras } = list;
+    const page = shownPage(this.#data, list);
+    const edges = page.rows.map(({ id, cursor = '' }) => {
       return { __typename: `${name}Edge`, cursor, node: { __ref: recordKey(name, id) } };
     });
-    const hasMore = [head?.hasEarlier ?? false, edge?.hasMore ?? false];
-    const ends = [head?.firstCursor ?? null, edge?.cursor ?? null];
+    const hasMore = [page.hasEarlier, page.hasMore];
+    const ends = [page.firstCursor ?? null, page.lastCursor ?? null];
     if (spec.isBackward) for (const inOrder of [edges, hasMore, ends]) inOrder.reverse();
     const [[hasPreviousPage, hasNextPage], [startCursor, endCursor]] = [hasMore, ends];
     return {
       ...extras,
       __typename: `${name}Connection`,
       nodes: edges.map(({ node }) => node),
-      ...((cursors ?? !edge) && { edges }),
+      // Until a response has had edges, a query that selects them must miss the cache to get their cursors.
+      ...(('edges' in extras || !edge) && { edges }),
       pageInfo: { __typename: 'PageInfo', hasPreviousPage, hasNextPage, startCursor, endCursor },
     };
+  }
+
+  #publishRecord(record: RecordState<Values>): void {
+    const key = recordKey(record.collection, record.id);
+    const view = this.#data.view(record);
+    if (view) return this.#write(key, { ...view, [stateField]: true });
+    this.#evict(key);
+    if (view === null || this.#provisional.has(record)) this.#write(key, { [stateField]: false });
   }
 
   /** Writes each member as a leaf, so that Apollo neither normalizes nor merges what is inside it. */

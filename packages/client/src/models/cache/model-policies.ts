@@ -8,6 +8,15 @@ export const stateField = 'quorateState';
 
 type ReadOptions = Parameters<NonNullable<FieldPolicy['read']>>[1];
 
+/** The signed-in user's models. Apollo reads the cache before it watches a query, so drafts are resolved here. */
+export interface PolicySource {
+  readonly catalog: Catalog;
+  /** Returns the connection of an unread list if it belongs to a record whose creation is queued. */
+  draftList(spec: ListSpec): unknown;
+  /** Returns whether to show an unread record as null, because a record whose creation is queued refers to it. */
+  isDraftRelation(from: { model: string; id: unknown }, model: string, id: string): boolean;
+}
+
 /**
  * Makes typed fields read the entries that `CacheWriter` maintains, and keeps Apollo from writing responses to them.
  * Policies cannot be removed, so each one looks up its field in the signed-in user's catalog.
@@ -15,7 +24,7 @@ type ReadOptions = Parameters<NonNullable<FieldPolicy['read']>>[1];
 export function addModelPolicies(
   cache: InMemoryCache,
   { models }: Catalog,
-  current: () => Catalog | undefined,
+  current: () => PolicySource | undefined,
 ): void {
   for (const model of models) {
     const { name, names, indexes } = model;
@@ -37,8 +46,8 @@ export function addModelPolicies(
   }
 }
 
-function rootPolicy(current: () => Catalog | undefined): FieldPolicy {
-  const rootOf = (field: string) => current()?.root('query', field);
+function rootPolicy(current: () => PolicySource | undefined): FieldPolicy {
+  const rootOf = (field: string) => current()?.catalog.root('query', field);
   return {
     keyArgs(args, { fieldName }) {
       const isShared = rootOf(fieldName) && !args?.['consistency'];
@@ -49,7 +58,8 @@ function rootPolicy(current: () => Catalog | undefined): FieldPolicy {
       const root = rootOf(options.fieldName);
       if (!root) return existing;
       const args = membersOf(options.args);
-      if (root.kind === 'list') return readList(listSpecOf(root.model, root.index, args), options);
+      if (root.kind === 'list')
+        return readList(listSpecOf(root.model, root.index, args), options, current());
       // A get that names a level must not be served by what another query read at a weaker one.
       if (args['consistency'] && existing === undefined) return undefined;
       return readRecord(root.model.name, String(args['id']), options);
@@ -57,23 +67,37 @@ function rootPolicy(current: () => Catalog | undefined): FieldPolicy {
   };
 }
 
-function recordPolicy({ name, relations }: Model, current: () => Catalog | undefined): TypePolicy {
+function recordPolicy(
+  { name, relations }: Model,
+  current: () => PolicySource | undefined,
+): TypePolicy {
   const relationPolicy: FieldPolicy = {
     read(existing: unknown, options) {
-      const catalog = current();
+      const source = current();
+      const catalog = source?.catalog;
       const { fieldName, readField, args } = options;
       const relation = catalog?.model(name)?.relations.find((one) => one.name === fieldName);
       // A record inside a payload or an event keeps the relations that it came with.
       if (!catalog || !relation || !readField(stateField)) return existing;
       if (relation.kind === 'hasMany')
-        return readList(relatedListOf(catalog, relation, readField('id'), args ?? {}), options);
-      return readRelated(relation.model, readField(relation.field), options);
+        return readList(
+          relatedListOf(catalog, relation, readField('id'), args ?? {}),
+          options,
+          source,
+        );
+      const from = { model: name, id: readField('id') };
+      return readRelated(readField(relation.field), (id) => {
+        const record = readRecord(relation.model, id, options);
+        return record === undefined && source.isDraftRelation(from, relation.model, id)
+          ? null
+          : record;
+      });
     },
   };
   return {
     keyFields({ id }, { selectionSet }) {
       // Only a write has a selection set. `cache.identify` and `useFragment` still find the record.
-      if (selectionSet && current()?.model(name)) return false;
+      if (selectionSet && current()?.catalog.model(name)) return false;
       return typeof id === 'string' ? recordKey(name, id) : false;
     },
     merge: false,
@@ -81,10 +105,10 @@ function recordPolicy({ name, relations }: Model, current: () => Catalog | undef
   };
 }
 
-function readRelated(model: string, ids: unknown, options: ReadOptions): unknown {
-  if (typeof ids === 'string') return readRecord(model, ids, options);
+function readRelated(ids: unknown, read: (id: string) => unknown): unknown {
+  if (typeof ids === 'string') return read(ids);
   if (!Array.isArray(ids)) return null;
-  const records = ids.map((id) => readRelated(model, id, options));
+  const records = ids.map((id) => readRelated(id, read));
   return records.includes(undefined) ? undefined : records;
 }
 
@@ -95,6 +119,10 @@ function readRecord(model: string, id: string, { readField }: ReadOptions) {
   return exists ? reference : null;
 }
 
-function readList(spec: ListSpec | undefined, { readField }: ReadOptions): unknown {
-  return spec && readField(stateField, { __ref: spec.key });
+function readList(
+  spec: ListSpec | undefined,
+  { readField }: ReadOptions,
+  source: PolicySource | undefined,
+): unknown {
+  return spec && (readField(stateField, { __ref: spec.key }) ?? source?.draftList(spec));
 }

@@ -73,6 +73,11 @@ export class Watches {
     };
   }
 
+  /** Returns the queries that are live. */
+  liveQueries(byDefault: boolean): Watch[] {
+    return [...this.all].filter((watch) => watch.isLive(byDefault));
+  }
+
   /** Repeats the notifications that Apollo drops while a query is fetching, and does not make up for if it fails. */
   catchUp(): void {
     for (const { options, query, isEstablished } of [...this.all])

@@ -1,11 +1,17 @@
 import { sameJson } from '../../sync/json.ts';
+import type { RecordState } from '../../sync/record-state.ts';
+import type { ValueType } from '../../sync/source.ts';
+import type { SyncData } from '../../sync/sync-data.ts';
 import {
   membersOf,
+  recordKey,
+  type Catalog,
   type Field,
   type Model,
   type Values,
   type WriteKind,
 } from '../schema/catalog.ts';
+import type { ListSelection } from '../schema/list-spec.ts';
 import { coerce, withDefaults } from '../schema/values.ts';
 
 /** One field of a pending mutation. It is stored as JSON, so its property names are part of the outbox format. */
@@ -23,8 +29,95 @@ export interface RecordEdit {
 
 type View = Values | null | undefined;
 
+/** Holds the edits of one user's queued mutations, and applies them to the engine's records. */
+export class PendingEdits implements ValueType<Values> {
+  readonly #catalog: () => Catalog;
+  readonly #data: () => SyncData<Values>;
+  #byRecord = new Map<string, RecordEdit[]>();
+
+  constructor(catalog: () => Catalog, data: () => SyncData<Values>) {
+    this.#catalog = catalog;
+    this.#data = data;
+  }
+
+  revisionOf(value: Values): string {
+    return membersOf(value['_meta'])['revision'] as string;
+  }
+
+  /** A request that was already in flight may lack a field that a later query added. */
+  merge(previous: Values, next: Values): Values {
+    const _meta = { ...membersOf(previous['_meta']), ...membersOf(next['_meta']) };
+    return { ...previous, ...next, _meta };
+  }
+
+  viewOf({ collection, id, value }: RecordState<Values>): View {
+    const model = this.#catalog().model(collection);
+    const edits = this.#byRecord.get(recordKey(collection, id)) ?? [];
+    return model && edits.reduce((last, edit) => withEdit(model, last, edit), value);
+  }
+
+  hasEdits({ collection, id }: RecordState<Values>): boolean {
+    return this.#byRecord.has(recordKey(collection, id));
+  }
+
+  get hasDrafts(): boolean {
+    return [...this.#byRecord.values()].some(([edit]) => edit && this.isDraft(edit.model, edit.id));
+  }
+
+  /** Returns whether a record exists only through a queued creation. No gateway can say anything about it yet. */
+  isDraft(model: string, id: unknown): boolean {
+    if (typeof id !== 'string' || this.#data().peek(model, id)?.value) return false;
+    return this.#byRecord.get(recordKey(model, id))?.some(({ kind }) => kind === 'create') ?? false;
+  }
+
+  /** Returns whether a list holds the children of a draft, by a relation in either direction. */
+  belongsToDraft({ model, index, filter }: ListSelection): boolean {
+    const field = index?.fields[0];
+    if (field === undefined || this.#byRecord.size === 0) return false;
+    return this.#catalog().models.some(
+      ({ name, relations }) =>
+        this.isDraft(name, filter[field]) &&
+        (relations.some(
+          (to) => 'index' in to && to.model === model.name && to.index === index?.name,
+        ) ||
+          model.relations.some((to) => 'field' in to && to.model === name && to.field === field)),
+    );
+  }
+
+  /** Replaces the edits, which are in the order in which they will be sent. */
+  replace(edits: readonly RecordEdit[]): void {
+    const previous = this.#byRecord;
+    this.#byRecord = new Map();
+    for (const edit of edits) {
+      const key = recordKey(edit.model, edit.id);
+      const group = this.#byRecord.get(key) ?? [];
+      this.#byRecord.set(key, group);
+      group.push(edit);
+    }
+    const data = this.#data();
+    for (const [edit] of new Map([...previous, ...this.#byRecord]).values())
+      if (edit) data.recordChanged(data.record(edit.model, edit.id));
+  }
+
+  /** Pins the counters that these edits increment, just before they are first sent. */
+  pinCounters(edits: readonly RecordEdit[]): void {
+    const before = new Map<string, View>();
+    for (const edit of edits) {
+      const model = this.#catalog().model(edit.model);
+      if (!model) continue;
+      const key = recordKey(edit.model, edit.id);
+      const record = before.has(key)
+        ? before.get(key)
+        : this.#data().record(edit.model, edit.id).value;
+      const names = countersOf(model, edit);
+      edit.counters = Object.fromEntries(names.map((name) => [name, record?.[name]]));
+      before.set(key, withEdit(model, record, edit));
+    }
+  }
+}
+
 /** Returns a record as it will be after an edit. Applying an edit that the record already includes changes nothing. */
-export function withEdit(model: Model, record: View, edit: RecordEdit): View {
+function withEdit(model: Model, record: View, edit: RecordEdit): View {
   if (edit.kind === 'delete') return null;
   if (edit.kind === 'create') return record ?? created(model, edit);
   if (!record) return record;

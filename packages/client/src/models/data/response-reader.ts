@@ -2,10 +2,10 @@ import type { GraphQLFormattedError } from 'graphql';
 import { isDenial, isZeroRevision } from '../../access.ts';
 import { named, project, valueOf, type Selected } from '../documents/selections.ts';
 import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
-import { listSpecOf, relatedListOf, type ListSpec } from '../schema/list-spec.ts';
-import type { ListState, Page, Row } from '../../sync/list-state.ts';
-import type { ModelData } from '../../sync/sync-data.ts';
-import type { RecordState, Source } from '../../sync/record-state.ts';
+import { listSpecOf, relatedListOf, type ListSpec, type ModelList } from '../schema/list-spec.ts';
+import type { Evidence, RecordState } from '../../sync/record-state.ts';
+import type { Page, Row } from '../../sync/list-spec.ts';
+import type { SyncData } from '../../sync/sync-data.ts';
 
 export interface Response {
   readonly data?: unknown;
@@ -13,14 +13,19 @@ export interface Response {
 }
 
 export interface ReaderDeps {
-  readonly data: ModelData;
+  readonly data: SyncData<Values>;
   readonly catalog: Catalog;
-  readonly kind: Source['kind'];
+  readonly kind: Evidence['kind'];
   readonly startedAt: number;
-  /** Returns the list that a page belongs to. */
-  readonly listOf: (spec: ListSpec) => ListState;
-  readonly onPage: (list: ListState, page: Page, spec: ListSpec) => void;
+  /** The records that a query shows as null until they are read. */
+  readonly provisional: Set<RecordState<Values>>;
+  /** Returns the list that a page belongs to. `rootKey` is the response key of the root field that holds the page. */
+  readonly listOf: (spec: ListSpec, rootKey: string) => ModelList;
+  readonly onPage: (list: ModelList, page: Page, spec: ListSpec) => void;
 }
+
+export type AcceptOptions = Pick<ReaderDeps, 'kind' | 'startedAt'> &
+  Partial<Pick<ReaderDeps, 'listOf' | 'onPage'>>;
 
 type Path = readonly (string | number)[];
 
@@ -36,7 +41,7 @@ const connectionFields = ['__typename', 'nodes', 'edges', 'pageInfo'];
 /** Passes the records and pages in one response or event to the user's data. */
 export class ResponseReader {
   /** The records that the response mentioned. */
-  readonly records = new Set<RecordState>();
+  readonly records = new Set<RecordState<Values>>();
   readonly #deps: ReaderDeps;
   readonly #response: Response;
 
@@ -59,7 +64,7 @@ export class ResponseReader {
     }
   }
 
-  #readGet(model: Model, id: string, node: Node, kind: Source['kind']): void {
+  #readGet(model: Model, id: string, node: Node, kind: Evidence['kind']): void {
     if (node.value) return void this.#readRecord(model, node, kind);
     const error = this.#errorAt(node.path);
     if (error ? isDenial(error) : node.value === null)
@@ -75,7 +80,7 @@ export class ResponseReader {
     if (typeof id !== 'string' || found.some(Boolean)) return;
     const revision = valueOf(node.value, node.fields, 'revision') as string | null;
     if (holders.some(({ path }) => this.#errorAt(path)))
-      this.#deps.data.doubt(this.#deps.data.record(model, id));
+      this.#deps.data.doubt(this.#deps.data.record(model.name, id));
     // Without a revision, an event may only mean that the record no longer matches the subscription.
     else if (revision !== null && !isZeroRevision(revision))
       this.#remove(model, id, revision, kind);
@@ -83,13 +88,13 @@ export class ResponseReader {
     else if (!isEvent) this.#remove(model, id, undefined, kind);
   }
 
-  #readRecord(model: Model, node: Node, kind: Source['kind']): Values | undefined {
+  #readRecord(model: Model, node: Node, kind: Evidence['kind']): Values | undefined {
     const { data, startedAt } = this.#deps;
     const value = valuesOf(model, node);
     if (!value) return undefined;
-    const record = data.record(model, value['id'] as string);
-    record.accept(value, data.sourceOf(model, kind, startedAt));
-    this.#changed(record);
+    const record = data.record(model.name, value['id'] as string);
+    data.accept(record, value, { kind, startedAt });
+    this.records.add(record);
     for (const field of node.fields) this.#readRelation(model, value, field, node);
     return value;
   }
@@ -114,18 +119,18 @@ export class ResponseReader {
   #readRelated(model: Model, id: string, node: Node): void {
     const { data } = this.#deps;
     this.#readGet(model, id, node, 'read');
-    const record = data.record(model, id);
+    const record = data.record(model.name, id);
     if (record.value !== undefined) return;
     // The field failed. The response shows null in its place, and so must the cache.
-    data.provisional.add(record);
+    this.#deps.provisional.add(record);
     data.recordChanged(record);
   }
 
   #readList(spec: ListSpec, node: Node): void {
     const { listOf, onPage, startedAt } = this.#deps;
     if (!node.value) return;
-    const list = listOf(spec);
-    const rows = this.#readRows(list, node);
+    const list = listOf(spec, String(node.path[0]));
+    const rows = this.#readRows(list, spec.selection.model, node);
     const info = Object.assign(
       {},
       ...named(node.fields, 'pageInfo').map((field) => byName(childOf(node, field))),
@@ -135,18 +140,19 @@ export class ResponseReader {
     if (spec.isBackward) for (const inOrder of [rows, hasMore, cursors]) inOrder.reverse();
     const others = node.fields.filter(({ name }) => !connectionFields.includes(name));
     if (others.length > 0) list.extras = { ...list.extras, ...byName({ ...node, fields: others }) };
-    if (named(node.fields, 'edges').length > 0) list.cursors ??= new Map();
-    list.noteCursors(rows);
-    list.touchedAtMs = Date.now();
+    if (named(node.fields, 'edges').length > 0) list.extras = { ...list.extras, edges: [] };
     const [firstCursor, lastCursor] = cursors as (string | undefined)[];
     const flags = { hasEarlier: hasMore[0] === true, hasMore: hasMore[1] === true };
-    onPage(list, { rows, ...flags, firstCursor, lastCursor, startedAt }, spec);
+    onPage(
+      list,
+      { rows, ...flags, firstCursor, lastCursor, kind: this.#listKind, startedAt },
+      spec,
+    );
   }
 
-  #readRows(list: ListState, node: Node): Row[] {
+  #readRows(list: ModelList, model: Model, node: Node): Row[] {
     const rows = new Map<string, Row>();
     const add = (item: Node, cursor?: unknown): void => {
-      const { model } = list.spec.selection;
       const position = list.positionOf(this.#readRecord(model, item, this.#listKind));
       if (!position) return;
       const { key: id } = position;
@@ -166,20 +172,15 @@ export class ResponseReader {
   }
 
   /** A list inside a payload or an event is an ordinary read. */
-  get #listKind(): Source['kind'] {
+  get #listKind(): Page['kind'] {
     return this.#deps.kind === 'quorum' ? 'quorum' : 'read';
   }
 
-  #remove(model: Model, id: string, revision: string | undefined, kind: Source['kind']): void {
+  #remove(model: Model, id: string, revision: string | undefined, kind: Evidence['kind']): void {
     const { data, startedAt } = this.#deps;
-    const record = data.record(model, id);
-    record.remove(revision, data.sourceOf(model, kind, startedAt));
-    this.#changed(record);
-  }
-
-  #changed(record: RecordState): void {
+    const record = data.record(model.name, id);
+    data.remove(record, { kind, startedAt }, revision);
     this.records.add(record);
-    this.#deps.data.recordChanged(record);
   }
 
   /** Finds an error that made the value at `path` null. */

@@ -63,6 +63,11 @@ export class RecordSelections {
     return extended;
   }
 
+  /** Returns the text of the fragment `Quorate<Model>`, which selects a whole record. */
+  fragmentOf(model: Model): string {
+    return this.#fragmentOf(model, (name) => name);
+  }
+
   #extend(document: DocumentNode): DocumentNode {
     const scopes = this.#scopesOf(document);
     const fieldOf = aliasAvoiding(document);

@@ -55,18 +55,45 @@ const pageTypes = {
   consistency: 'ConsistencyLevel',
 };
 
-export function pageRequest(spec: ListSpec, consistency?: string): Request {
-  const { selection, pageSize, isBackward, origin, limit } = spec;
-  const page = isBackward
-    ? { last: pageSize, before: origin, after: limit }
-    : { first: pageSize, after: origin, before: limit };
-  return requestOf({
-    operation: 'query QuoratePage',
-    field: selection.field,
-    args: { ...selection.filter, ...page, consistency },
-    types: { ...filterTypesOf(selection), ...pageTypes },
-    selections: 'edges { node { __typename } }',
+/**
+ * Reads a page of each list, under the keys `page0`, `page1` and so on. The document is complete, and shares its
+ * fragments and equal variables, so that many pages fit within a gateway's limit on tokens.
+ */
+export function pagesRequest(
+  specs: readonly ListSpec[],
+  recordFragment: string,
+  consistency?: string,
+): Request {
+  const names = new Map<string, string>();
+  const definitions: string[] = [];
+  const variables: Record<string, unknown> = {};
+  const variableOf = (value: unknown, type = ''): string => {
+    const key = JSON.stringify([type, value]);
+    if (!names.has(key)) {
+      const name = type === pageTypes.consistency ? 'consistency' : `v${names.size}`;
+      names.set(key, name);
+      definitions.push(`$${name}: ${type}`);
+      variables[name] = value;
+    }
+    return `$${names.get(key) ?? ''}`;
+  };
+  const fields = specs.map(({ selection, pageSize, isBackward, origin, limit }, at) => {
+    const page = isBackward
+      ? { last: pageSize, before: origin, after: limit }
+      : { first: pageSize, after: origin, before: limit };
+    const types: Readonly<Record<string, string>> = { ...filterTypesOf(selection), ...pageTypes };
+    const args = Object.entries({ ...selection.filter, ...page, consistency })
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => `${name}: ${variableOf(value, types[name])}`);
+    return `page${at}: ${selection.field}(${args.join(' ')}) { ...QuoratePage }`;
   });
+  const model = specs[0]?.selection.collection ?? '';
+  const text = `query QuoratePage(${definitions.join(' ')}) { ${fields.join(' ')} }
+    fragment QuoratePage on ${model}Connection {
+      edges { cursor node { ...Quorate${model} } }
+      pageInfo { hasNextPage hasPreviousPage startCursor endCursor }
+    } ${recordFragment}`;
+  return { query: documentOf(text), variables };
 }
 
 /** Subscribes to a list, to one record, or to all records of a model. */

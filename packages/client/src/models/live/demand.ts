@@ -1,27 +1,40 @@
-import type { Watch } from '../cache/watches.ts';
-import type { ListState } from '../../sync/list-state.ts';
-import type { ModelData } from '../../sync/sync-data.ts';
+import type { Details } from '../../sync/list-state.ts';
 import type { RecordState } from '../../sync/record-state.ts';
+import type { Demand } from '../../sync/source.ts';
+import type { SyncData } from '../../sync/sync-data.ts';
+import type { Watch } from '../cache/watches.ts';
+import type { PendingEdits } from '../data/edits.ts';
 import { named, type Selected } from '../documents/selections.ts';
-import type { Catalog, Model } from '../schema/catalog.ts';
-import { listSpecOf, relatedListOf, type ListSpec } from '../schema/list-spec.ts';
+import type { Catalog, Model, Values } from '../schema/catalog.ts';
+import { listSpecOf, relatedListOf, type ListSpec, type ModelList } from '../schema/list-spec.ts';
+
+export interface DemandDeps {
+  readonly data: SyncData<Values>;
+  readonly edits: PendingEdits;
+  readonly catalog: Catalog;
+  /** The records that a query shows as null until they are read. */
+  readonly provisional: Set<RecordState<Values>>;
+}
 
 /** The records and lists that the watched queries show. It follows the relations of the records that they show now. */
-export class Demand {
-  /** Everything that is shown, and so must stay cached. */
-  readonly records = new Set<RecordState>();
-  readonly lists = new Map<ListState, Set<Watch>>();
-  /** The gets and lists of live queries. A list's feed covers its rows. */
-  readonly liveRecords = new Set<RecordState>();
-  readonly liveLists = new Set<ListState>();
+export class ModelDemand implements Demand<Values> {
+  readonly records = new Set<RecordState<Values>>();
+  readonly lists = new Set<ModelList>();
+  readonly liveRecords = new Set<RecordState<Values>>();
+  readonly liveLists = new Set<ModelList>();
+  readonly watchesOf = new Map<ModelList, Set<Watch>>();
   /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
-  readonly levels = new Map<ListState | string, Set<unknown>>();
-  readonly #data: ModelData;
+  readonly levels = new Map<ModelList | string, Set<unknown>>();
+  readonly #data: SyncData<Values>;
   readonly #catalog: Catalog;
+  readonly #edits: PendingEdits;
+  readonly #provisional: Set<RecordState<Values>>;
 
-  constructor(data: ModelData, catalog: Catalog) {
+  constructor({ data, catalog, edits, provisional }: DemandDeps) {
     this.#data = data;
     this.#catalog = catalog;
+    this.#edits = edits;
+    this.#provisional = provisional;
   }
 
   add(watch: Watch, isLive: boolean): void {
@@ -49,39 +62,49 @@ export class Demand {
   #addGet(walk: Walk, model: Model, id: unknown, fields: readonly Selected[]): void {
     if (typeof id !== 'string' && typeof id !== 'number') return;
     const data = this.#data;
-    const record = data.record(model, String(id));
+    const record = data.record(model.name, String(id));
     this.#noteLevel(model.name, walk);
-    if (walk.isLive) this.liveRecords.add(record);
-    if (data.view(record) === undefined && !data.provisional.has(record)) {
+    if (walk.isLive && !this.#edits.isDraft(model.name, record.id)) this.liveRecords.add(record);
+    if (data.view(record) === undefined && !this.#provisional.has(record)) {
       if (isPatched(walk)) {
-        data.provisional.add(record);
+        this.#provisional.add(record);
         data.recordChanged(record);
       } else walk.isComplete = false;
     }
     // A query that is not live reads a new relation once.
-    if (data.provisional.has(record) && record.doubtedAt === 0) data.doubt(record);
+    if (this.#provisional.has(record) && record.doubtedAt === 0) data.doubt(record);
     this.#addRecord(walk, model, record, fields);
   }
 
   #addList(walk: Walk, spec: ListSpec, fields: readonly Selected[]): void {
     const data = this.#data;
     const list = data.list(spec);
-    this.lists.set(list, (this.lists.get(list) ?? new Set<Watch>()).add(walk.watch));
+    list.details = { ...(this.lists.has(list) && list.details), ...detailsOf(fields) };
+    this.lists.add(list);
+    this.watchesOf.set(list, (this.watchesOf.get(list) ?? new Set<Watch>()).add(walk.watch));
     for (const owner of [list, spec.selection.model.name]) this.#noteLevel(owner, walk);
-    if (walk.isLive) this.liveLists.add(list);
+    // A gateway has no children for a draft, and a rule that looks the parent up would deny the read.
+    const isOfDraft = !list.edge && this.#edits.belongsToDraft(spec.selection);
+    if (walk.isLive && !isOfDraft) this.liveLists.add(list);
     if (!list.isShown) {
-      if (!isPatched(walk)) return void (walk.isComplete = false);
+      if (!isOfDraft && !isPatched(walk)) return void (walk.isComplete = false);
       list.isProvisional = true;
       data.listChanged(list);
     }
+    if (list.isProvisional && !list.edge && !isOfDraft) list.neededAt ||= data.tick();
     const inEdges = named(fields, 'edges').flatMap((edges) => named(edges.fields, 'node'));
     const rowFields = [...named(fields, 'nodes'), ...inEdges].flatMap((node) => node.fields);
     const { model } = spec.selection;
     for (const { id } of data.rows(list))
-      this.#addRecord(walk, model, data.record(model, id), rowFields);
+      this.#addRecord(walk, model, data.record(model.name, id), rowFields);
   }
 
-  #addRecord(walk: Walk, model: Model, record: RecordState, fields: readonly Selected[]): void {
+  #addRecord(
+    walk: Walk,
+    model: Model,
+    record: RecordState<Values>,
+    fields: readonly Selected[],
+  ): void {
     this.records.add(record);
     const view = this.#data.view(record);
     if (!view) return;
@@ -102,7 +125,7 @@ export class Demand {
     walk.level = level;
   }
 
-  #noteLevel(owner: ListState | string, { level }: Walk): void {
+  #noteLevel(owner: ModelList | string, { level }: Walk): void {
     this.levels.set(owner, (this.levels.get(owner) ?? new Set()).add(level));
   }
 }
@@ -113,6 +136,18 @@ interface Walk {
   isComplete: boolean;
   isNested: boolean;
   level: unknown;
+}
+
+/** Returns the paging details that a connection selects. */
+function detailsOf(fields: readonly Selected[]): Details {
+  const selects = (parent: string, ...names: string[]) =>
+    named(fields, parent).some((one) => one.fields.some(({ name }) => names.includes(name)));
+  return {
+    ...(selects('pageInfo', 'hasNextPage', 'hasPreviousPage') && { hasMore: true }),
+    ...(selects('pageInfo', 'startCursor') && { startCursor: true }),
+    ...(selects('pageInfo', 'endCursor') && { endCursor: true }),
+    ...(selects('edges', 'cursor') && { rowCursors: true }),
+  };
 }
 
 /** Returns whether to show a missing relation as empty while it loads. Otherwise Apollo would refetch the query. */

@@ -1,10 +1,7 @@
 import { canonicalStringify } from '@apollo/client/utilities';
-import {
-  createMatcher,
-  type Conditions,
-  type IndexValue,
-  type Position,
-} from '../../sync/index-order.ts';
+import { createMatcher, type Conditions, type IndexValue } from '../../sync/index-order.ts';
+import type { ListState } from '../../sync/list-state.ts';
+import type { ListSpec as EngineListSpec, Locate, Selection } from '../../sync/list-spec.ts';
 import {
   listFieldOf,
   membersOf,
@@ -18,29 +15,24 @@ import {
 } from './catalog.ts';
 import { coerce } from './values.ts';
 
-/** The records that a list selects, whichever page of them it shows. */
-export interface ListSelection {
-  /** Equal for a relation and the index query that it stands for. */
-  readonly key: string;
+export interface ListSelection extends Selection<Values> {
   readonly model: Model;
   readonly index: ModelIndex | undefined;
-  /** The root field and its arguments, without those of the page. */
+  /** The root field and its arguments, without those of the page. A relation has those of its index query. */
   readonly field: string;
   readonly filter: Values;
 }
 
-/** A list field with its arguments. */
-export interface ListSpec {
-  /** The cache ID of the list. */
-  readonly key: string;
+/** A list field with its arguments. Its key is the list's cache ID. */
+export interface ListSpec extends EngineListSpec<Values> {
   readonly selection: ListSelection;
-  readonly pageSize: number;
-  /** True for `last`, which reads from the end. */
-  readonly isBackward: boolean;
-  /** The cursor that the list starts from: `after`, or `before` if it reads backward. */
-  readonly origin: string | undefined;
-  /** The cursor on the other side. */
-  readonly limit: string | undefined;
+  readonly args: Values;
+}
+
+export type ModelList = ListState<Values>;
+
+export function specOf(list: ModelList): ListSpec {
+  return list.spec as ListSpec;
 }
 
 const defaultPageSize = 100;
@@ -53,7 +45,7 @@ export function listSpecOf(model: Model, index: ModelIndex | undefined, args: Va
   const [origin, limit] = (isBackward ? cursors.reverse() : cursors) as (string | undefined)[];
   const page = JSON.stringify([pageSize, isBackward, origin, limit, args['consistency']]);
   const key = `QuorateList:${selection.key}${page}`;
-  return { key, selection, pageSize, isBackward, origin, limit };
+  return { key, selection, args, pageSize, isWindow: true, isBackward, origin, limit };
 }
 
 /** Returns the list that a `@hasMany` field of the record `id` stands for. */
@@ -75,7 +67,16 @@ function selectionOf(model: Model, index: ModelIndex | undefined, args: Values):
   const given = names.filter((name) => args[name] !== undefined);
   const filter = Object.fromEntries(given.map((name) => [name, args[name]]));
   const field = listFieldOf(model, index);
-  return { key: `${field}${canonicalStringify([names, filter])}`, model, index, field, filter };
+  return {
+    key: `${field}${canonicalStringify([names, filter])}`,
+    collection: model.name,
+    isIndex: index !== undefined,
+    createLocator: () => createLocator(model, index, filter),
+    model,
+    index,
+    field,
+    filter,
+  };
 }
 
 /** Returns the GraphQL type of each argument in a selection's filter. */
@@ -101,10 +102,11 @@ function argumentsOf({ shape }: Model, { fields }: ModelIndex) {
   });
 }
 
-/** Returns a record's position in a list, or undefined if the list does not select it. */
-export type Locate = (record: Values) => Position | undefined;
-
-export function createLocator({ model, index, filter }: ListSelection): Locate {
+function createLocator(
+  model: Model,
+  index: ModelIndex | undefined,
+  filter: Values,
+): Locate<Values> {
   if (!index) {
     const prefix = (filter['prefix'] ?? '') as string;
     return ({ id }) =>

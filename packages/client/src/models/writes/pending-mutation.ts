@@ -13,6 +13,7 @@ import {
 import { getMainDefinition } from '@apollo/client/utilities';
 import { builtInMutations } from '../../links/built-in-fields.ts';
 import { randomId } from '../../random-id.ts';
+import { nextCreatedAt, type Queued } from '../../sync/queue.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import {
   argumentsOf,
@@ -26,24 +27,29 @@ import { membersOf, type Catalog, type Values, type WriteKind } from '../schema/
  * A typed mutation that no gateway has confirmed yet. It is stored as JSON, so its property names are part of the
  * outbox format.
  */
-export interface PendingMutation {
-  readonly id: string;
-  /** The creation time in Unix milliseconds, strictly increasing within a tab. It orders restored mutations. */
-  readonly createdAt: number;
-  /** The document and variables, with the generated IDs and idempotency keys. */
-  readonly text: string;
-  readonly variables: Values;
+export interface PendingMutation extends Queued, Update {
   /** The application's `context.headers` that choose a consistency level. Others may hold credentials. */
   readonly headers: Values;
   readonly isTransaction: boolean;
-  readonly edits: readonly RecordEdit[];
-  /** The start of the first attempt with an unknown outcome, in Unix milliseconds. */
-  uncertainSince?: number | undefined;
+  /** The updates that this request combines. They are sent one by one if a gateway rejects the combination. */
+  parts?: readonly Update[] | undefined;
+  /** The parts that follow this request, once they are sent one by one. */
+  rest?: readonly Update[] | undefined;
+  /** The application's own request, if the models were unknown. It is sent instead if its fields are custom ones. */
+  readonly original?: { readonly text: string; readonly variables: Values };
+}
+
+/** A request, and the edits that predict its effect. */
+export interface Update {
+  /** The document and variables, with the generated IDs and idempotency keys. */
+  text: string;
+  variables: Values;
+  edits: readonly RecordEdit[];
 }
 
 export const mutationIdPrefix = 'mutation/';
 
-function writtenFields(request: Request): Selected[] {
+export function writtenFields(request: Request): Selected[] {
   return selectedFields(request).filter(({ name }) => name !== '__typename');
 }
 
@@ -53,6 +59,7 @@ export function isQueueable(catalog: Catalog, request: Request): boolean {
   return fields.length > 0 && fields.every(({ name }) => catalog.root('mutation', name));
 }
 
+const generatedName = /^(create|update|delete)([A-Z].*)$/;
 const payloadFields = ['__typename', 'id', 'revision', 'writeId', 'receipt', 'session'];
 const writeArguments = ['id', 'input', 'context', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
@@ -61,7 +68,7 @@ const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs
 export function looksGenerated(request: Request): boolean {
   const fields = writtenFields(request);
   const isGenerated = ({ name, args, fields: selected }: Selected): boolean => {
-    const [, kind, model] = /^(create|update|delete)([A-Z].*)$/.exec(name) ?? [];
+    const [, kind, model] = generatedName.exec(name) ?? [];
     if (model === undefined || builtInMutations.includes(name)) return false;
     const isPayload = (field: Selected) =>
       payloadFields.includes(field.name) || field.name.toLowerCase() === model.toLowerCase();
@@ -76,22 +83,16 @@ export function looksGenerated(request: Request): boolean {
   return fields.length > 0 && fields.every(isGenerated);
 }
 
-let lastCreatedAt = 0;
-
 /** Gives a mutation its record IDs and idempotency keys, so that every attempt is the same request. */
-export function planMutation(
-  catalog: Catalog,
-  request: Request,
-  headers: unknown,
-): PendingMutation {
+export function planMutation(request: Request, headers: unknown): PendingMutation {
   const operation = getMainDefinition(request.query) as OperationDefinitionNode;
   const bindings = new Bindings(JSON.parse(JSON.stringify(request.variables)) as Values);
   const transaction = operation.directives?.find(({ name }) => name.value === 'transaction');
   if (transaction) bindings.addKey(transaction);
   const fields = writtenFields({ query: request.query, variables: bindings.variables });
   const edits = fields.map(({ name, key, args, node }): RecordEdit => {
-    const root = catalog.root('mutation', name);
-    const [kind, model] = [root?.kind as WriteKind, root?.model.name ?? ''];
+    const [, prefix, model = ''] = generatedName.exec(name) ?? [];
+    const kind = prefix as WriteKind;
     const input = membersOf(args['input']);
     const given = (kind === 'create' ? input['id'] : args['id']) as
       string | number | null | undefined;
@@ -106,7 +107,7 @@ export function planMutation(
   );
   return {
     id: mutationIdPrefix + randomId(),
-    createdAt: (lastCreatedAt = Math.max(Date.now(), lastCreatedAt + 0.001)),
+    createdAt: nextCreatedAt(),
     text: print(bindings.applyTo(request.query)),
     variables: bindings.variables,
     headers: Object.fromEntries(levels),
@@ -130,7 +131,7 @@ function timeOrderedId(): string {
 const transactionKey = '@transaction';
 
 /** Binds arguments of root fields and of `@transaction` to new variables. */
-class Bindings {
+export class Bindings {
   readonly variables: Record<string, unknown>;
   /** The new variable of each argument, by the field's response key. */
   readonly #arguments = new Map<string, Map<string, string>>();
@@ -146,7 +147,9 @@ class Bindings {
   }
 
   set(owner: string, argument: string, type: string, value: unknown): void {
-    const name = `quorate${this.#definitions.length}`;
+    let count = this.#definitions.length;
+    while (`quorate${count}` in this.variables) count++;
+    const name = `quorate${count}`;
     this.#definitions.push(`$${name}: ${type}`);
     this.variables[name] = value;
     const bound = this.#arguments.get(owner) ?? new Map<string, string>();

@@ -1,0 +1,116 @@
+/** Carries the engine's state through `cache.extract()` and `cache.restore()`, for server rendering and persistence. */
+import type { InMemoryCache, NormalizedCacheObject, StoreObject } from '@apollo/client';
+import type { ListState } from '../../sync/list-state.ts';
+import type { Row } from '../../sync/list-spec.ts';
+import { isGenericQuery } from '../live/recovery.ts';
+import { recordKey, type CatalogData, type Values } from '../schema/catalog.ts';
+import { listSpecOf, specOf, type ModelList } from '../schema/list-spec.ts';
+import type { UserModels } from '../user-models.ts';
+import { stateField } from './model-policies.ts';
+
+export interface SnapshotDeps {
+  readonly models: () => UserModels;
+  /** Called when a restored cache may hold typed data, but no description of it. */
+  readonly onForeignRestore: () => void;
+}
+
+/** Applications store this, so a release must read the `format` of earlier ones or ignore it. */
+interface Snapshot {
+  readonly format: 1;
+  readonly catalog: CatalogData;
+  readonly lists: readonly StoredList[];
+}
+
+interface StoredList {
+  readonly field: string;
+  readonly args: Values;
+  readonly state: Pick<
+    ListState<Values>,
+    'edge' | 'head' | 'start' | 'size' | 'isPaged' | 'extras'
+  >;
+  readonly cursors: readonly Row[];
+}
+
+const snapshotId = 'QuorateModels';
+
+export function carrySnapshots(cache: InMemoryCache, deps: SnapshotDeps): void {
+  const [extract, restore] = [cache.extract.bind(cache), cache.restore.bind(cache)];
+  cache.extract = (optimistic) => {
+    const models = deps.models();
+    const entries = extract(optimistic);
+    return models.catalog.models.length === 0 ? entries : withSnapshot(models, entries, optimistic);
+  };
+  cache.restore = (stored: NormalizedCacheObject | undefined) => {
+    const { [snapshotId]: holder, ...entries } = stored ?? {};
+    const models = deps.models();
+    restore(entries);
+    const snapshot = parseSnapshot(holder?.['json']);
+    if (snapshot) hydrate(models, snapshot, entries);
+    else if (
+      !models.source.current &&
+      !Object.keys(entries['ROOT_QUERY'] ?? {}).every(isGenericQuery)
+    )
+      deps.onForeignRestore();
+    // Restoring has replaced the entries of everything that the engine already held.
+    models.republish();
+    return cache;
+  };
+}
+
+function withSnapshot(
+  { catalog, data }: UserModels,
+  extracted: NormalizedCacheObject,
+  isOptimistic = false,
+): NormalizedCacheObject {
+  const entries = { ...extracted };
+  // The outbox keeps pending edits. In a stored cache they would pass for confirmed, and be applied twice.
+  for (const record of isOptimistic ? [] : data.records()) {
+    const { collection, id, value } = record;
+    if (value && !data.hasEdits(record)) continue;
+    const key = recordKey(collection, id);
+    if (value === undefined) Reflect.deleteProperty(entries, key);
+    else entries[key] = { ...(value as StoreObject | null), [stateField]: value !== null };
+  }
+  const loaded = [...data.lists.values()].filter(({ edge, deniedAt }) => edge && deniedAt === 0);
+  const snapshot: Snapshot = { format: 1, catalog, lists: loaded.map(storedListOf) };
+  return { ...entries, [snapshotId]: { json: JSON.stringify(snapshot) } };
+}
+
+function storedListOf(list: ModelList): StoredList {
+  const { edge, head, start, size, isPaged, extras, cursors } = list;
+  const { selection, args } = specOf(list);
+  const state = { edge, head: head && { ...head, startedAt: 0 }, start, size, isPaged, extras };
+  return { field: selection.field, args, state, cursors: [...cursors.values()] };
+}
+
+function parseSnapshot(json: unknown): Snapshot | undefined {
+  try {
+    const snapshot = JSON.parse(json as string) as Snapshot | { format: unknown };
+    return snapshot.format === 1 ? (snapshot as Snapshot) : undefined;
+  } catch {
+    // The cache comes from another client, or from an earlier release.
+    return undefined;
+  }
+}
+
+/** Gives the engine the restored data as that of a cache, so that it is shown now and reread once a feed is live. */
+function hydrate(models: UserModels, snapshot: Snapshot, entries: NormalizedCacheObject): void {
+  const { data, source } = models;
+  source.adopt(snapshot.catalog);
+  const origin = { kind: 'cache', startedAt: 0 } as const;
+  for (const [key, entry] of Object.entries(entries)) {
+    const { [stateField]: exists, ...value } = entry ?? {};
+    const name = key.slice(0, key.indexOf(':'));
+    if (typeof exists !== 'boolean' || !models.catalog.model(name)) continue;
+    const record = data.record(name, key.slice(name.length + 1));
+    if (exists) data.accept(record, value, origin);
+    else data.remove(record, origin);
+  }
+  for (const { field, args, state, cursors } of snapshot.lists) {
+    const root = models.catalog.root('query', field);
+    const list = root && data.list(listSpecOf(root.model, root.index, args));
+    if (!list || list.edge) continue;
+    Object.assign(list, state);
+    for (const row of cursors) list.cursors.set(row.id, row);
+  }
+}

@@ -1,0 +1,279 @@
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { parse, print } from 'graphql';
+import { isDenied } from '../../access.ts';
+import { wroteNothing } from '../../errors.ts';
+import { hasNetwork } from '../../network.ts';
+import { isTemporaryFailure } from '../../outbox/resending.ts';
+import { sameJson } from '../../sync/json.ts';
+import { Queue, withResolvers, type QueueDeps } from '../../sync/queue.ts';
+import { countersOf, type RecordEdit } from '../data/edits.ts';
+import type { Response } from '../data/response-reader.ts';
+import type { Request } from '../documents/selections.ts';
+import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
+import { membersOf, type Values } from '../schema/catalog.ts';
+import type { UserModels } from '../user-models.ts';
+import { combineUpdates } from './combine.ts';
+import { isQueueable, planMutation, type PendingMutation } from './pending-mutation.ts';
+import { withoutTypenames } from './typenames.ts';
+
+/** A mutation that the application has just made. */
+export interface MutationCall {
+  readonly request: Request;
+  readonly context: Values;
+  /** Sends the request unchanged, in case its fields turn out to be custom ones. */
+  readonly sendDirectly: () => Promise<Response>;
+}
+
+/** The callers of a mutation of this tab. A restored mutation has none. */
+interface Callers {
+  readonly first: MutationCall;
+  /** One for each part. A part that is sent alone settles before its mutation leaves the queue. */
+  readonly parts: ReturnType<typeof withResolvers<Response>>[];
+  /** Set before the first request. From then on, no update may join the mutation. */
+  isSealed: boolean;
+}
+
+/** Bounds the stored form of a mutation, which holds all of its parts. */
+const maxParts = 100;
+
+/** Adapts the queue to typed mutations. They are shown immediately, and sent one at a time. */
+export class ModelWrites {
+  readonly queue: Queue<PendingMutation, Response>;
+  readonly #deps: QueueDeps;
+  readonly #models: UserModels;
+  readonly #callers = new WeakMap<PendingMutation, Callers>();
+  readonly #custom = new WeakSet<PendingMutation>();
+
+  constructor(deps: QueueDeps, models: UserModels) {
+    this.#deps = deps;
+    this.#models = models;
+    this.queue = new Queue<PendingMutation, Response>(deps, {
+      format: {
+        // Version 1 belongs to the hooks. A release that knows only version 2 would drop `rest`.
+        versions: [2, 3],
+        versionOf: ({ rest }) => (rest?.length ? 3 : 2),
+        storedForm: (mutation) => mutation,
+      },
+      // A mutation may depend on any earlier one, as a task does on its board.
+      mustFollow: () => true,
+      send: (mutation) => this.#send(mutation),
+      isTemporary: (error, mutation) =>
+        !this.#custom.has(mutation) && isTemporaryFailure(error, deps.identity),
+      onRestored: () => this.#show(),
+      onRemoved: (mutation, error) => {
+        if (error && !this.#custom.has(mutation)) this.#noteRejection(editsOf(mutation), error);
+        this.#show();
+      },
+    });
+  }
+
+  /** Resolves to the gateway's response. Rejects with CombinedGraphQLErrors if that has no data. */
+  add(call: MutationCall): Promise<Response> {
+    const { request, context } = call;
+    const planned = planMutation(request, context['headers']);
+    const joined = this.#join(planned, call);
+    if (joined) return joined;
+    const refusal = this.queue.refusal({});
+    if (refusal) return Promise.reject(refusal);
+    const mutation = this.#models.source.current
+      ? planned
+      : { ...planned, original: { text: print(request.query), variables: request.variables } };
+    const part = withResolvers<Response>();
+    this.#callers.set(mutation, { first: call, parts: [part], isSealed: false });
+    this.queue.add(mutation).then(part.resolve, part.reject);
+    this.#show();
+    return part.outcome;
+  }
+
+  /** Adds an update to the last mutation if that has to wait anyway. Passing other mutations could change their effect. */
+  #join(next: PendingMutation, { context }: MutationCall): Promise<Response> | undefined {
+    const last = this.#joinable();
+    const callers = last && this.#callers.get(last);
+    if (!callers || callers.isSealed || callers.parts.length >= maxParts) return undefined;
+    if (!sameContext(callers.first.context, context)) return undefined;
+    const model = this.#models.catalog.model(next.edits[0]?.model ?? '');
+    // A combination has renamed its variables, so its first part stands for it.
+    const first = { ...(last.parts?.[0] ?? updateOf(last)), edits: last.edits };
+    const combined = model && combineUpdates(model, first, next);
+    if (!combined) return undefined;
+    last.parts = [...(last.parts ?? [updateOf(last)]), updateOf(next)];
+    Object.assign(last, combined);
+    void this.queue.save(last);
+    const part = withResolvers<Response>();
+    callers.parts.push(part);
+    this.queue.outcomeOf(last)?.then(part.resolve, part.reject);
+    this.#show();
+    return this.#deps.outbox.count(part.outcome);
+  }
+
+  /** Returns the last mutation, unless it is about to be sent. */
+  #joinable(): PendingMutation | undefined {
+    const { writes } = this.queue;
+    const last = writes.at(-1);
+    const waits = writes.length > 1 || this.#deps.outbox.state.isOffline;
+    return waits && !last?.original && !this.queue.refusal({ joinsAnother: true })
+      ? last
+      : undefined;
+  }
+
+  #show(): void {
+    this.#models.edits.replace(this.queue.writes.flatMap(editsOf));
+    this.#models.publish();
+  }
+
+  async #send(mutation: PendingMutation): Promise<() => Response> {
+    const { source } = this.#models;
+    // During an outage, read first: unlike a failed write, a failed read leaves no unknown outcome.
+    const isOffline = this.#deps.outbox.state.isOffline || !hasNetwork();
+    if (!source.current || (isOffline && mutation.uncertainSince === undefined))
+      await source.refresh();
+    const callers = this.#callers.get(mutation);
+    if (callers) callers.isSealed = true;
+    const { original } = mutation;
+    const request = original && { query: parse(original.text), variables: original.variables };
+    if (request && !isQueueable(this.#models.catalog, request))
+      return this.#sendCustom(mutation, request);
+    return this.#sendParts(mutation, callers);
+  }
+
+  /** Sends a mutation, and then any parts that have to be sent one by one. */
+  async #sendParts(
+    mutation: PendingMutation,
+    callers: Callers | undefined,
+  ): Promise<() => Response> {
+    for (;;) {
+      try {
+        const apply = await this.#sendPlanned(mutation);
+        if (!mutation.rest?.length) return apply;
+        const response = apply();
+        callers?.parts.shift()?.resolve(response);
+      } catch (error) {
+        if (!this.#failPart(mutation, error)) throw error;
+      }
+      const [next, ...rest] = mutation.parts ?? mutation.rest ?? [];
+      Object.assign(mutation, next, { parts: undefined, rest, uncertainSince: undefined });
+      this.#show();
+    }
+  }
+
+  /** Returns false if the error concerns the whole mutation. Otherwise, its next part is sent alone. */
+  #failPart(mutation: PendingMutation, error: unknown): boolean {
+    const { identity, outbox } = this.#deps;
+    if (!(error instanceof Error) || isTemporaryFailure(error, identity)) return false;
+    if (!this.queue.outcomeOf(mutation)) return false;
+    // One update may be invalid, or a rule may allow only the single steps.
+    if (mutation.parts) return mutation.uncertainSince === undefined;
+    if (!mutation.rest?.length) return false;
+    this.#noteRejection(mutation.edits, error);
+    const caller = this.#callers.get(mutation)?.parts.shift();
+    if (caller) caller.reject(error);
+    else outbox.report(error);
+    return true;
+  }
+
+  /** Sends a mutation again if a push made the gateway refuse its document. */
+  async #sendPlanned(mutation: PendingMutation): Promise<() => Response> {
+    const models = this.#models;
+    const { catalog } = models;
+    try {
+      return await this.#transmit(mutation);
+    } catch (error) {
+      if (!CombinedGraphQLErrors.is(error) || !isDocumentRefused(error)) throw error;
+      await models.source.refresh();
+      if (models.catalog === catalog) throw error;
+      return this.#transmit(mutation);
+    }
+  }
+
+  #transmit(mutation: PendingMutation): Promise<() => Response> {
+    const models = this.#models;
+    const { catalog, data, transport } = models;
+    const { edits, headers, isTransaction } = mutation;
+    if (mutation.uncertainSince === undefined) models.edits.pinCounters(edits);
+    const query = parse(mutation.text);
+    const variables = withoutTypenames(catalog, { query, variables: mutation.variables });
+    return this.queue.transmit(mutation, {
+      isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
+      send: async (context) => {
+        const request = models.extend({ query, variables });
+        const startedAt = data.tick();
+        const response = await exchange(transport, request, {
+          headers,
+          ...this.#callers.get(mutation)?.first.context,
+          ...context,
+          quorateIsRepeatable: true,
+          quorateOnSchemaVersion: models.noteVersion,
+        });
+        if (!response.data) throw errorsOf(response);
+        return () => {
+          models.accept(request, response, { kind: 'write', startedAt });
+          return response;
+        };
+      },
+      // Without `@transaction`, the fields before the one that failed have been applied.
+      wroteNothing: (error) =>
+        wasRefused(error) || (wroteNothing(error) && (edits.length === 1 || isTransaction)),
+      onUnapplied() {
+        for (const edit of edits) edit.counters = undefined;
+      },
+    });
+  }
+
+  /** A custom mutation has no idempotency key, so it gets a single attempt. */
+  async #sendCustom(mutation: PendingMutation, request: Request): Promise<() => Response> {
+    this.#custom.add(mutation);
+    if (mutation.uncertainSince !== undefined)
+      throw new Error(
+        'A page closed before its custom mutation returned, so it may have been applied. Check its effect before you send it again.',
+      );
+    const { headers } = mutation;
+    const send = async (): Promise<Response> => {
+      const call = this.#callers.get(mutation)?.first;
+      if (call) return call.sendDirectly();
+      const response = await exchange(this.#models.transport, request, { headers });
+      if (!response.data) throw errorsOf(response);
+      return response;
+    };
+    const response = await this.queue.transmit(mutation, {
+      isRepeatable: false,
+      send,
+      wroteNothing,
+    });
+    return () => response;
+  }
+
+  /** Rereads the records, which may be gone or partly written, and reports a denial to the outbox. */
+  #noteRejection(edits: readonly RecordEdit[], error: Error): void {
+    const { data, catalog, isActive } = this.#models;
+    for (const { kind, model: keyspace, id: key, input } of edits) {
+      if (isActive && catalog.model(keyspace)) data.doubt(data.record(keyspace, key));
+      const unsaved = kind === 'delete' ? undefined : input;
+      // The component that made the mutation tends to unmount with the data.
+      if (isDenied(error)) this.#deps.outbox.reportDenied({ keyspace, key, error, unsaved });
+    }
+  }
+}
+
+function updateOf({ text, variables, edits }: PendingMutation) {
+  return { text, variables, edits };
+}
+
+function editsOf({ edits, rest = [] }: PendingMutation): RecordEdit[] {
+  return [...edits, ...rest.flatMap((part) => part.edits)];
+}
+
+/** Returns whether a gateway refused a request before it ran any field, as it does for invalid variables. */
+function wasRefused(error: unknown): boolean {
+  const codes: unknown[] = ['GRAPHQL_VALIDATION_FAILED', 'BAD_USER_INPUT'];
+  return (
+    CombinedGraphQLErrors.is(error) &&
+    error.errors.every(({ path, extensions }) => !path && codes.includes(extensions?.['code']))
+  );
+}
+
+/** Compares the parts of two contexts that reach a gateway. */
+function sameContext(a: Values, b: Values): boolean {
+  return ['headers', 'fetchOptions', 'http', 'uri', 'credentials'].every((name) =>
+    sameJson(membersOf(a)[name], membersOf(b)[name]),
+  );
+}

@@ -1,0 +1,250 @@
+import { asError, IdentityError } from '../errors.ts';
+import type { Identity, User } from '../identity/identity.ts';
+import { Journal, type JournalFormat } from '../outbox/journal.ts';
+import type { OutboxStorage } from '../outbox/outbox-storage.ts';
+import type { Outbox } from '../outbox/outbox.ts';
+import { expiredKeyError, safeRetryMs } from '../outbox/resending.ts';
+
+/** The members that every queued write has. They are part of both outbox formats. */
+export interface Queued {
+  readonly id: string;
+  /** The creation time in Unix milliseconds, strictly increasing within a tab. It orders restored writes. */
+  readonly createdAt: number;
+  /** The start of the first attempt with an unknown outcome, in Unix milliseconds. */
+  uncertainSince?: number | undefined;
+}
+
+/** Adapts the queue to one kind of write. */
+export interface Sender<Write, Result> {
+  readonly format: JournalFormat<Write>;
+  /** The ordering policy: returns whether `write` must wait until an earlier write has settled. */
+  mustFollow(write: Write, earlier: Write): boolean;
+  /** Returns a promise if it is not yet certain that the queue's user made the write. */
+  confirmAuthor?(write: Write): Promise<unknown> | undefined;
+  /**
+   * Makes one attempt. Resolves to a function that applies the response, which the queue calls in the same tick in
+   * which it removes the write. Otherwise the edit would briefly be shown twice, or not at all.
+   */
+  send(write: Write): Promise<() => Result | Promise<Result>>;
+  isTemporary(error: unknown, write: Write): boolean;
+  onRestored(write: Write): void;
+  onRemoved(write: Write, error: Error | undefined): void;
+}
+
+export interface QueueDeps {
+  readonly identity: Identity;
+  readonly user: User;
+  readonly outbox: Outbox;
+  readonly storage: OutboxStorage | undefined;
+}
+
+/** One request for a queued write. */
+export interface Transmission<Response> {
+  /** Whether it is safe to repeat the request after gateways have forgotten its idempotency key. */
+  readonly isRepeatable: boolean;
+  /** Sends the request with these additions to its context. Rejects if it failed. */
+  send(context: object): Promise<Response>;
+  wroteNothing(error: unknown): boolean;
+  /** Called when it is certain again that no attempt has been applied. */
+  onUnapplied?(): void;
+}
+
+/** The parts of a queued write that exist only in memory. */
+interface Ticket<Write, Result> {
+  readonly write: Write;
+  readonly outcome: Promise<Result>;
+  readonly resolve: (result: Result | Promise<Result>) => void;
+  readonly reject: (error: Error) => void;
+  isStarted: boolean;
+  /** Set while the write waits for its turn or its user. */
+  wake?: (() => void) | undefined;
+}
+
+let lastCreatedAt = 0;
+
+export function nextCreatedAt(): number {
+  return (lastCreatedAt = Math.max(Date.now(), lastCreatedAt + 0.001));
+}
+
+/** Stores one user's unconfirmed writes, and sends them in the sender's order while that user is signed in. */
+export class Queue<Write extends Queued, Result> {
+  readonly #deps: QueueDeps;
+  readonly #sender: Sender<Write, Result>;
+  readonly #journal: Journal<Write>;
+  readonly #tickets: Ticket<Write, Result>[] = [];
+  #restoring: Promise<void> | undefined;
+
+  constructor(deps: QueueDeps, sender: Sender<Write, Result>) {
+    const { storage, user, outbox } = deps;
+    this.#deps = deps;
+    this.#sender = sender;
+    this.#journal = new Journal(storage, user, (error) => outbox.report(error), sender.format);
+    outbox.unsavedChecks.add(() => this.writes.some((write) => !this.#journal.has(write)));
+  }
+
+  /** The queued writes, oldest first. */
+  get writes(): Write[] {
+    return this.#tickets.map(({ write }) => write);
+  }
+
+  /** Returns why an edit cannot be accepted now. One that joins a queued write needs no capacity. */
+  refusal({ joinsAnother = false }): Error | undefined {
+    const { identity, user, outbox } = this.#deps;
+    return identity.refusalFor(user) ?? (joinsAnother ? undefined : outbox.capacityError());
+  }
+
+  /** Stores and queues a write. Check `refusal` first. */
+  add(write: Write): Promise<Result> {
+    void this.save(write);
+    return this.#enqueue(write, this.#tickets.length);
+  }
+
+  /** Stores the current form of a queued write. Resolves to false if the write no longer belongs to this tab. */
+  save(write: Write): Promise<boolean> {
+    return this.#journal.save(write);
+  }
+
+  /** Returns undefined if the write has left the queue. */
+  outcomeOf(write: Write): Promise<Result> | undefined {
+    return this.#ticketOf(write)?.outcome;
+  }
+
+  fail(write: Write, error: Error): void {
+    const ticket = this.#ticketOf(write);
+    if (ticket && this.#remove(ticket, error)) ticket.reject(error);
+  }
+
+  /** Queues the writes that closed tabs left in the persistent outbox. */
+  restore(): void {
+    const claim = async (): Promise<void> => {
+      for (const write of await this.#journal.claim()) {
+        const later = this.#tickets.findIndex(
+          ({ write: other, isStarted }) =>
+            !isStarted &&
+            other.createdAt > write.createdAt &&
+            this.#sender.mustFollow(other, write),
+        );
+        this.#enqueue(write, later < 0 ? this.#tickets.length : later).catch((error: unknown) =>
+          this.#deps.outbox.report(asError(error)),
+        );
+        this.#sender.onRestored(write);
+      }
+    };
+    this.#restoring = this.#restoring ? this.#restoring.then(claim) : claim();
+  }
+
+  /** Resumes sending after the user has signed in or has a new credential. */
+  resume(): void {
+    for (const { write, wake } of this.#tickets) {
+      wake?.();
+      // A write cannot be stored until its user has a name.
+      if (!this.#journal.has(write)) void this.save(write);
+    }
+  }
+
+  /** Fails all queued writes. One in flight may still be applied. */
+  discard(): void {
+    const error = new IdentityError('The write was discarded because its user signed out.');
+    for (const write of this.writes) this.fail(write, error);
+  }
+
+  /** Sends a request, and keeps the stored write's `uncertainSince` true at every moment. */
+  async transmit<Response>(write: Write, request: Transmission<Response>): Promise<Response> {
+    const wasUncertain = write.uncertainSince !== undefined;
+    write.uncertainSince ??= Date.now();
+    if (!request.isRepeatable && Date.now() - write.uncertainSince > safeRetryMs)
+      throw expiredKeyError();
+    if (!(await this.save(write))) {
+      this.#journal.release(write);
+      throw new Error('Another tab has taken over or discarded this write.');
+    }
+    const errors: unknown[] = [];
+    try {
+      return await request.send({ quorateOnRetry: (error: unknown) => errors.push(error) });
+    } catch (error) {
+      if (!wasUncertain && [...errors, error].every((one) => request.wroteNothing(one))) {
+        write.uncertainSince = undefined;
+        request.onUnapplied?.();
+        await this.save(write);
+      }
+      throw error;
+    }
+  }
+
+  #ticketOf(write: Write): Ticket<Write, Result> | undefined {
+    return this.#tickets.find((ticket) => ticket.write === write);
+  }
+
+  #enqueue(write: Write, index: number): Promise<Result> {
+    const ticket = { write, isStarted: false, ...withResolvers<Result>() };
+    this.#tickets.splice(index, 0, ticket);
+    const delivery = {
+      send: () => this.#attempt(ticket),
+      // `#attempt` settles the write itself, and throws only to be retried.
+      isTemporary: () => true,
+    };
+    void this.#deps.outbox.add(write.id, () => delivery, { ignoresLimit: true });
+    return ticket.outcome;
+  }
+
+  async #attempt(ticket: Ticket<Write, Result>): Promise<void> {
+    const { write } = ticket;
+    if (!(await this.#waitForTurn(ticket))) return;
+    try {
+      const apply = await this.#sender.send(write);
+      // Remove the stored record first, so that a reload cannot resend a write that was reported as saved.
+      await this.#journal.remove(write);
+      const result = apply();
+      if (this.#remove(ticket, undefined)) ticket.resolve(result);
+    } catch (error) {
+      if (this.#sender.isTemporary(error, write)) throw error;
+      await this.#journal.remove(write);
+      this.fail(write, asError(error));
+    }
+  }
+
+  /** Resolves to false if the write has left the queue meanwhile. */
+  async #waitForTurn(ticket: Ticket<Write, Result>): Promise<boolean> {
+    const { identity, user } = this.#deps;
+    for (;;) {
+      // The first user check starts the restore, whose writes are older and must go first.
+      await this.#sender.confirmAuthor?.(ticket.write);
+      await this.#restoring;
+      if (!this.#tickets.includes(ticket)) return false;
+      ticket.isStarted ||= !this.#isBlocked(ticket);
+      if (ticket.isStarted && !identity.refusalFor(user)) return true;
+      await new Promise<void>((wake) => (ticket.wake = wake));
+      ticket.wake = undefined;
+    }
+  }
+
+  #isBlocked(ticket: Ticket<Write, Result>): boolean {
+    for (const earlier of this.#tickets) {
+      if (earlier === ticket) break;
+      if (this.#sender.mustFollow(ticket.write, earlier.write)) return true;
+    }
+    return false;
+  }
+
+  /** Returns false if the write had already left the queue. */
+  #remove(ticket: Ticket<Write, Result>, error: Error | undefined): boolean {
+    const index = this.#tickets.indexOf(ticket);
+    if (index < 0) return false;
+    this.#tickets.splice(index, 1);
+    void this.#journal.remove(ticket.write);
+    this.#sender.onRemoved(ticket.write, error);
+    ticket.wake?.();
+    for (const other of this.#tickets)
+      if (this.#sender.mustFollow(other.write, ticket.write) && !this.#isBlocked(other))
+        other.wake?.();
+    return true;
+  }
+}
+
+/** Stands in for `Promise.withResolvers`, which older browsers lack. */
+export function withResolvers<Result>() {
+  let resolve!: (result: Result | Promise<Result>) => void;
+  let reject!: (error: Error) => void;
+  const outcome = new Promise<Result>((...settlers) => ([resolve, reject] = settlers));
+  return { outcome, resolve, reject };
+}

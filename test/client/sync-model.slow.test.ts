@@ -1,0 +1,349 @@
+/**
+ * Runs the same random histories over both sources of the sync engine. Once settled, every live query must equal the
+ * same query sent fresh, and every accepted edit must be stored or reported.
+ */
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import fc from 'fast-check';
+import { useEntry, useFind, useRange } from '../../packages/client/src/react.ts';
+import { ListState } from '../../packages/client/src/sync/list-state.ts';
+import { Queue } from '../../packages/client/src/sync/queue.ts';
+import { Rereads } from '../../packages/client/src/sync/rereads.ts';
+import { tokenOf } from './fake-network.ts';
+import { createTypedWorld, mutations, outboxOf } from './typed-world.ts';
+import { createWorld, finish, pass } from './world.ts';
+
+afterEach(() => jest.restoreAllMocks());
+
+const users = ['ann', 'bob'];
+const ids = [...'abcdefgh'];
+
+const keys = {
+  async createWorld() {
+    const world = await createWorld(['merge']);
+    for (const tenant of users) {
+      await world.createIndex('merge', 'byDue', ['/projectId', '/due'], tenant);
+      for (const [at, id] of [...'abcdef'].entries())
+        await world.put('merge', id, { projectId: 'p', due: 10 * at + 10 }, { tenant });
+    }
+    return world;
+  },
+  write: (world, tenant, id, value) => world.put('merge', id, value, { tenant }),
+  remove: (world, tenant, id) => world.delete('merge', id, tenant),
+  votes: async (world, tenant) => (await world.stored('merge', 'tally', tenant)).value?.votes ?? 0,
+  editor(world, client) {
+    const row = (id) => [id, useEntry('merge', id, { subscribe: false })];
+    const page = world.show(client, () => Object.fromEntries([...ids, 'tally'].map(row)));
+    const changesTo = (value) =>
+      Object.entries(value).map(([name, member]) => ({ set: { path: [name], value: member } }));
+    return {
+      close: page.close,
+      write: (id, value) => page.now[id].update(changesTo(value)),
+      remove: (id) => page.now[id].remove(),
+      vote: () => page.now.tally.update({ increment: { path: '/votes' } }),
+    };
+  },
+  view(world, client, { shape, size, isBackward }) {
+    const options = { first: size, reverse: isBackward };
+    const page = world.show(client, () =>
+      shape === 'all'
+        ? useRange('merge', options)
+        : useFind('merge', { ...options, index: 'byDue', equal: ['p'] }),
+    );
+    const field =
+      shape === 'all'
+        ? 'range(keyspace: "merge"'
+        : 'find(keyspace: "merge" index: "byDue" equal: ["p"]';
+    let hasFailedToLoad = false;
+    return {
+      close: page.close,
+      // The error of a failed `loadMore` stays until the list is read again.
+      more: async () => (await page.now.loadMore()) || (hasFailedToLoad = true),
+      // A hook's `first` is a page size, so it shows at least that many rows.
+      async compare(tenant) {
+        const shown = page.now.entries.map(({ key, value }) => [key, value]);
+        const { list } = await world.run(
+          tenant,
+          `{ list: ${field}) { nodes { key current { value } } } }`,
+        );
+        const all = list.nodes.map(({ key, current }) => [key, current.value]);
+        const fresh = (isBackward ? all.toReversed() : all).slice(0, Math.max(size, shown.length));
+        const error = hasFailedToLoad ? undefined : page.now.error;
+        expect({ shown, error }).toEqual({ shown: fresh });
+        if (all.length > shown.length) expect({ shown: page.now.hasMore }).toEqual({ shown: true });
+      },
+    };
+  },
+};
+
+const pageFields =
+  'nodes { id due votes project { id } } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
+const paging = 'first: $first, last: $last, after: $after, before: $before';
+const queryOf = (fields) =>
+  `query ($first: Int, $last: Int, $after: Cursor, $before: Cursor) { ${fields} }`;
+const typedQueries = {
+  all: queryOf(`list: tasks(${paging}) { ${pageFields} }`),
+  index: queryOf(`list: tasksByProject(projectId: "p", ${paging}) { ${pageFields} }`),
+  nested: queryOf(`projects(first: 2) { nodes { id list: tasks(${paging}) { ${pageFields} } } }`),
+};
+const listOf = (data) => data?.list ?? data?.projects?.nodes[0].list;
+const plain = (data) =>
+  JSON.parse(
+    JSON.stringify(data ?? null, (name, value) => (name === '__typename' ? undefined : value)),
+  );
+const ignore = () => undefined;
+
+const models = {
+  async createWorld() {
+    const world = await createTypedWorld(users);
+    for (const tenant of users) {
+      await world.run(tenant, mutations.project, { id: 'q' });
+      await world.run(tenant, mutations.create, { input: { id: 'tally', projectId: 'q', due: 0 } });
+    }
+    return world;
+  },
+  write: (world, tenant, id, input) =>
+    world
+      .run(tenant, mutations.update, { id, input })
+      .catch(() => world.run(tenant, mutations.create, { input: { id, ...input } }))
+      .catch(ignore),
+  remove: (world, tenant, id) => world.run(tenant, mutations.remove, { id }).catch(ignore),
+  votes: async (world, tenant) =>
+    (await world.run(tenant, '{ task(id: "tally") { votes } }')).task.votes,
+  editor(world, client) {
+    const send = async (text, variables) => (await world.mutate(client, text, variables)) === 'OK';
+    return {
+      close: ignore,
+      write: (id, input) =>
+        id > 'f'
+          ? send(mutations.create, { input: { id, ...input } })
+          : send(mutations.update, { id, input }),
+      remove: (id) => send(mutations.remove, { id }),
+      vote: () => send(mutations.update, { id: 'tally', input: { votes: { increment: 1 } } }),
+    };
+  },
+  /** Cursors belong to one tenant, so only histories with one user have them. */
+  async cursors(world, shape) {
+    const read = async (first) =>
+      listOf(await world.run('ann', typedQueries[shape === 'all' ? 'all' : 'index'], { first }))
+        .pageInfo.endCursor;
+    return { after: await read(1), before: await read(5) };
+  },
+  view(world, client, { shape, size, isBackward, bounds }) {
+    const count = isBackward ? 'last' : 'first';
+    const variables = { [count]: size, ...bounds };
+    const text = typedQueries[shape];
+    const page = world.query(client, text, variables);
+    let isPaged = false;
+    return {
+      close: page.close,
+      async more() {
+        const { startCursor, endCursor } = listOf(page.now.data)?.pageInfo ?? {};
+        const next = isBackward ? { before: startCursor } : { after: endCursor };
+        if (shape === 'nested' || !(isBackward ? startCursor : endCursor)) return;
+        isPaged = true;
+        await page.now.fetchMore({ variables: next }).catch(ignore);
+      },
+      // Once a list has a second page, it keeps the rows that new ones would push out.
+      async compare(tenant, mayBePaged) {
+        const { data, error } = page.now;
+        const rows = isPaged || mayBePaged ? Math.max(size, listOf(data)?.nodes.length ?? 0) : size;
+        const fresh = await world.run(tenant, text, { ...variables, [count]: rows });
+        const [shown, expected] = [plain(data), plain(fresh)];
+        // Without a row of lookahead, a paged list may promise a page that turns out to be empty.
+        if (rows > size || isPaged || mayBePaged)
+          for (const one of [shown, expected]) delete listOf(one)?.pageInfo;
+        expect({ shown, error }).toEqual({ shown: expected });
+      },
+    };
+  },
+};
+
+const viewArbitrary = fc.record({
+  size: fc.integer({ min: 1, max: 4 }),
+  isBackward: fc.boolean(),
+  cursors: fc.subarray(['after', 'before']),
+});
+const stepArbitrary = fc.record({
+  kind: fc.constantFrom(
+    ...'mine mine theirs theirs theirs myDelete theirDelete vote vote more lag cut lose reload switchUser'.split(
+      ' ',
+    ),
+  ),
+  id: fc.constantFrom(...ids),
+  value: fc.record({ projectId: fc.constantFrom('p', 'p', 'q'), due: fc.nat(70) }),
+  thenMs: fc.constantFrom(0, 7, 30, 300, 2_500),
+});
+const shapes = ['all', 'index', 'nested'];
+
+/** One browser, in which two users take turns and the page is sometimes reloaded. */
+class Run {
+  user = 'ann';
+  rows = new Map();
+  /** For each user, the votes that were accepted, and how many of them were reported as failed. */
+  votes = { ann: { accepted: 0, failed: 0 }, bob: { accepted: 0, failed: 0 } };
+  lostResponses = 0;
+  hasPaged = false;
+
+  constructor(source, world, specs) {
+    Object.assign(this, { source, world, specs });
+    world.network.fate = () => ({
+      requestMs: Math.random() * 100,
+      responseMs: Math.random() * 400,
+      isLost: this.lostResponses > 0 && this.lostResponses-- > 0,
+    });
+    this.open();
+  }
+
+  open(snapshot?) {
+    const { source, world } = this;
+    const tab = (this.tab = { isClosed: false });
+    this.client = world.connect({
+      credential: () => (tab.isClosed ? undefined : world.token),
+      outbox: outboxOf(this.rows, tab),
+    });
+    if (snapshot) this.client.restore(JSON.parse(snapshot));
+    this.editor = source.editor(world, this.client);
+    this.views = this.specs.map((spec) => source.view(world, this.client, spec));
+  }
+
+  mine = ({ id, value }) => void this.editor.write(id, value);
+  myDelete = ({ id }) => void this.editor.remove(id);
+  theirs = ({ id, value }) => this.source.write(this.world, this.user, id, value);
+  theirDelete = ({ id }) => this.source.remove(this.world, this.user, id);
+  lose = () => void (this.lostResponses += 2);
+
+  vote() {
+    const { tab } = this;
+    const votes = this.votes[this.user];
+    votes.accepted++;
+    // No one sees the errors of a closed tab, so its votes must arrive.
+    void this.editor.vote().then((isSaved) => isSaved || tab.isClosed || votes.failed++);
+  }
+
+  more({ id }) {
+    this.hasPaged = true;
+    void this.views[ids.indexOf(id) % this.views.length].more();
+  }
+
+  lag() {
+    const { network } = this.world;
+    network.socketDelayMs = network.socketDelayMs === 5 ? 900 : 5;
+  }
+
+  cut() {
+    const { network } = this.world;
+    if (network.isDown) network.isDown = false;
+    else network.cut();
+  }
+
+  /** Every other reload restores a persisted cache. */
+  async reload({ value }) {
+    await pass(0);
+    const snapshot = value.due % 2 === 0 && JSON.stringify(this.client.extract());
+    for (const page of [this.editor, ...this.views]) page.close();
+    this.tab.isClosed = true;
+    this.client.stop();
+    this.open(snapshot);
+  }
+
+  async switchUser() {
+    this.user = this.user === 'ann' ? 'bob' : 'ann';
+    this.world.token = tokenOf(this.user);
+    await pass(600);
+  }
+
+  async check(turns) {
+    Object.assign(this.world.network, { isDown: false, socketDelayMs: 5 });
+    this.lostResponses = 0;
+    for (let turn = 0; turn < turns; turn++) {
+      if (turn > 0) await this.switchUser();
+      await pass(40_000);
+      for (const view of this.views) await view.compare(this.user, this.hasPaged);
+      const { accepted, failed } = this.votes[this.user];
+      const stored = await this.source.votes(this.world, this.user);
+      expect({
+        lost: Math.max(0, accepted - failed - stored),
+        repeated: Math.max(0, stored - accepted),
+      }).toEqual({ lost: 0, repeated: 0 });
+    }
+    expect({ unsent: this.rows.size }).toEqual({ unsent: 0 });
+  }
+}
+
+async function play(source, views, steps, hasTwoUsers) {
+  const world = await source.createWorld();
+  try {
+    const specs = [];
+    for (const [at, { cursors, ...view }] of views.entries()) {
+      const known = hasTwoUsers ? undefined : await source.cursors?.(world, shapes[at]);
+      // The cursors of one project's tasks are not valid for another's.
+      const names = known && shapes[at] !== 'nested' ? cursors : [];
+      const bounds = Object.fromEntries(names.map((name) => [name, known[name]]));
+      specs.push({ shape: shapes[at], ...view, bounds });
+    }
+    const run = new Run(source, world, specs);
+    for (const step of steps) {
+      if (hasTwoUsers || step.kind !== 'switchUser') await run[step.kind](step);
+      await pass(step.thenMs);
+    }
+    await finish(Promise.resolve());
+    await run.check(hasTwoUsers ? 2 : 1);
+  } finally {
+    await world.close();
+  }
+}
+
+/** Each control breaks one mechanism, and names steps on which the model must notice. */
+const controls = {
+  'a record that leaves an index stays in its lists': {
+    steps: 'lag lag+9000 theirs:a:q:5+300',
+    failure: /"shown"/,
+    apply: () => jest.spyOn(ListState.prototype, 'depart').mockReturnValue(undefined),
+  },
+  'nothing is read after a feed goes live': {
+    steps: 'lag+1000 theirs:a:p:99',
+    failure: /"shown"/,
+    apply() {
+      const { follow } = Rereads.prototype;
+      jest.spyOn(Rereads.prototype, 'follow').mockImplementation(function (list) {
+        if (!list.edge) follow.call(this, list);
+      });
+    },
+  },
+  'stored writes are not restored': {
+    steps: 'lag lag+3000 cut vote+300 reload',
+    failure: /"lost"/,
+    apply: () => jest.spyOn(Queue.prototype, 'restore').mockReturnValue(undefined),
+  },
+  'a list has no window': {
+    only: 'models',
+    steps: 'lag lag+3000 theirs:g:p:1',
+    failure: /"shown"/,
+    apply: () => jest.spyOn(ListState.prototype, 'isWindow', 'get').mockReturnValue(false),
+  },
+};
+
+describe.each(Object.entries({ keys, models }))('%s', (name, source) => {
+  test('once settled, live queries equal fresh ones, and accepted edits are stored or reported', async () => {
+    const views = fc.tuple(viewArbitrary, viewArbitrary, viewArbitrary);
+    const steps = fc.array(stepArbitrary, { minLength: 5, maxLength: 25, size: 'max' });
+    const property = fc.asyncProperty(views, steps, fc.boolean(), (...args) =>
+      play(source, ...args),
+    );
+    const numRuns = Number(process.env['QUORATE_CLIENT_RUNS'] ?? 10);
+    await fc.assert(property, { numRuns, endOnFailure: true });
+  }, 600_000);
+
+  const own = Object.entries(controls).filter(([, { only = name }]) => only === name);
+  test.each(own)('control: the model fails when %s', async (_, { steps, failure, apply }) => {
+    const parsed = steps.split(' ').map((text) => {
+      const [action, thenMs = 0] = text.split('+');
+      const [kind, id, projectId, due = 1] = action.split(':');
+      return { kind, id, value: { projectId, due: Number(due) }, thenMs: Number(thenMs) };
+    });
+    const views = [{ shape: 'index', size: 3, isBackward: false, cursors: [] }];
+    await play(source, views, parsed, false);
+    apply();
+    await expect(play(source, views, parsed, false)).rejects.toThrow(failure);
+  });
+});

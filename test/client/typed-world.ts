@@ -1,0 +1,81 @@
+import { gql } from '@apollo/client';
+import { useQuery } from '@apollo/client/react';
+import { createWorld, finish } from './world.ts';
+
+const sdl = `
+  type Project @model { id: ID!  name: String  tasks: TaskConnection! @hasMany(index: "byProject") }
+  type Task @model @index(name: "byProject", fields: ["projectId", "due"]) {
+    id: ID!
+    projectId: ID!
+    project: Project @belongsTo(field: "projectId")
+    due: Int!
+    title: String
+    votes: Int! @counter
+    tags: [String!]! @set
+    steps: [Step!]
+    extra: JSON
+  }
+  type Step { name: String!  place: Place }
+  type Place { city: String! }
+`;
+
+export const mutations = {
+  project: 'mutation ($id: ID!) { createProject(input: { id: $id }) { id } }',
+  create: 'mutation Create($input: CreateTaskInput!) { createTask(input: $input) { id } }',
+  update:
+    'mutation Update($id: ID!, $input: UpdateTaskInput!) { updateTask(id: $id, input: $input) { id } }',
+  remove: 'mutation ($id: ID!) { deleteTask(id: $id) { id } }',
+};
+
+export const idsOf = (connection) => connection?.nodes.map(({ id }) => id).join('');
+
+/** A world whose users each have the project `p` with the tasks a to f, which are due at 10 to 60. */
+export async function createTypedWorld(users = ['ann'], seed = 1) {
+  const world = await createWorld([], seed);
+  for (const user of users) {
+    await finish(world.gateway.push(user, sdl));
+    await world.run(user, mutations.project, { id: 'p' });
+    for (const [at, id] of [...'abcdef'].entries())
+      await world.run(user, mutations.create, { input: { id, projectId: 'p', due: 10 * at + 10 } });
+  }
+  const { connect } = world;
+  return Object.assign(world, {
+    /** Connects as a first visit, unless `options` has a storage for the models. */
+    connect: (options = {}) =>
+      connect({ ...options, models: { storage: memoryStorage(), ...options.models } }),
+    query: (client, text, variables?, options?) =>
+      world.show(client, () => useQuery(gql(text), { variables, ...options })),
+    /** Resolves to 'OK', or to the error's code or message. */
+    mutate: (client, text, variables, options?) =>
+      client.mutate({ mutation: gql(text), variables, ...options }).then(
+        () => 'OK',
+        (error) => error.errors?.[0].extensions?.code ?? error.message,
+      ),
+    requestsNamed: (name) =>
+      world.network.requests.filter(({ operationName }) => operationName === name),
+  });
+}
+
+export function memoryStorage() {
+  const items = new Map();
+  return {
+    getItem: (key) => items.get(key) ?? null,
+    setItem: (key, value) => items.set(key, value),
+    removeItem: (key) => items.delete(key),
+  };
+}
+
+/** Returns one tab's view of a persistent outbox. A closed tab can no longer change it. */
+export function outboxOf(rows, tab) {
+  return {
+    add: async (write) => void (tab.isClosed || rows.set(write.id, { ...write, tab })),
+    replace: async (write) =>
+      !tab.isClosed && rows.get(write.id)?.tab === tab && !!rows.set(write.id, { ...write, tab }),
+    remove: async (id) => void (tab.isClosed || rows.delete(id)),
+    clear: async () => rows.clear(),
+    claim: async (user) =>
+      [...rows.values()]
+        .filter((row) => row.user === user && row.tab.isClosed && !tab.isClosed)
+        .map((row) => Object.assign(row, { tab })),
+  };
+}
