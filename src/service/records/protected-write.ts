@@ -1,4 +1,5 @@
 /** Enforces `@generated`, `@immutable` and the fields that the gateway sets, for typed and generic writes alike. */
+import type { Role } from '../../config/config.ts';
 import { StoreError } from '../../errors.ts';
 import { sameJson } from '../../json/equal.ts';
 import { namesIn } from '../../json/pointer.ts';
@@ -7,7 +8,7 @@ import { objectText } from '../../json/tree.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { misfitError } from '../../models/validation/misfit.ts';
-import type { Caller } from '../store.ts';
+import type { Claims } from '../../rules/rule.ts';
 
 export interface Author {
   readonly isUser: boolean;
@@ -15,7 +16,12 @@ export interface Author {
   readonly sub: string | undefined;
 }
 
-export function authorOf({ role, claims }: Caller): Author {
+export interface Credentials {
+  readonly role?: Role;
+  readonly claims?: Claims | undefined;
+}
+
+export function authorOf({ role, claims }: Credentials): Author {
   const sub = claims?.['sub'];
   const isUser = role === 'USER';
   return { isUser, sub: isUser && typeof sub === 'string' ? sub : undefined };

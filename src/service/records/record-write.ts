@@ -6,7 +6,6 @@ import { checkEdits } from '../../models/validation/check-edits.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
-import type { Caller } from '../store.ts';
 import {
   authorOf,
   checkCreation,
@@ -14,6 +13,7 @@ import {
   completeEdits,
   completeRecord,
   type Author,
+  type Credentials,
 } from './protected-write.ts';
 
 /**
@@ -55,7 +55,7 @@ interface Content {
  * because they depend on whether the record exists. Throws BAD_USER_INPUT or FORBIDDEN.
  */
 export function prepareContent(
-  { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Caller },
+  { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Credentials },
   args: RecordArguments,
   { nowMs, ...given }: Content & { readonly nowMs: number },
 ): Content & { readonly protection?: Protection } {
