@@ -32,6 +32,8 @@ export const featureLevels = {
   claimRestrictions: 8,
   /** Conditions such as `has(get(…).open)`. An older gateway could not compile them, and would fail every USER's request. */
   conditions: 8,
+  /** `@generated`, `@immutable`, `@check` and the other directives that restrict writes. An older gateway would ignore them. */
+  writeDirectives: 9,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

@@ -258,6 +258,25 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
+  {
+    name: '@generated and @immutable',
+    level: 9,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! @generated text: String! @immutable }") { applied }',
+    proof: [
+      [put('key: "a", value: { text: "a" }', 'Note'), stored],
+      [put('key: "a", value: { text: "b" }, overwrite: true', 'Note'), 'BAD_USER_INPUT'],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: '@check',
+    level: 9,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! text: String! @check(maxLength: 1) }") { applied }',
+    proof: [[put('key: "a", value: { text: "ab" }', 'Note'), 'BAD_USER_INPUT']],
+    isInBackup: true,
+  },
 ];
 
 /** Sorted by level. */

@@ -2,6 +2,7 @@ import { openSchemas } from '../../assembly/schemas.ts';
 import type { AssembledStore } from '../../assembly/store.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
+import { usesWriteDirectives } from '../../service/keyspaces/settings-fence.ts';
 import {
   hasChanges,
   isSameJson,
@@ -22,6 +23,13 @@ const maxConcurrentTenants = 8;
 /** Returns true if a release without typed models would drop or misread part of the record. */
 export function usesModels(record: BackupRecord): boolean {
   return 'keyspace' in record && record.keyspace.settings.model !== undefined;
+}
+
+/** Returns true if a release without the directives that restrict writes would not enforce the record. */
+export function hasWriteDirectives(record: BackupRecord): boolean {
+  if ('keyspace' in record) return usesWriteDirectives(record.keyspace.settings);
+  const models = 'schema' in record ? record.schema.compiled.models : [];
+  return models.some(({ shape }) => usesWriteDirectives({ model: shape }));
 }
 
 /**

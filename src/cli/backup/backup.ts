@@ -11,6 +11,7 @@ import {
   type Keyspace,
   type KeyspaceSettings,
 } from '../../service/keyspaces/keyspace.ts';
+import { usesWriteDirectives } from '../../service/keyspaces/settings-fence.ts';
 import type { Records } from '../../service/system/system-records.ts';
 import { storedNameOf, tenantNameOf } from '../../tenancy/principal.ts';
 import type { ApiKeyRecord, IssuerRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
@@ -23,7 +24,7 @@ import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
 import { indexesOf, usesIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
-import { withSchemas } from './backup-schemas.ts';
+import { hasWriteDirectives, withSchemas } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
 import { computeCoverage, scanCells, type Coverage } from './cell-scan.ts';
 import {
@@ -194,6 +195,8 @@ export async function* backupRecords(
   }
   records.push(...schemas.records);
   yield createHeader(startedAt, {
+    hasWriteDirectives:
+      keyspaces.some(usesWriteDirectives) || schemas.records.some(hasWriteDirectives),
     hasClaimRestrictions: records.some(hasClaimRestrictions),
     hasNewerConditions: keyspaces.some(({ rules }) => usesNewerConditions(rules)),
     hasApiKeyNames: records.some(isNamedApiKey),

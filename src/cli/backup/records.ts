@@ -8,7 +8,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import type { Coverage, KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 8;
+export const format = 9;
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
@@ -56,6 +56,7 @@ const contentFormats = {
   hasApiKeyNames: 7,
   hasClaimRestrictions: 8,
   hasNewerConditions: 8,
+  hasWriteDirectives: 9,
 } as const;
 
 type Content = keyof typeof contentFormats;

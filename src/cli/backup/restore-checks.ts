@@ -1,13 +1,55 @@
+import type { Feature } from '../../replica/gateway-level.ts';
 import { usesNewerConditions } from '../../rules/compile.ts';
 import { fenceOlderGateways } from '../../service/keyspaces/older-gateways.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { isSelected, type Deployment, type Selection } from './backup.ts';
 import { usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
-import { usesModels } from './backup-schemas.ts';
+import { hasWriteDirectives, usesModels } from './backup-schemas.ts';
 import { hasClaimRestrictions, isNamedApiKey, type BackupRecord } from './records.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
 import { usesUserFeatures } from './user-features.ts';
+
+interface NewerContent {
+  readonly feature: Feature;
+  /** Completes the sentence "Cannot restore …". */
+  readonly content: string;
+  readonly isIn: (record: BackupRecord) => boolean;
+}
+
+/** Sorted by level, highest first, so that a refusal leaves no gateway locked out. */
+const newerContents: readonly NewerContent[] = [
+  {
+    feature: 'writeDirectives',
+    content: 'models whose directives restrict writes',
+    isIn: hasWriteDirectives,
+  },
+  {
+    feature: 'claimRestrictions',
+    content: 'required or refused claims',
+    isIn: hasClaimRestrictions,
+  },
+  {
+    feature: 'conditions',
+    content: 'a condition that earlier releases refuse',
+    isIn: (record) => 'keyspace' in record && usesNewerConditions(record.keyspace.settings.rules),
+  },
+  { feature: 'apiKeyNames', content: 'API keys with names', isIn: isNamedApiKey },
+  { feature: 'regions', content: 'regions, their levels or staleness bounds', isIn: usesRegions },
+  { feature: 'models', content: 'typed models', isIn: usesModels },
+  { feature: 'transactions', content: 'unique indexes', isIn: usesUniqueIndexes },
+  { feature: 'indexes', content: 'indexes or their quota', isIn: usesIndexes },
+  {
+    feature: 'users',
+    content: 'access rules, USER API keys, identity providers or per-user quotas',
+    isIn: usesUserFeatures,
+  },
+  {
+    feature: 'strictContext',
+    content: 'strictContext',
+    isIn: (record) => 'keyspace' in record && record.keyspace.settings.strictContext,
+  },
+];
 
 /** Returns the tenant, API key and keyspace records that a restore of `selection` uses. */
 export function selectRecords(
@@ -46,44 +88,8 @@ export async function prepareCluster(
   }
   await tenants.check([...names]);
   const { deps, cluster } = deployment.assembled;
-  // The highest level goes first, so that a refusal leaves no gateway locked out.
-  if (selected.some(hasClaimRestrictions))
-    await fenceOlderGateways(
-      deps,
-      cluster,
-      'restore required or refused claims',
-      'claimRestrictions',
-    );
-  if (
-    selected.some(
-      (record) => 'keyspace' in record && usesNewerConditions(record.keyspace.settings.rules),
-    )
-  )
-    await fenceOlderGateways(
-      deps,
-      cluster,
-      'restore a condition that earlier releases refuse',
-      'conditions',
-    );
-  if (selected.some(isNamedApiKey))
-    await fenceOlderGateways(deps, cluster, 'restore API keys with names', 'apiKeyNames');
-  if (selected.some(usesRegions))
-    await fenceOlderGateways(
-      deps,
-      cluster,
-      'restore regions, their levels or staleness bounds',
-      'regions',
-    );
-  if (selected.some(usesModels))
-    await fenceOlderGateways(deps, cluster, 'restore typed models', 'models');
-  if (selected.some(usesUniqueIndexes))
-    await fenceOlderGateways(deps, cluster, 'restore unique indexes', 'transactions');
-  if (selected.some(usesIndexes))
-    await fenceOlderGateways(deps, cluster, 'restore indexes or their quota', 'indexes');
-  const action = 'restore access rules, USER API keys, identity providers or per-user quotas';
-  if (selected.some(usesUserFeatures)) await fenceOlderGateways(deps, cluster, action, 'users');
-  if (selected.some((record) => 'keyspace' in record && record.keyspace.settings.strictContext))
-    await fenceOlderGateways(deps, cluster, 'restore strictContext', 'strictContext');
+  for (const { feature, content, isIn } of newerContents)
+    if (selected.some(isIn)) await fenceOlderGateways(deps, cluster, `restore ${content}`, feature);
   // This level also covers MERGE, LEADER and `resolve`.
   await fenceOlderGateways(deps, cluster, 'restore a backup', 'restores');
 }

@@ -1,4 +1,5 @@
 import type { Deps } from '../../coordinator/deps.ts';
+import { isProtected } from '../../models/protected-fields.ts';
 import type { Feature } from '../../replica/gateway-level.ts';
 import { usesNewerConditions } from '../../rules/compile.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -15,6 +16,20 @@ interface NewerSetting {
   readonly isUsed: (settings: Partial<KeyspaceSettings>) => boolean;
 }
 
+/** Returns true if a model has `@generated`, `@immutable`, a field that the gateway sets, a bound or a `@check`. */
+export function usesWriteDirectives({ model }: Partial<KeyspaceSettings>): boolean {
+  if (!model) return false;
+  const fields = [model.fields, ...Object.values(model.objects)].flat();
+  return isProtected(model) || fields.some(({ check, bounds }) => check ?? bounds);
+}
+
+const writeDirectives: NewerSetting = {
+  feature: 'writeDirectives',
+  action:
+    'store a model with @generated, @immutable, @createdBy, @createdAt, @updatedAt, @check or a bounded @counter',
+  isUsed: usesWriteDirectives,
+};
+
 const conditions: NewerSetting = {
   feature: 'conditions',
   action: 'store a condition that earlier releases refuse',
@@ -29,6 +44,7 @@ const regions: NewerSetting = {
 
 /** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
 const newerSettings: readonly NewerSetting[] = [
+  writeDirectives,
   conditions,
   regions,
   { feature: 'users', action: 'store access rules', isUsed: ({ rules }) => Boolean(rules?.length) },
@@ -70,12 +86,12 @@ export async function fenceForSettings(
   await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }
 
-/** Locks out the gateways that predate the conditions or the regions in these valid settings of models. */
+/** Locks out the gateways that predate the directives, conditions or regions in these valid settings of models. */
 export async function fenceForModels(
   deps: Pick<Deps, 'clock'>,
   cluster: Pick<Cluster, 'members'>,
   settings: readonly Partial<KeyspaceSettings>[],
 ): Promise<void> {
-  const newest = [conditions, regions].find(({ isUsed }) => settings.some(isUsed));
+  const newest = [writeDirectives, conditions, regions].find(({ isUsed }) => settings.some(isUsed));
   if (newest) await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }

@@ -10,11 +10,25 @@ const file = join(temporaryFiles().directory, 'backup');
 const sites = [];
 afterAll(() => Promise.all(sites.map(({ assembled }) => assembled.close())));
 
+const field = { name: 'a', type: { kind: 'scalar', name: 'Int' }, isRequired: false };
+const modelWith = (shape) => ({
+  model: { name: 'tasks', fields: [], enums: {}, objects: {}, ...shape },
+});
+
 test.each([
   [{}, 1],
   [{ conflicts: 'MERGE' }, 1],
   [{ resolve: 'LARGEST' }, 1],
   [{ strictContext: true }, 2],
+  [modelWith({}), 5],
+  [modelWith({ isGenerated: true }), 9],
+  ...[
+    { isImmutable: true },
+    { setTo: 'updatedAt' },
+    { bounds: { min: 0 } },
+    { check: { min: 0 } },
+  ].map((directive) => [modelWith({ fields: [{ ...field, ...directive }] }), 9]),
+  [modelWith({ objects: { Inner: [{ ...field, check: { min: 0 } }] } }), 9],
 ])('a backup with %j has format and gateway level %i', async (settings, level) => {
   const [source, target] = [openSite(), openSite()];
   sites.push(source, target);
