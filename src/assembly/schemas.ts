@@ -23,14 +23,19 @@ export function assembleSchemas(
   checkQuotas: PushDeps['checkQuotas'] = () => Promise.resolve(),
   audit?: Pick<AuditLog, 'recordAction'>,
 ): SchemaService & { startFinishing(): Loop } {
-  const { deps: coordinator, cluster, directory, indexBuilder } = assembled;
+  const { deps: coordinator, cluster, directory, indexBuilder, intents, timeouts } = assembled;
   const schemas = openSchemas(assembled);
   const deps: PushDeps = {
-    ...{ coordinator, cluster, directory, indexBuilder, schemas, checkQuotas },
+    coordinator,
+    cluster,
+    directory,
+    indexBuilder,
+    schemas,
+    checkQuotas,
     review: reviewSchema,
     onEnded: async (push, ending) => audit && recordPushEnding(audit, push, ending),
   };
-  const finisher = new PushFinisher(deps);
+  const finisher = new PushFinisher({ ...deps, intents, timeouts });
   assembled.store.health.listPushes = () => finisher.conditions();
   return {
     startFinishing: () => finisher.start(),

@@ -3,6 +3,7 @@ import type { AssembledStore } from '../../assembly/store.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { usesWriteDirectives } from '../../service/keyspaces/settings-fence.ts';
+import { fixableFields } from '../../service/schemas/fixed-fields.ts';
 import {
   hasChanges,
   isSameJson,
@@ -10,7 +11,8 @@ import {
   targetsFor,
   type KeyspaceTarget,
 } from '../../service/schemas/model-state.ts';
-import type { PushedSchema } from '../../service/schemas/schema-records.ts';
+import { isSuperseded } from '../../service/schemas/resume-push.ts';
+import { unpackSchema, type PushedSchema } from '../../service/schemas/schema-records.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { printable } from '../output/printable.ts';
 import type { BackupRecord } from './records.ts';
@@ -41,7 +43,8 @@ export async function withSchemas(
   listed: readonly Keyspace[],
 ): Promise<{ records: readonly BackupRecord[]; keyspaces: readonly Keyspace[] }> {
   const tenants = [...Map.groupBy(listed, ({ tenant }) => tenant)].map(([tenant, keyspaces]) => ({
-    ...{ tenant, keyspaces },
+    tenant,
+    keyspaces,
     schema: null as PushedSchema | null,
   }));
   await forEachLimited(tenants, maxConcurrentTenants, async (entry) => {
@@ -83,7 +86,13 @@ function atTarget(keyspace: Keyspace, target: KeyspaceTarget): Keyspace {
   // A push does not change the copies, which may differ from those that the schema names.
   const { replicationFactor, regions } = keyspace;
   return {
-    ...{ ...target.settings, tenant, name, storageName, replicationFactor, regions, indexes },
+    ...target.settings,
+    tenant,
+    name,
+    storageName,
+    replicationFactor,
+    regions,
+    indexes,
     ...(isBeingRestored && { isBeingRestored }),
   };
 }
@@ -100,6 +109,32 @@ export async function restoreSchemas(
     const { note, isPublished } = await restoreSchema(assembled, tenant, backup);
     if (note !== undefined) report.notes.push(printable(note));
     report.hasChangedRecords ||= isPublished;
+  }
+}
+
+/** Leaves the gateways a waiting push, so that they prepare the restored records for writes at any level. */
+export async function startPreparation(
+  restored: readonly Keyspace[],
+  { assembled, report }: { readonly assembled: AssembledStore; readonly report: RestoreReport },
+): Promise<void> {
+  const schemas = openSchemas(assembled);
+  const byTenant = Map.groupBy(restored.filter(fixableFields), ({ tenant }) => tenant);
+  for (const [tenant, keyspaces] of byTenant) {
+    const lease = await schemas.lease(tenant);
+    try {
+      const published = await schemas.reload(tenant);
+      // The push that a tenant without a schema needs starts the preparation, and so does one that is unfinished.
+      const earlier = await schemas.unfinished.read(lease);
+      if (!published) continue;
+      if (!earlier || isSuperseded(unpackSchema(earlier), published))
+        await schemas.unfinished.store(lease, published, { storageNames: [], isWaiting: true });
+    } finally {
+      await lease.release();
+    }
+    const names = keyspaces.map(({ name }) => name).join(', ');
+    report.notes.push(
+      `Users' writes to ${printable(names)} of tenant "${tenantNameOf(tenant)}" may need a majority until a gateway has prepared the records. "quorate status" shows that.`,
+    );
   }
 }
 

@@ -263,7 +263,8 @@ async function* keyspaceRecords(
  * grown would be restored as a few oversized ranges.
  */
 function currentSettings(keyspace: Keyspace, topology: Topology): KeyspaceSettings {
-  const stored = toSettings(keyspace);
+  // `fixedFields` describes the replicas of this cluster.
+  const { fixedFields: _, ...stored } = toSettings(keyspace);
   // While a move lowers the total, the stored factor is less than the sum of the regions.
   const settings = stored.regions ? withCopies(stored, stored.regions) : stored;
   if (settings.partitioner !== 'RANGE') return settings;

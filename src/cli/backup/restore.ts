@@ -1,6 +1,7 @@
 import type { IndexConfig } from '../../config/indexes.ts';
 import { keyspaceCacheMs } from '../../service/keyspaces/directory.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
+import { fixableFields } from '../../service/schemas/fixed-fields.ts';
 import { integerFlag, type Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';
 import { resolveDatabases, openDatabases } from '../databases.ts';
@@ -8,7 +9,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { printable } from '../output/printable.ts';
 import { createProgressLine } from '../output/progress.ts';
 import { checkIndexes } from './backup-indexes.ts';
-import { restoreSchemas, type BackupSchema } from './backup-schemas.ts';
+import { restoreSchemas, startPreparation, type BackupSchema } from './backup-schemas.ts';
 import { openBackup, type BackupSource } from './backup-source.ts';
 import { isSelected, parseSelection, findUnavailable, type Deployment } from './backup.ts';
 import { CellLoader } from './cell-loader.ts';
@@ -17,7 +18,12 @@ import type { BackupRecord } from './records.ts';
 import { prepareCluster, selectRecords } from './restore-checks.ts';
 import { RestoreReport } from './restore-report.ts';
 import { allowsRestore, finishIndexes, startIndexes } from './restored-indexes.ts';
-import { recreateKeyspaces, ensureKeyspace, interruptedRestoreError } from './restored-keyspace.ts';
+import {
+  recreateKeyspaces,
+  ensureKeyspace,
+  interruptedRestoreError,
+  unfixFields,
+} from './restored-keyspace.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
 import { checkUserFeatures, lookupsOf } from './user-features.ts';
 import {
@@ -170,6 +176,7 @@ export async function restoreRecords(
     if (!allowsRestore(target, report)) return;
     if (target.isBeingRestored || staysOpen) report.hasChangedRecords = true;
     report.compareSettings(target, header.settings);
+    await unfixFields(target, assembled);
     indexes = header.indexes ?? [];
     keyspace = await startIndexes(target, indexes, { assembled, report });
     restored.push(keyspace);
@@ -179,6 +186,8 @@ export async function restoreRecords(
     await loader?.flush();
     if (keyspace) await finishIndexes(keyspace, indexes, { assembled, report });
     if (keyspace?.isBeingRestored) await assembled.directory.open(keyspace.tenant, keyspace.name);
+    // A preparation that has run meanwhile has missed some records.
+    else if (keyspace && fixableFields(keyspace)) await assembled.directory.unfixFields(keyspace);
     [keyspace, loader] = [undefined, undefined];
   };
   try {
@@ -195,6 +204,7 @@ export async function restoreRecords(
     throw keyspace?.isBeingRestored ? interruptedRestoreError(keyspace, error) : error;
   }
   await restoreSchemas(schemas, modelTenants, { assembled, report });
+  await startPreparation(restored, { assembled, report });
   report.hasChangedRecords ||= tenants.hasChanged;
   report.notes.push(...tenants.notes, ...(await findMissingLookups(restored, deployment)));
   return report;

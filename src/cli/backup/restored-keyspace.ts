@@ -1,4 +1,6 @@
 import type { Keyspace, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
+import { waitUntilLoaded } from '../../service/keyspaces/propagation.ts';
+import { fixableFields } from '../../service/schemas/fixed-fields.ts';
 import { fitToCluster } from './backup-regions.ts';
 import type { Deployment } from './backup.ts';
 import type { BackupRecord } from './records.ts';
@@ -30,8 +32,21 @@ export async function ensureKeyspace(
       `Keyspace ${tenant}/${name} already exists with conflict policy ${existing.conflicts}, but the backup has ${settings.conflicts}. Use --replace to drop it first.`,
     );
   if (existing) return existing;
-  const adjusted = fitToCluster(settings, cluster.topology);
+  const adjusted = fitToCluster({ ...settings, fixedFields: undefined }, cluster.topology);
   return directory.create(tenant, name, adjusted, { isRestored: !staysOpen });
+}
+
+/**
+ * Makes users' writes to an open keyspace use consensus, because a restored record may have another owner than the
+ * stored one, and reaches the replicas one by one. The gateways prepare the records again afterward.
+ */
+export async function unfixFields(
+  keyspace: Keyspace,
+  { directory, cluster, deps }: Deployment['assembled'],
+): Promise<void> {
+  if (keyspace.isBeingRestored || !fixableFields(keyspace)) return;
+  await directory.unfixFields(keyspace);
+  await waitUntilLoaded({ coordinator: deps, cluster, directory }, [keyspace]);
 }
 
 /**

@@ -39,7 +39,9 @@ export interface PushCondition {
   readonly tenant: string;
   readonly version: number;
   readonly isInterrupted: boolean;
-  /** Why the push can be neither finished nor undone. */
+  /** Set if only background work remains. */
+  readonly isPublished?: true;
+  /** Why the push can be neither finished nor undone, or why its background work has stopped. */
   readonly obstacle?: string | undefined;
 }
 

@@ -1,5 +1,6 @@
 import { plural } from '../../runtime/plural.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { needsPreparation } from '../schemas/fixed-fields.ts';
 import type { HealthAdvice, PushCondition } from './cluster-health.ts';
 
 /** Further entries of one kind are only counted. */
@@ -29,10 +30,31 @@ export function schemaAdvice(
           `Unique index ${name}.${index.name} of ${labelOf(tenant)} is not enforced, because its build failed. Fix the records that "quorate index list ${name}" shows, and push the schema again.`,
       ),
   );
+  const unpublished = pushes.filter(({ isPublished }) => !isPublished);
+  const unprepared = keyspaces
+    .filter((keyspace) => needsPreparation(keyspace) && !keyspace.isBeingRestored)
+    .map((keyspace) =>
+      describePreparation(
+        keyspace,
+        pushes.find(({ tenant }) => tenant === keyspace.tenant),
+      ),
+    );
   return [
-    ...limited(pushes.toSorted((a, b) => rank(b) - rank(a)).map(describePush), 'unfinished push'),
+    ...limited(
+      unpublished.toSorted((a, b) => rank(b) - rank(a)).map(describePush),
+      'unfinished push',
+    ),
     ...limited(failedIndexes, 'failed index'),
+    ...limited(unprepared, 'unprepared model', 'unprepared models'),
   ];
+}
+
+function describePreparation({ tenant, name }: Keyspace, push: PushCondition | undefined): string {
+  const subject = `Users' writes to model ${name} of ${labelOf(tenant)} may need a majority until its stored records are prepared.`;
+  if (!push) return `${subject} Push the schema again to start that.`;
+  return push.isPublished && push.obstacle !== undefined
+    ? `${subject} That needs every replica, and resumes automatically. ${push.obstacle}`
+    : `${subject} That is in progress.`;
 }
 
 function describePush({ tenant, version, isInterrupted, obstacle }: PushCondition): string {
@@ -49,8 +71,12 @@ function labelOf(tenant: string): string {
   return `tenant "${tenant.replace(/@.*/, '')}"`;
 }
 
-function limited(texts: readonly string[], noun: string): readonly HealthAdvice[] {
+function limited(
+  texts: readonly string[],
+  noun: string,
+  nouns = `${noun}es`,
+): readonly HealthAdvice[] {
   const others = texts.length - maxEntries;
-  const rest = others > 0 ? [`Not listed: ${plural(others, noun, `${noun}es`)}.`] : [];
+  const rest = others > 0 ? [`Not listed: ${plural(others, noun, nouns)}.`] : [];
   return [...texts.slice(0, maxEntries), ...rest].map((text) => ({ text }));
 }

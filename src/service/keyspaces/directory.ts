@@ -25,7 +25,7 @@ import {
   regionsAfterMove,
   withCopies,
 } from './keyspace-regions.ts';
-import { checkExpectedVersion } from './keyspace-version.ts';
+import { checkExpectedVersion, publicVersion } from './keyspace-version.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
 import { fenceForSettings } from './settings-fence.ts';
@@ -299,6 +299,35 @@ export class Directory {
   ): Promise<Keyspace | undefined> {
     const record = await this.#records.change(keyOf(tenant, name), modify);
     return record && this.#keyspaceOf(tenant, name, record);
+  }
+
+  /** Sets `fixedFields`, unless the keyspace has changed since it was read. Returns whether it did. */
+  async fixFields(keyspace: Keyspace, fixedFields: readonly string[]): Promise<boolean> {
+    const { tenant, name } = keyspace;
+    const record = await this.#records.change(keyOf(tenant, name), (before) => {
+      if (!before || publicVersion(keyspaceOf(tenant, name, before)) !== publicVersion(keyspace))
+        return undefined;
+      return {
+        ...before,
+        version: before.version + 1,
+        settings: { ...before.settings, fixedFields },
+      };
+    });
+    return record !== undefined;
+  }
+
+  /** Removes `fixedFields`. It always changes the version, so that a preparation in progress restarts. */
+  async unfixFields({ tenant, name }: Keyspace): Promise<void> {
+    await this.#records.change(keyOf(tenant, name), (before) => {
+      if (!before || before.dropped) return undefined;
+      const settings = { ...before.settings, fixedFields: undefined };
+      return { ...before, version: before.version + 1, settings };
+    });
+  }
+
+  /** Brings a keyspace's record to all its replicas. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
+  replicate(tenant: string, name: string): Promise<void> {
+    return this.#records.replicate(keyOf(tenant, name));
   }
 
   /** Like `reload`, but does nothing if the record is not cached. */

@@ -70,7 +70,7 @@ export type KeyspaceSettings = Omit<
 export type KeyspaceChanges = Partial<
   Omit<
     KeyspaceSettings,
-    'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions' | 'conflicts'
+    'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions' | 'conflicts' | 'fixedFields'
   >
 > & {
   /** If set, the change fails with CONFLICT unless these are the current rules. */

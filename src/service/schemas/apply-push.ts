@@ -2,9 +2,12 @@ import type { Deps } from '../../coordinator/deps.ts';
 import { StoreError } from '../../errors.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { IndexBuilder } from '../indexes/index-builder.ts';
 import { rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
-import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { toSettings, type Keyspace } from '../keyspaces/keyspace.ts';
+import { waitUntilLoaded } from '../keyspaces/propagation.ts';
+import { needsPreparation, releasesFields } from './fixed-fields.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
 import { hasChanges, targetsFor, type KeyspaceTarget } from './model-state.ts';
@@ -16,6 +19,7 @@ import type { UnfinishedPush } from './unfinished-pushes.ts';
 
 export interface ApplyDeps {
   readonly coordinator: Deps;
+  readonly cluster: Cluster;
   readonly directory: Directory;
   readonly indexBuilder: Pick<IndexBuilder, 'build' | 'wake'>;
   readonly schemas: SchemaDirectory;
@@ -55,14 +59,14 @@ export async function fenceEarlierPush(
 
 /**
  * Brings the keyspaces to their targets, and publishes the schema. Any prefix of these steps is a safe start for a
- * plan toward any schema. Returns true if replaced unique indexes remain; see `dropKeptIndexes`.
+ * plan toward any schema. Returns true if background work remains; see `dropKeptIndexes` and `isPreparing`.
  */
 export async function applyPlan(
   deps: ApplyDeps,
   lease: PushLease,
   { schema, isNewVersion, targets }: PushPlan,
 ): Promise<boolean> {
-  const interim = interimTargets(targets);
+  const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
   if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
   const steps = targets.filter(hasChanges).map(keepReplacedIndexes);
@@ -70,7 +74,43 @@ export async function applyPlan(
   const isWaiting =
     steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
   if (isNewVersion) await deps.schemas.publish(lease, schema);
-  return isWaiting;
+  return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
+}
+
+/**
+ * Stops every gateway from relying on the fixed fields that the targets will let change. Returns the targets with their
+ * keyspaces as they are afterward.
+ */
+async function unfixReleasedFields(
+  deps: ApplyDeps,
+  lease: PushLease,
+  targets: readonly KeyspaceTarget[],
+): Promise<readonly KeyspaceTarget[]> {
+  const unfixed = new Map<string, Keyspace>();
+  for (const target of targets) {
+    const {
+      name,
+      existing,
+      settings: { fixedFields },
+    } = target;
+    if (!existing || !releasesFields(existing, target.settings)) continue;
+    const settings = { ...toSettings(existing), fixedFields };
+    await write(deps, lease, { ...target, settings, droppedIndexes: [], addedIndexes: [] });
+    unfixed.set(name, { ...existing, fixedFields });
+  }
+  if (unfixed.size > 0) await waitUntilLoaded(deps, [...unfixed.values()], () => lease.renew());
+  return targets.map((target) => ({
+    ...target,
+    existing: unfixed.get(target.name) ?? target.existing,
+  }));
+}
+
+/** Returns true if one of the tenant's keyspaces has work left for a `RecordPreparer`. */
+export async function isPreparing(
+  { directory }: ApplyDeps,
+  { tenant }: PushLease,
+): Promise<boolean> {
+  return (await directory.list(tenant)).some(needsPreparation);
 }
 
 /** Drops the replaced unique indexes whose successors have been built. Returns true if others remain. */

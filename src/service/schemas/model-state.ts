@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
-import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import type { RegionCopies } from '../../placement/regions.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Index } from '../indexes/index-api.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { applyChanges, settingsWithDefaults } from '../keyspaces/keyspace-record.ts';
 import { toSettings, type Keyspace, type KeyspaceSettings } from '../keyspaces/keyspace.ts';
+import { fixedFieldsAfter } from './fixed-fields.ts';
 
 /** A keyspace as it is, and as a push wants it. */
 export interface KeyspaceTarget {
@@ -58,28 +58,25 @@ export function targetFor(
       }
     : { regions: declared.replicationFactor === undefined ? defaultRegions : undefined };
   const modelIndexes = indexes.map(({ name }) => name);
-  const fixedFields = fixedFieldsAfter(existing, model);
-  const settings = settingsWithDefaults(
-    { ...placement, ...declared, rules, model: model.shape, modelIndexes, fixedFields },
+  const modeled = settingsWithDefaults(
+    { ...placement, ...declared, rules, model: model.shape, modelIndexes },
     existing?.replicationFactor ?? defaultFactor,
   );
+  const fixedFields = fixedFieldsAfter(existing, modeled);
+  const settings = fixedFields ? { ...modeled, fixedFields } : modeled;
   const stored = existing?.indexes ?? [];
   // Indexes that were created outside the schema stay, unless the model takes their name.
   const owned = new Set([...(existing?.modelIndexes ?? []), ...modelIndexes]);
   return {
-    ...{ name: model.name, model, existing, settings },
+    name: model.name,
+    model,
+    existing,
+    settings,
     droppedIndexes: stored.filter(
       (index) => owned.has(index.name) && !indexes.some((wanted) => serves(index, wanted)),
     ),
     addedIndexes: indexes.filter((wanted) => !stored.some((index) => serves(index, wanted))),
   };
-}
-
-/** The stored versions of a record may still differ in a field that has only just become immutable. */
-function fixedFieldsAfter(existing: Keyspace | undefined, { shape }: Model) {
-  if (!shape.isGenerated) return undefined;
-  const wanted = fixedFieldsOf(shape);
-  return existing ? existing.fixedFields?.filter((name) => wanted.includes(name)) : wanted;
 }
 
 /** The keyspace of a removed model keeps its data and indexes. It loses its rules, which closes it to users. */

@@ -4,7 +4,9 @@ import type { Topology } from '../../placement/membership.ts';
 import { checkCanAdd } from '../indexes/catalog-changes.ts';
 import { checkSettings } from '../keyspaces/keyspace-record.ts';
 import { checkLeaderRegion, checkRegions } from '../keyspaces/keyspace-regions.ts';
+import { findUnreachable, type PropagationDeps } from '../keyspaces/propagation.ts';
 import { checkLevelKept } from '../unique/required-level.ts';
+import { releasesFields } from './fixed-fields.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
 import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
 import { keepReplacedIndexes } from './replaced-indexes.ts';
@@ -62,6 +64,21 @@ function findRegionChange({ name, existing, settings }: KeyspaceTarget): ModelPr
     message: `Keyspace "${name}" has other regions than its model, and a push cannot change them.`,
     hint: `Remove "regions" from @model, or run "quorate keyspace update ${name} ${option}" first.`,
   };
+}
+
+/** Refuses to let a fixed field change while a gateway that relies on it may be cut off. */
+export async function findReleaseProblems(
+  deps: PropagationDeps,
+  targets: readonly KeyspaceTarget[],
+): Promise<readonly ModelProblem[]> {
+  const releasing = targets.filter(({ existing, settings }) => releasesFields(existing, settings));
+  const replica = releasing.length > 0 ? await findUnreachable(deps) : undefined;
+  if (replica === undefined) return [];
+  return releasing.map(({ name }) => ({
+    model: name,
+    message: `This change to model "${name}" needs every replica, and "${replica}" does not respond. A gateway that is cut off would still rely on the model's @generated ID and its @immutable and @createdBy fields.`,
+    hint: 'Push again when every replica is UP, or make the other changes first.',
+  }));
 }
 
 export async function findDataProblems(

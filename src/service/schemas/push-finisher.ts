@@ -3,8 +3,10 @@ import { FailureLog } from '../../runtime/failure-log.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
 import type { PushCondition } from '../health/cluster-health.ts';
 import { isFenced } from '../keyspaces/older-gateways.ts';
+import { needsPreparation } from './fixed-fields.ts';
 import { targetsFor } from './model-state.ts';
 import { isLeased, isRenewed } from './push-lease.ts';
+import { RecordPreparer, type PreparerDeps } from './record-preparer.ts';
 import { dropReplacedIndexes } from './replaced-indexes.ts';
 import { resumePush, type ResumeDeps } from './resume-push.ts';
 import { unpackSchema } from './schema-records.ts';
@@ -19,12 +21,14 @@ const maxConcurrentPushes = 8;
 export class PushFinisher {
   readonly #deps: ResumeDeps;
   readonly #failures: FailureLog;
+  readonly #preparer: RecordPreparer;
   readonly #running = new Set<string>();
   /** The earliest time of each tenant's next attempt. */
   #dueMs = new Map<string, number>();
 
-  constructor(deps: ResumeDeps) {
+  constructor(deps: ResumeDeps & PreparerDeps) {
     this.#deps = deps;
+    this.#preparer = new RecordPreparer(deps);
     this.#failures = new FailureLog(deps.coordinator);
   }
 
@@ -36,14 +40,19 @@ export class PushFinisher {
   /** Describes the unfinished pushes for the health verdict. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
   async conditions(): Promise<readonly PushCondition[]> {
     const { schemas, coordinator } = this.#deps;
-    const pushes = (await this.#list()).filter(({ progress }) => !progress.isWaiting);
-    const conditions = pushes.map(async ({ tenant, version, progress }) => {
-      const { isInterrupted = false, obstacle } = progress;
-      const isRunning = isRenewed(await schemas.readHead(tenant), coordinator.clock.nowMs());
-      // A push that has ended since the listing has no lease either.
-      if (!isRunning && (await schemas.unfinished.list(tenant)).length === 0) return [];
-      return [{ tenant, version, isInterrupted: isInterrupted || !isRunning, obstacle }];
-    });
+    const conditions = (await this.#list()).map(
+      async ({ tenant, version, progress }): Promise<PushCondition[]> => {
+        if (progress.isWaiting) {
+          const obstacle = progress.preparation?.obstacle;
+          return [{ tenant, version, isInterrupted: false, isPublished: true, obstacle }];
+        }
+        const { isInterrupted = false, obstacle } = progress;
+        const isRunning = isRenewed(await schemas.readHead(tenant), coordinator.clock.nowMs());
+        // A push that has ended since the listing has no lease either.
+        if (!isRunning && (await schemas.unfinished.list(tenant)).length === 0) return [];
+        return [{ tenant, version, isInterrupted: isInterrupted || !isRunning, obstacle }];
+      },
+    );
     return (await Promise.all(conditions)).flat();
   }
 
@@ -89,7 +98,7 @@ export class PushFinisher {
   async #attempt(push: UnfinishedPush): Promise<boolean> {
     const { schemas, coordinator } = this.#deps;
     const head = await schemas.readHead(push.tenant);
-    if (isLeased(head, coordinator.clock.nowMs()) || (await this.#isStillWaiting(push)))
+    if (isLeased(head, coordinator.clock.nowMs()) || (await this.#continueWaiting(push)))
       return true;
     const lease = await schemas.leaseIfFree(push.tenant);
     // The tenant was dropped by an older gateway, or while its push was frozen.
@@ -102,13 +111,22 @@ export class PushFinisher {
     }
   }
 
-  async #isStillWaiting(push: UnfinishedPush): Promise<boolean> {
+  /** Advances the background work of a published schema. Returns false if the next step needs the lease. */
+  async #continueWaiting(push: UnfinishedPush): Promise<boolean> {
     if (!push.progress.isWaiting) return false;
     const { directory, indexBuilder } = this.#deps;
     const { models } = unpackSchema(push).compiled;
-    const targets = targetsFor(models, await directory.list(push.tenant), directory);
+    const keyspaces = await directory.list(push.tenant);
+    const targets = targetsFor(models, keyspaces, directory);
     const waiting = targets.filter((target) => dropReplacedIndexes(target) === 'WAIT');
     for (const { existing } of waiting) if (existing) indexBuilder.wake(existing);
-    return waiting.length > 0;
+    // A preparation can be blocked for long, and must not delay dropping an index.
+    if (waiting.length === 0 && targets.some(dropReplacedIndexes)) return false;
+    const unprepared = keyspaces.filter(needsPreparation);
+    await this.#preparer.advance(
+      push,
+      unprepared.filter(({ isBeingRestored }) => !isBeingRestored),
+    );
+    return waiting.length + unprepared.length > 0;
   }
 }

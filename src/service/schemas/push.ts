@@ -5,10 +5,16 @@ import { fenceOlderGateways } from '../keyspaces/older-gateways.ts';
 import { fenceForModels } from '../keyspaces/settings-fence.ts';
 import type { Caller } from '../store.ts';
 import { applyPlan, endPush } from './apply-push.ts';
+import { needsPreparation } from './fixed-fields.ts';
 import { lookupsOf } from './interim-rules.ts';
 import { isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
 import type { ModelProblem, PushAuthor, PushRequest, PushResult } from './push-api.ts';
-import { describeChanges, findDataProblems, findSettingsProblems } from './push-checks.ts';
+import {
+  describeChanges,
+  findDataProblems,
+  findReleaseProblems,
+  findSettingsProblems,
+} from './push-checks.ts';
 import { forceRequired, pushInterrupted, schemaRefused, versionConflict } from './push-errors.ts';
 import type { PushLease } from './push-lease.ts';
 import { reportReplaced, takeOver, type ResumeDeps } from './resume-push.ts';
@@ -43,7 +49,7 @@ export async function pushSchema(
     const { current, targets, changes, isNewVersion } = await check(deps, caller, request, lease);
     const version = current?.version ?? 0;
     const found = targets.flatMap(({ existing }) => existing ?? []);
-    if (!lease || (changes.length === 0 && !earlier))
+    if (!lease || (changes.length === 0 && !earlier && !found.some(needsPreparation)))
       return { version, applied: false, changes, building: buildingIndexes(found) };
     const settings = targets.map((target) => target.settings);
     await fenceForModels(deps.coordinator, deps.cluster, settings);
@@ -52,7 +58,8 @@ export async function pushSchema(
     const schema = { version: isNewVersion ? version + 1 : version, sdl, compiled };
     const storageNames = found.map(({ storageName }) => storageName);
     try {
-      const progress = { actor: caller.credential, role: caller.role, storageNames };
+      const { preparation } = earlier?.push.progress ?? {};
+      const progress = { actor: caller.credential, role: caller.role, storageNames, preparation };
       await deps.schemas.unfinished.store(lease, schema, progress);
       if (earlier) await reportReplaced(deps, earlier);
       await endPush(deps, lease, await applyPlan(deps, lease, { schema, isNewVersion, targets }));
@@ -78,6 +85,7 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
   };
   const targets = await findTargets(deps, caller, request);
   refuse(targets.flatMap((target) => findSettingsProblems(target, deps.cluster.topology)));
+  refuse(await findReleaseProblems(deps, targets));
   // A rule could otherwise reveal the contents of a keyspace that the caller cannot read.
   for (const name of targets.flatMap(({ settings }) => lookupsOf(settings)))
     request.authorize(name);

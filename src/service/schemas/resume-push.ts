@@ -1,25 +1,24 @@
 import { noModels } from '../../models/empty-schema.ts';
 import type { CompiledSchema } from '../../models/model.ts';
-import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import {
   applyPlan,
   dropKeptIndexes,
   endPush,
   fenceEarlierPush,
+  isPreparing,
   type ApplyDeps,
   type PushPlan,
 } from './apply-push.ts';
 import { hasChanges, isSameJson, targetsFor } from './model-state.ts';
 import type { PushEnding, SchemaReview } from './push-api.ts';
-import { findDataProblems, findSettingsProblems } from './push-checks.ts';
+import { findDataProblems, findReleaseProblems, findSettingsProblems } from './push-checks.ts';
 import type { PushLease } from './push-lease.ts';
 import { buildingUnique } from './replaced-indexes.ts';
 import { unpackSchema, type PushedSchema } from './schema-records.ts';
 import type { UnfinishedPush } from './unfinished-pushes.ts';
 
 export interface ResumeDeps extends ApplyDeps {
-  readonly cluster: Cluster;
   readonly review: (previous: CompiledSchema | undefined, next: CompiledSchema) => SchemaReview;
   /** Reports the end of a push whose own request can no longer do so. */
   readonly onEnded: (push: UnfinishedPush, ending: PushEnding) => Promise<void>;
@@ -73,7 +72,8 @@ export async function resumePush(deps: ResumeDeps, lease: PushLease): Promise<bo
   if (!situation) return true;
   const { push, target } = situation;
   if (push.progress.isWaiting) {
-    await endPush(deps, lease, await dropKeptIndexes(deps, lease, target));
+    const hasKeptIndexes = await dropKeptIndexes(deps, lease, target);
+    await endPush(deps, lease, hasKeptIndexes || (await isPreparing(deps, lease)));
     return true;
   }
   const { plan, obstacle } = await choosePlan(deps, situation);
@@ -95,10 +95,15 @@ export async function resumePush(deps: ResumeDeps, lease: PushLease): Promise<bo
   return true;
 }
 
+/** Returns true if another schema has been published in place of a push's target, or after it. */
+export function isSuperseded(target: PushedSchema, published: PushedSchema): boolean {
+  return published.version >= target.version && !isSameJson(published, target);
+}
+
 /** Restores and older gateways ignore stored targets, and a frozen gateway can store one after its lease has ended. */
 function wasReplaced({ directory }: ResumeDeps, situation: Situation): boolean {
   const { lease, push, target, published, keyspaces } = situation;
-  if (published.version >= target.version) return !isSameJson(published, target);
+  if (published.version >= target.version) return isSuperseded(target, published);
   // A push of the published file keeps the version. It has held the lease since, and left nothing to do.
   return (
     lease.previousFence !== push.fence &&
@@ -121,8 +126,8 @@ async function choosePlan(deps: ResumeDeps, situation: Situation) {
   const closed = forward.targets.find(({ existing }) => existing?.isBeingRestored);
   if (closed) return { obstacle: `Keyspace "${closed.name}" is being restored.` };
   const canUndo =
-    forward.isNewVersion && !hasAdopted(situation) && !findObstacle(deps, situation, back);
-  const obstacle = findObstacle(deps, situation, forward);
+    forward.isNewVersion && !hasAdopted(situation) && !(await findObstacle(deps, situation, back));
+  const obstacle = await findObstacle(deps, situation, forward);
   if (obstacle !== undefined) return { plan: canUndo ? back : undefined, obstacle };
   const misfit = canUndo ? await findMisfit(deps, situation, forward) : undefined;
   if (misfit === undefined || (await findMisfit(deps, situation, back)) !== undefined)
@@ -141,13 +146,16 @@ function hasAdopted({ push, published, keyspaces }: Situation): boolean {
 }
 
 /** Returns why the directory would refuse a plan, or why it would change a keyspace that nobody has agreed to. */
-function findObstacle({ cluster }: ResumeDeps, { push }: Situation, { targets }: PushPlan) {
+async function findObstacle(deps: ResumeDeps, { push }: Situation, { targets }: PushPlan) {
   const unknown = targets.find(
     ({ existing }) =>
       existing && !existing.model && !push.progress.storageNames.includes(existing.storageName),
   );
   if (unknown) return `Keyspace "${unknown.name}" was created during the push.`;
-  return targets.flatMap((target) => findSettingsProblems(target, cluster.topology))[0]?.message;
+  const [problem] = targets.flatMap((target) =>
+    findSettingsProblems(target, deps.cluster.topology),
+  );
+  return (problem ?? (await findReleaseProblems(deps, targets))[0])?.message;
 }
 
 /** Checks the records again, because writes have continued. Returns the first model that they do not fit. */

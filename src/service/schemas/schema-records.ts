@@ -23,6 +23,18 @@ const headSchema = z.object({
 /** A tenant's schema version. Busy gateways read it every second, so it is kept apart from the much larger body. */
 export type SchemaHead = z.output<typeof headSchema>;
 
+const preparationSchema = z.object({
+  /** The last key done, or '' at the start, for each version of a keyspace whose scan has started. */
+  positions: z.record(z.string(), z.string()).optional(),
+  /** Set while a gateway is scanning. */
+  claimedUntilMs: z.number().optional(),
+  /** Why the last attempt failed. */
+  obstacle: z.string().optional(),
+});
+
+/** The progress of a `RecordPreparer`. */
+export type Preparation = z.output<typeof preparationSchema>;
+
 const progressSchema = z.object({
   /** The credential that sent the push, and its role, for the audit log. */
   actor: z.string().optional(),
@@ -32,8 +44,9 @@ const progressSchema = z.object({
   isInterrupted: z.boolean().optional(),
   /** Why the push can be neither finished nor undone. */
   obstacle: z.string().optional(),
-  /** Set once the schema is published, while replaced unique indexes wait for their successors. */
+  /** Set once the schema is published, while replaced unique indexes wait for their successors or records are prepared. */
   isWaiting: z.boolean().optional(),
+  preparation: preparationSchema.optional(),
 });
 
 export type PushProgress = z.output<typeof progressSchema>;

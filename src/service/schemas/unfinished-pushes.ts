@@ -2,6 +2,7 @@ import type { Records } from '../system/system-records.ts';
 import { pushOvertaken, type PushLease } from './push-lease.ts';
 import {
   packSchema,
+  type Preparation,
   type PushedSchema,
   type PushProgress,
   type SchemaBody,
@@ -57,6 +58,19 @@ export class UnfinishedPushes {
       (before) =>
         before?.progress && { ...before, fence, progress: { ...before.progress, ...changes } },
     );
+  }
+
+  /** Needs no lease. Returns undefined, and changes nothing, if `modify` does or the push has been taken over. */
+  async updatePreparation(
+    { tenant, fence }: UnfinishedPush,
+    modify: (before: Preparation) => Preparation | undefined,
+  ): Promise<Preparation | undefined> {
+    const changed = await this.#records.change(prefix + tenant, (before) => {
+      if (before?.fence !== fence || !before.progress?.isWaiting) return undefined;
+      const preparation = modify(before.progress.preparation ?? {});
+      return preparation && { ...before, progress: { ...before.progress, preparation } };
+    });
+    return changed?.progress?.preparation;
   }
 
   /** Keeps a target whose fencing token is higher than `fence`. */

@@ -17,7 +17,8 @@ export interface MemberScanDeps {
 
 export interface MemberScan {
   readonly keyspace: Keyspace;
-  readonly indexId: string;
+  /** If set, every member must have built this index. */
+  readonly indexId?: string;
   /** The last key done, or '' at the start. */
   readonly after: string;
   readonly limit: number;
@@ -35,15 +36,15 @@ const callTimeoutMs = 10_000;
 const maxConcurrentHints = 16;
 
 /**
- * Reads a page of keys from every member, each of which must have built the index. A quorum is not enough: a write that
- * reached one replica before the index existed can still take effect. Rejects if any member fails.
+ * Reads a page of keys from every member. A quorum is not enough to establish a new constraint: an earlier write that
+ * reached one replica can still take effect. Rejects if any member fails, or if such a write may be elsewhere.
  */
 export async function scanMembers(deps: MemberScanDeps, scan: MemberScan): Promise<MemberPage> {
   const { cluster } = deps;
   const { move, epoch } = cluster.topology;
-  if (move) throw new Error('a unique index is built after the topology change has finished');
+  if (move) throw new Error('A topology change is in progress.');
   const [missing] = cluster.unconfigured;
-  if (missing) throw new Error(`replica "${missing}" is not in this gateway's configuration`);
+  if (missing) throw new Error(`Replica "${missing}" is not in this gateway's configuration.`);
   await checkHintsDelivered(deps);
   const page = await readPage(deps, scan, epoch);
   if (cluster.members.length <= scan.keyspace.replicationFactor) return page;
@@ -63,8 +64,10 @@ async function readPage(
   const scanMember = async (replica: GuardedReplica): Promise<ScanPage & { id: string }> => {
     const options = deadlineIn(coordinator.clock, callTimeoutMs);
     // A finished backfill proves that the writes from before the catalog have ended.
-    const { ready } = await replica.readIndexes(stored, options);
-    if (!ready.includes(indexId))
+    if (
+      indexId !== undefined &&
+      !(await replica.readIndexes(stored, options)).ready.includes(indexId)
+    )
       throw new Error(`a unique index needs every replica, and "${replica.id}" has not built it`);
     return { ...(await replica.scan(request, options)), id: replica.id };
   };
@@ -112,7 +115,7 @@ async function checkHandedOver(
     const stamp = convergence.stampOf(cell);
     await holder.putHint({ target, ref, cell, stamp, epoch, ttlMs: untilDelivered }, options);
   });
-  throw new Error('a unique index is built after earlier sloppy writes have been delivered');
+  throw new Error('Earlier sloppy writes have not been delivered yet.');
 }
 
 /** Throws if a hint is older than a member's admission. It may be the only copy of a write that the member has lost. */
@@ -126,7 +129,5 @@ async function checkHintsDelivered({ coordinator, cluster }: MemberScanDeps): Pr
   const admittedMs = Math.min(...identities.map(({ statusAgeMs }) => statusAgeMs));
   const counts = await Promise.all(members.map((member) => member.countHints(options)));
   if (counts.flat().some(({ oldestMs }) => oldestMs > admittedMs))
-    throw new Error(
-      'a unique index is built after the hints from before a repair have been delivered',
-    );
+    throw new Error('The hints from before a repair have not been delivered yet.');
 }

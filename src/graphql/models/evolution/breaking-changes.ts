@@ -9,6 +9,7 @@ import {
   type DocumentNode,
   type GraphQLSchema,
 } from 'graphql';
+import type { RecordShape } from '../../../models/model.ts';
 
 /** Returns the changes between two generated APIs that can break a client. */
 export function findApiBreaks(beforeTypeDefs: string, afterTypeDefs: string): readonly string[] {
@@ -28,6 +29,19 @@ export function findApiBreaks(beforeTypeDefs: string, afterTypeDefs: string): re
   const build = (api: DocumentNode): GraphQLSchema =>
     buildASTSchema(concatAST([base, api]), { assumeValid: true });
   return findBreakingChanges(build(before), build(after)).map(({ description }) => description);
+}
+
+/** Returns the writes that a model starts to refuse although its API still has their arguments, for imports. */
+export function findRefusedInputs(before: RecordShape, after: RecordShape): readonly string[] {
+  const { name: model, isGenerated } = after;
+  const fields = after.fields.flatMap(({ name, setTo }) => {
+    const previous = before.fields.find((field) => field.name === name);
+    return setTo && previous && !previous.setTo
+      ? `${model}.${name} becomes @${setTo}, so users can no longer set it.`
+      : [];
+  });
+  if (!isGenerated || before.isGenerated) return fields;
+  return [`${model}.id becomes @generated, so users can no longer choose it.`, ...fields];
 }
 
 function undeclaredTypes(document: DocumentNode): ReadonlySet<string> {

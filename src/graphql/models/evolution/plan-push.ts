@@ -1,5 +1,5 @@
 import type { CompiledSchema } from '../../../models/model.ts';
-import { findApiBreaks } from './breaking-changes.ts';
+import { findApiBreaks, findRefusedInputs } from './breaking-changes.ts';
 import { planDataChecks } from './data-checks.ts';
 import type { PushPlan } from './push-plan.ts';
 import { findImpossibleChanges } from './setting-changes.ts';
@@ -10,7 +10,12 @@ export function planPush(before: CompiledSchema | undefined, after: CompiledSche
   const previous = new Map(before?.models.map((model) => [model.name, model]));
   return {
     steps: planSteps(previous, after.models),
-    breakingChanges: before ? findApiBreaks(before.typeDefs, after.typeDefs) : [],
+    breakingChanges: [
+      ...(before ? findApiBreaks(before.typeDefs, after.typeDefs) : []),
+      ...after.models.flatMap(({ name, shape }) =>
+        findRefusedInputs(previous.get(name)?.shape ?? shape, shape),
+      ),
+    ],
     impossibleChanges: after.models.flatMap((model) => {
       const old = previous.get(model.name);
       return old ? findImpossibleChanges(old, model) : [];

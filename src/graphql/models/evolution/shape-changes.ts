@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { namedTypeOf, printFieldType } from '../../../models/field-types.ts';
 import type { Field, FieldType, RecordShape } from '../../../models/model.ts';
 import type { StoredPath } from './push-plan.ts';
@@ -60,6 +61,8 @@ function findMisfit(previous: Field | undefined, field: Field, shapes: Shapes): 
   if ((field.isRequired && !previous.isRequired) || !fits(previous.type, field.type))
     return `changes from ${printFieldType(previous)} to ${printFieldType(field)}`;
   if (field.merge && field.merge !== previous.merge) return `becomes a ${field.merge}`;
+  if (field.check && !isDeepStrictEqual(field.check, previous.check)) return 'has a new @check';
+  if (field.bounds && !isDeepStrictEqual(field.bounds, previous.bounds)) return 'has new bounds';
   if (from.kind !== 'enum' || to.kind !== 'enum') return undefined;
   const kept = new Set(shapes.after.enums[to.name]);
   const removed = shapes.before.enums[from.name]?.filter((value) => !kept.has(value)) ?? [];

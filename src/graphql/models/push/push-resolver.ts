@@ -1,4 +1,5 @@
 import type { GraphQLSchema } from 'graphql';
+import { isEmptySchema } from '../../../models/empty-schema.ts';
 import { schemaRefused } from '../../../service/schemas/push-errors.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { MutationResolvers } from '../../resolver-types.generated.ts';
@@ -17,11 +18,14 @@ export function pushMutations(
       if ('problems' in result) throw schemaRefused(result.problems);
       const { compiled, warnings } = result;
       const pushed = await schemas.push(principal, {
-        ...{ sdl, compiled, expectedVersion: orUndefined(expectedVersion) },
-        ...{ dryRun, force },
+        sdl,
+        compiled,
+        expectedVersion: orUndefined(expectedVersion),
+        dryRun,
+        force,
         review: (previous) => reviewSchema(previous, compiled),
         authorize: (keyspace) => authorizeKeyspace(principal, keyspace),
-        locate: (model) => locateModel(sdl, model),
+        locate: (model) => (isEmptySchema(sdl) ? { line: 1, column: 1 } : locateModel(sdl, model)),
       });
       return { ...pushed, warnings };
     },
