@@ -4,6 +4,7 @@ import type { Resolution } from '../coordinator/unknown-outcome/resolve.ts';
 import type { Role } from '../config/config.ts';
 import type { Outcome, StoreError } from '../errors.ts';
 import type { Edit } from '../merging/edit.ts';
+import type { FieldError } from '../models/validation/field-errors.ts';
 import type { Verdict } from '../rules/decide.ts';
 import type { Claims } from '../rules/rule.ts';
 import type { ClusterStatus } from './cluster/cluster-status.ts';
@@ -133,11 +134,18 @@ export interface CompareAndSetResult extends EntryResult {
   readonly applied: boolean;
   readonly writeId: string | undefined;
 }
+interface ItemError {
+  readonly code: string;
+  readonly message: string;
+  readonly outcome: Outcome;
+  /** Set if the value fails its model's checks. */
+  readonly fields?: readonly FieldError[];
+}
 export type BatchItemResult =
   | { readonly key: string; readonly result: StoreWriteResult }
   | {
       readonly key: string;
-      readonly error: { code: string; message: string; outcome: Outcome };
+      readonly error: ItemError;
       /** The ID to pass to `resolveWrite`. Set if the outcome is UNKNOWN. */
       readonly writeId?: string;
       /** Set if the message has the size of a merged document, which only a reader of the key may learn. */

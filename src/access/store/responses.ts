@@ -70,8 +70,8 @@ export class Responses {
     const { key } = item;
     if ('result' in item)
       return { key, result: this.write({ result: item.result, entry: item.result.entry }) };
-    const { code, outcome } = item.error;
-    const error = { code, message: redactMessage(item.error), outcome };
+    const { code, outcome, fields } = item.error;
+    const error = { code, message: redactMessage(item.error), outcome, ...(fields && { fields }) };
     const { writeId } = item;
     return { key, error, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
   }

@@ -40,7 +40,10 @@ export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema)
   for (const model of compiled.models) attachTypes(schema, model, models);
   const federation = [entitiesField(models), serviceField(base, compiled)];
   attachRoot(schema.getQueryType(), [...compiled.models.flatMap(queryFields), ...federation]);
-  attachRoot(schema.getMutationType(), mutationResolvers(compiled));
+  // A model with no field that can change has no update mutation.
+  const declared = schema.getMutationType()?.getFields() ?? {};
+  const mutations = mutationResolvers(compiled).filter(({ name }) => name in declared);
+  attachRoot(schema.getMutationType(), mutations);
   attachRoot(schema.getSubscriptionType(), compiled.models.flatMap(subscriptionFields));
   return schema;
 }

@@ -2,6 +2,8 @@ import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
 import type { Field, FieldType, RecordShape } from '../model.ts';
 import { findRecordMisfit, unstoredDefault } from './check-record.ts';
+import { FieldChecker, hasChecks } from './field-checker.ts';
+import { invalidFieldsError } from './field-errors.ts';
 import {
   findValueMisfit,
   memberPath,
@@ -14,8 +16,8 @@ import {
 } from './misfit.ts';
 
 /**
- * Throws BAD_USER_INPUT if an edit could turn a record that fits its model into one that does not. It needs no stored
- * record, so its errors reveal none. The paths must be valid JSON Pointers.
+ * Throws BAD_USER_INPUT if an edit could turn a record that fits its model into one that does not, or writes a value
+ * that fails a check. It needs no stored record, so its errors reveal none. The paths must be valid JSON Pointers.
  */
 export function checkEdits(shape: RecordShape, edits: readonly Edit[], key?: string): void {
   for (const edit of edits) {
@@ -25,6 +27,40 @@ export function checkEdits(shape: RecordShape, edits: readonly Edit[], key?: str
         : findEditMisfit(shape, { fields: shape.fields, path: '' }, edit, namesIn(edit.path));
     if (misfit) throw misfitError(shape, misfit, key);
   }
+  if (!hasChecks(shape)) return;
+  const checker = new FieldChecker(shape.objects);
+  for (const edit of edits) checkWrittenValue(shape, edit, checker);
+  if (checker.errors.length > 0) throw invalidFieldsError(shape, checker.errors, key);
+}
+
+/** A merge picks among the written strings and numbers, so a record passes if each of those does. */
+function checkWrittenValue(shape: RecordShape, edit: Edit, checker: FieldChecker): void {
+  if (edit.kind !== 'set' && edit.kind !== 'add') return;
+  const value: unknown = JSON.parse(edit.value);
+  const names = namesIn(edit.path);
+  if (names.length === 0) checker.checkMembers(shape.fields, '', value);
+  const field = fieldAt(shape, shape.fields, names);
+  if (!field) return;
+  const { type } = field;
+  const path = names.join('.');
+  const isElement = edit.kind === 'add' && type.kind === 'list';
+  checker.checkValue(
+    field,
+    isElement ? { type: type.item, path: `${path}[]` } : { type, path },
+    value,
+  );
+}
+
+/** Returns undefined for the record itself, and for a path into a JSON value. */
+function fieldAt(
+  shape: RecordShape,
+  fields: readonly Field[],
+  [name, ...rest]: readonly string[],
+): Field | undefined {
+  const field = fields.find((candidate) => candidate.name === name);
+  if (!field || rest.length === 0) return field;
+  const { type } = field;
+  return type.kind === 'object' ? fieldAt(shape, shape.objects[type.name] ?? [], rest) : undefined;
 }
 
 function findRootMisfit(shape: RecordShape, { kind, value }: Edit): Misfit | undefined {
@@ -45,6 +81,8 @@ function findEditMisfit(
   const path = memberPath(parent.path, name);
   if (rest.length === 0 && edit.kind === 'unset' && shape.queriedDefaults?.includes(path))
     return unstoredDefault(path);
+  if (rest.length === 0 && edit.kind === 'increment' && limitsNumber(field))
+    return { path, problem: uncheckedSum };
   if (rest.length === 0) return findTargetMisfit(shape, { type, isRequired, path }, edit);
   if (isScalar(type, 'JSON')) return undefined;
   if (type.kind !== 'object') return { path, problem: 'has no members. Change the field itself' };
@@ -52,6 +90,13 @@ function findEditMisfit(
   if (canLeavePartialObject(field, fields))
     return { path, problem: 'may be absent and has required fields, so "set" the whole object' };
   return findEditMisfit(shape, { fields, path }, edit, rest);
+}
+
+const uncheckedSum =
+  'has a @check that concurrent increments could break. Use "set", or declare it with @counter(min, max)';
+
+function limitsNumber({ type, check }: Field): boolean {
+  return check !== undefined && (isScalar(type, 'Int') || isScalar(type, 'Float'));
 }
 
 /** A change inside an object recreates it with only that member, even if the object is removed concurrently. */

@@ -13,16 +13,22 @@ export function checkBounds({ min, max }: Bounds, value: number): string | undef
   return max !== undefined && value > max ? `Must be at most ${max}.` : undefined;
 }
 
+const maxDescribed = 10;
+
+/** The message describes the first fields, and `details.fields` has all. */
 export function invalidFieldsError(
   { name }: RecordShape,
   fields: readonly FieldError[],
   key?: string,
 ): StoreError {
-  const problems = fields.map(({ path, message }) => `Field "${path}": ${message}`).join(' ');
+  const problems = fields
+    .slice(0, maxDescribed)
+    .map(({ path, message }) => `Field "${path}": ${message.replace(/[^.!?]$/, '$&.')}`);
+  if (fields.length > maxDescribed) problems.push(`And ${fields.length - maxDescribed} more.`);
   const details = { field: fields[0]?.path, fields, keyspace: name, ...(key && { key }) };
   return new StoreError(
     'BAD_USER_INPUT',
-    `The write does not fit model ${name}. ${problems}`,
+    `The write does not fit model ${name}. ${problems.join(' ')}`,
     details,
   );
 }

@@ -92,10 +92,10 @@ export function failedItem(
   key: string,
   { code, message, outcome, details }: StoreError,
 ): Extract<BatchItemResult, { error: unknown }> {
-  const { writeId, givesDocumentSize } = details;
+  const { writeId, givesDocumentSize, fields } = details;
   return {
     key,
-    error: { code, message, outcome },
+    error: { code, message, outcome, ...(Array.isArray(fields) && { fields }) },
     ...(typeof writeId === 'string' ? { writeId } : {}),
     ...(givesDocumentSize === true ? { givesDocumentSize } : {}),
   };

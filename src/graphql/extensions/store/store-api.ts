@@ -129,7 +129,13 @@ export interface WrittenItem<T = unknown> extends Omit<WriteResult<T>, 'session'
 
 export interface FailedItem {
   readonly key: string;
-  readonly error: { readonly code: string; readonly message: string; readonly outcome: Outcome };
+  readonly error: {
+    readonly code: string;
+    readonly message: string;
+    readonly outcome: Outcome;
+    /** Set if the value fails a `@check` or a counter's bound in its model. */
+    readonly fields?: readonly { readonly path: string; readonly message: string }[];
+  };
   /** Set if the outcome is UNKNOWN. Pass it to `resolveWrite`. */
   readonly writeId: string | null;
   readonly entry: null;

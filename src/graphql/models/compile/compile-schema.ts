@@ -3,6 +3,7 @@ import { isEmptySchema, noModels } from '../../../models/empty-schema.ts';
 import type { CompiledSchema, ModelNames, SchemaProblem } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
 import { printApi } from './api/print-api.ts';
+import { warnOfPatterns } from './checks.ts';
 import { checkCollisions } from './collisions.ts';
 import type { Declarations, DeclaredModel, ObjectDeclaration } from './declarations.ts';
 import { readDefaults } from './defaults.ts';
@@ -11,10 +12,11 @@ import { readIndexes } from './indexes.ts';
 import { schemaLimits } from './limits.ts';
 import { checkText, modelExample, parseSource, withoutBom } from './parse-source.ts';
 import { Problems, TooManyProblems } from './problems.ts';
+import { checkImmutableValues } from './protection.ts';
 import { withQueriedDefaults } from './queried-defaults.ts';
 import { isInheritedName, readDeclarations } from './read-declarations.ts';
 import { readRelations } from './relations.ts';
-import { findRuleWarnings } from './rule-warnings.ts';
+import { warnOfRules } from './rule-warnings.ts';
 import { readRules } from './rules.ts';
 import { readSettings } from './settings.ts';
 import { checkNesting, shapeOf } from './shapes.ts';
@@ -47,8 +49,12 @@ export function compileSchema(
       if (problems.count === 0) {
         const models = withQueriedDefaults(declared.map(({ model }) => model));
         const compiled = { models, typeDefs: printApi(declared, declarations) };
-        if (checkCompiledSize(compiled, problems))
-          return { compiled, warnings: findRuleWarnings(declared, source) };
+        if (checkCompiledSize(compiled, problems)) {
+          const warnings = new Problems(source);
+          warnOfRules(declared, warnings);
+          warnOfPatterns(declarations, warnings);
+          return { compiled, warnings: warnings.list() };
+        }
       }
     }
   } catch (error) {
@@ -67,6 +73,7 @@ function readModels(
   for (const object of objects) readDefaults(object, { declarations, problems });
   checkNesting(declarations, problems);
   const models = new Map([...declarations.objects].filter(([, object]) => object.model));
+  for (const model of models.values()) checkImmutableValues(model, declarations, problems);
   const indexes = new Map([...models].map(([name, model]) => [name, readIndexes(model, problems)]));
   const declared = [...models].map(([name, declaration]) => {
     const own = indexes.get(name) ?? [];

@@ -1,7 +1,9 @@
 import { Kind, print, type ConstObjectValueNode, type ConstValueNode } from 'graphql';
 import { printFieldType } from '../../../models/field-types.ts';
-import type { Field, ScalarName } from '../../../models/model.ts';
+import type { Field, RecordShape, ScalarName } from '../../../models/model.ts';
+import { FieldChecker } from '../../../models/validation/field-checker.ts';
 import { parseDateTime } from '../../../runtime/date-time.ts';
+import { memoize } from '../../../runtime/memoize.ts';
 import { JsonScalar } from '../../scalars.ts';
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { findDirective } from './directives.ts';
@@ -15,7 +17,7 @@ interface Deps {
 
 type Expected = Pick<Field, 'type' | 'isRequired'>;
 
-/** Checks each `@default` of an object against its field's type, and sets `defaultValue`. */
+/** Checks each `@default` of an object against its field's type and checks, and sets `defaultValue`. */
 export function readDefaults(object: ObjectDeclaration, deps: Deps): void {
   const { problems } = deps;
   for (const stored of object.stored.values()) {
@@ -33,7 +35,29 @@ export function readDefaults(object: ObjectDeclaration, deps: Deps): void {
       // A merge starts from nothing, so the first change to an older record would lose any other default.
       const message = `The default of a ${field.merge} is always ${field.defaultValue ?? ''}.`;
       problems.add(node, message, 'Remove @default, and pass the value when you create a record.');
-    } else stored.field = { ...field, defaultValue };
+    } else {
+      stored.field = { ...field, defaultValue };
+      checkDefault(stored.field, node, deps);
+    }
+  }
+}
+
+const fieldsByType = memoize(({ objects }: Declarations): RecordShape['objects'] =>
+  Object.fromEntries(
+    [...objects].map(([name, { stored }]) => [
+      name,
+      [...stored.values()].map(({ field }) => field),
+    ]),
+  ),
+);
+
+function checkDefault(field: Field, node: ConstValueNode, { declarations, problems }: Deps): void {
+  const { name, type, defaultValue = 'null' } = field;
+  const checker = new FieldChecker(fieldsByType(declarations));
+  checker.checkValue(field, { type, path: name }, JSON.parse(defaultValue));
+  for (const { path, message } of checker.errors) {
+    const hint = 'Change the default or the check.';
+    problems.add(node, `The default fails the @check of "${path}": ${message}`, hint);
   }
 }
 
@@ -124,7 +148,7 @@ const scalars: Record<ScalarName, ScalarReader> = {
     read: (node) => (node.kind === Kind.BOOLEAN ? String(node.value) : undefined),
   },
   DateTime: {
-    hint: 'Write a fixed time, such as "2026-01-31T12:00:00Z". For the time of the last write, read _meta.updatedAt.',
+    hint: 'Write a fixed time, such as "2026-01-31T12:00:00Z". For the current time, use @createdAt or @updatedAt, or read _meta.updatedAt.',
     read(node) {
       const timeMs = node.kind === Kind.STRING ? parseDateTime(node.value) : undefined;
       return timeMs === undefined ? undefined : JSON.stringify(new Date(timeMs));

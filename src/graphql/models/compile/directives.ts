@@ -44,6 +44,10 @@ const foreignDirectives = new Map([
   ['key', 'Remove it. Every model is a Federation entity with the key "id".'],
   ['id', 'Remove it. The field "id: ID!" is always the key.'],
   ['primaryKey', 'Remove it. The field "id: ID!" is always the key.'],
+  ['constraint', 'Use @check(min, max, minLength, maxLength, pattern).'],
+  ['length', 'Use @check(minLength, maxLength).'],
+  ['range', 'Use @check(min, max).'],
+  ['readonly', 'Use @immutable.'],
   ['hasOne', 'Store the ID of the other record, and use @belongsTo(field: "...").'],
   ['relation', 'Use @belongsTo(field: "...") or @hasMany(index: "...").'],
 ]);
@@ -143,5 +147,6 @@ function valueHint(node: ConstValueNode, type: string, values?: readonly string[
   if (values)
     return values.includes(text) ? `Write ${text} without quotes.` : suggest(text, values);
   if (type === 'String') return 'Write a string in double quotes.';
+  if (type === 'Float') return 'Write a number without quotes.';
   return type === 'Int' ? 'Write a 32-bit integer without quotes.' : 'Write true or false.';
 }

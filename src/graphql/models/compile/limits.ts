@@ -15,6 +15,10 @@ export const schemaLimits = {
   defaultBytes: 1_024,
   /** In the whole schema. */
   rules: 1_000,
+  /** Of `@check`, in the whole schema. */
+  patterns: 100,
+  /** The `message` of a `@check`, in characters. */
+  messageLength: 200,
   /** The limit on the names of keyspaces and indexes. */
   nameLength: 63,
   problems: 100,

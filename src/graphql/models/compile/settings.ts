@@ -3,6 +3,7 @@ import type { ModelIndex, ModelSettings } from '../../../models/model.ts';
 import { checkSettings, settingsWithDefaults } from '../../../service/keyspaces/keyspace-record.ts';
 import type { ObjectDeclaration } from './declarations.ts';
 import type { Position, Problems } from './problems.ts';
+import { protectionDirectives } from './protection.ts';
 import { mergeDirectives } from './stored-fields.ts';
 
 /** Returns the keyspace settings that a model names or implies, and reports those that a keyspace would refuse. */
@@ -36,6 +37,7 @@ export function readSettings(
     if (settings['conflicts'] === 'LAST_WRITE_WINS') return settings;
   }
   checkMerges(object, String(settings['conflicts']), problems);
+  if (settings['conflicts'] === 'LAST_WRITE_WINS') checkUnprotected(object, problems);
   for (const { field, message } of findRefusals(settings))
     problems.add(
       positionOf(field),
@@ -54,6 +56,15 @@ function checkMerges(object: ObjectDeclaration, conflicts: string, problems: Pro
   if (conflicts === 'MERGE') return;
   for (const { name, node } of [...object.fields.values()].flatMap(mergeDirectives)) {
     const message = `@${name} requires conflicts: MERGE; ${object.name} has ${conflicts}.`;
+    problems.add(node, message, `Remove "conflicts" from @model, or remove @${name}.`);
+  }
+}
+
+/** A last-write-wins replica replaces a record without comparing it with the stored one. */
+function checkUnprotected({ name: model, fields }: ObjectDeclaration, problems: Problems): void {
+  for (const { name, node } of [...fields.values()].flatMap(({ directives }) => directives)) {
+    if (!protectionDirectives.includes(name)) continue;
+    const message = `@${name} cannot be enforced with conflicts: LAST_WRITE_WINS, which ${model} has.`;
     problems.add(node, message, `Remove "conflicts" from @model, or remove @${name}.`);
   }
 }

@@ -1,4 +1,9 @@
-import { Kind, type DocumentNode, type ObjectTypeDefinitionNode } from 'graphql';
+import {
+  Kind,
+  type DocumentNode,
+  type FieldDefinitionNode,
+  type ObjectTypeDefinitionNode,
+} from 'graphql';
 import type { CompiledSchema } from '../../../models/model.ts';
 import { schemaLimits } from './limits.ts';
 import type { Problems } from './problems.ts';
@@ -6,11 +11,15 @@ import type { Problems } from './problems.ts';
 /** Checks the limits that bound the compiler's work. Returns false if the schema exceeds one. */
 export function checkSize({ definitions }: DocumentNode, problems: Problems): boolean {
   const objects = definitions.filter((node) => node.kind === Kind.OBJECT_TYPE_DEFINITION);
-  const uses = (name: string) => (node: ObjectTypeDefinitionNode) =>
+  const uses = (name: string) => (node: ObjectTypeDefinitionNode | FieldDefinitionNode) =>
     node.directives?.filter((directive) => directive.name.value === name) ?? [];
+  const patterns = objects
+    .flatMap(({ fields = [] }) => fields.flatMap(uses('check')))
+    .filter((check) => check.arguments?.some(({ name }) => name.value === 'pattern'));
   const counts = [
     ['models', objects.flatMap(uses('model')), 'Combine or remove models.'],
     ['rules', objects.flatMap(uses('allow')), 'Combine conditions with ||.'],
+    ['patterns', patterns, 'Share an embedded type, or check only lengths.'],
   ] as const;
   for (const [kind, nodes, hint] of counts) {
     const extra = nodes[schemaLimits[kind]];

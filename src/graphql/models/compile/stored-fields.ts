@@ -1,10 +1,11 @@
 import { Kind, print, type NamedTypeNode, type TypeNode } from 'graphql';
 import { scalarNames, type Field, type FieldType } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
+import { readBounds, readCheck } from './checks.ts';
 import type { Declarations, FieldDeclaration, ObjectDeclaration } from './declarations.ts';
 import { findDirective, type Directive } from './directives.ts';
 import { suggest, type Problems } from './problems.ts';
-import { readProtection } from './protection.ts';
+import { protectionDirectives, readProtection } from './protection.ts';
 
 export const relationDirectives = ['hasMany', 'belongsTo'];
 const modelOnlyDirectives = ['index', 'allow', 'counter', 'set', 'unique', ...relationDirectives];
@@ -29,10 +30,15 @@ export function readStoredFields(
     if (isRelation(declaration) || (object.model && name === 'id')) continue;
     const named = resolveNamed(namedTypeNode(declaration.node.type), declarations, problems);
     if (!named) continue;
-    const field = { name, ...wrap(declaration.node.type, named) };
-    const merge = object.model && readMerge(field, declaration, problems);
-    const protection = object.model && readProtection(declaration);
-    object.stored.set(name, { ...declaration, field: { ...field, ...merge, ...protection } });
+    const plain = { name, ...wrap(declaration.node.type, named) };
+    const merged = { ...plain, ...(object.model && readMerge(plain, declaration, problems)) };
+    const field = {
+      ...merged,
+      ...(object.model && readProtection(merged, declaration, problems)),
+      ...readBounds(merged, declaration, problems),
+      ...readCheck(merged, declaration, problems),
+    };
+    object.stored.set(name, { ...declaration, field });
   }
 }
 
@@ -45,7 +51,10 @@ function checkModelFields({ name, node, fields }: ObjectDeclaration, problems: P
   }
   for (const directive of id?.directives ?? []) {
     if (directive.name === 'generated') continue;
-    const hint = 'Remove it. An id is always unique, and is generated if it is left out.';
+    const hint =
+      directive.name === 'check'
+        ? 'Remove it. Use @generated, or test id in an @allow rule.'
+        : 'Remove it. An id is always unique, never changes, and is generated if it is left out.';
     problems.add(directive.node, `@${directive.name} cannot be used on id.`, hint);
   }
   if ([...fields].some(([key, field]) => key !== 'id' && !isRelation(field))) return;
@@ -55,9 +64,13 @@ function checkModelFields({ name, node, fields }: ObjectDeclaration, problems: P
 
 function checkEmbedded({ name, directives, fields }: ObjectDeclaration, problems: Problems): void {
   const all = [...directives, ...[...fields.values()].flatMap((field) => field.directives)];
-  for (const directive of all.filter((used) => modelOnlyDirectives.includes(used.name))) {
-    const message = `@${directive.name} can be used only in a model, and ${name} is not one.`;
-    problems.add(directive.node, message, `Add @model to ${name}, or remove @${directive.name}.`);
+  for (const { name: used, node } of all) {
+    if (!modelOnlyDirectives.includes(used) && !protectionDirectives.includes(used)) continue;
+    const hint =
+      used === 'immutable'
+        ? `Move it to the model's field that holds the ${name}.`
+        : `Add @model to ${name}, or remove @${used}.`;
+    problems.add(node, `@${used} can be used only in a model, and ${name} is not one.`, hint);
   }
 }
 

@@ -19,6 +19,18 @@ function warningsOf(when, count = 1) {
   return warnings;
 }
 
+test.each([
+  ['[a-z]+', 1],
+  ['[^@]+', 1],
+  ['^[a-z]+$', 0],
+  ['^https://', 0],
+  ['.*@', 0],
+])('the pattern %s has %i warnings about anchors', (pattern, count) => {
+  const sdl = `type Task @model { id: ID!  n: ID @check(pattern:\n"${pattern}") }`;
+  const warning = { line: 2, column: 1, hint: expect.stringContaining('between ^ and $') };
+  expect(compileSchema(sdl, baseSchema).warnings).toMatchObject(Array(count).fill(warning));
+});
+
 // The caret marks the position of the warning.
 test.each([
   ['^value.title < now', /String < timestamp\. Compare a time with/],

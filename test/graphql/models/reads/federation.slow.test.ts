@@ -1,7 +1,7 @@
 import { composeServices } from '@apollo/composition';
 import { expect, test } from '@jest/globals';
 import { parse } from 'graphql';
-import { admin, user } from '../support.ts';
+import { admin, user, withModels } from '../support.ts';
 import { task, withBoard } from './board.ts';
 
 const reviews = (key) => `
@@ -29,6 +29,20 @@ test('Apollo composes the subgraph with another that extends a model', () =>
     expect(api.getMutationType().getFields()).not.toHaveProperty('dropKeyspace');
     expect(compose(reviews('slug')).errors).toBeDefined();
   }));
+
+test('Apollo composes a subgraph whose model has checks and no update mutation', () =>
+  withModels(
+    `type Task @model { id: ID! @generated  by: ID! @createdBy
+      code: String! @immutable @check(pattern: "^\\\\d+\\"$") }`,
+    async ({ run }) => {
+      const { sdl } = (await run('{ _service { sdl } }')).data._service;
+      const { errors } = composeServices([
+        { name: 'quorate', typeDefs: parse(sdl) },
+        { name: 'reviews', typeDefs: parse(reviews('id')) },
+      ]);
+      expect(errors).toBeUndefined();
+    },
+  ));
 
 test('_entities keeps the order, reads each model once, and fails items one by one', () =>
   withBoard(async ({ put, run, reads }) => {

@@ -1,7 +1,8 @@
 import { DEFAULT_DEPRECATION_REASON, type StringValueNode } from 'graphql';
 import { printFieldType } from '../../../../models/field-types.ts';
-import type { Field } from '../../../../models/model.ts';
+import type { Field, FieldCheck } from '../../../../models/model.ts';
 import { inputName } from '../../../../models/names.ts';
+import { characters } from '../../../../models/validation/field-checker.ts';
 import type { EnumDeclaration, ObjectDeclaration, StoredField } from '../declarations.ts';
 import { findDirective, stringArgument, type Directive } from '../directives.ts';
 import { printType, type Member } from './sdl.ts';
@@ -24,9 +25,45 @@ export function outputField({ field, node, directives }: StoredField): Member {
   return {
     name: field.name,
     type: printFieldType(field),
-    description: describe(node, `The \`${field.name}\` ${field.merge ?? 'field'}.`),
+    description: [
+      describe(node, `The \`${field.name}\` ${field.merge ?? 'field'}.`),
+      ...notesOn(field),
+    ].join(' '),
     deprecation: deprecationOf(directives),
   };
+}
+
+const setterNotes = {
+  createdBy: 'The gateway sets it to the `sub` of the user who creates the record.',
+  createdAt: 'The gateway sets it to the time at which the record is created.',
+  updatedAt: 'The gateway sets it to the time of each write.',
+} as const;
+
+/** Returns a sentence for each directive that limits the field's value. */
+function notesOn({ type, setTo, isImmutable, check, bounds }: Field): readonly string[] {
+  const { min, max, minLength, maxLength, pattern }: FieldCheck = check ?? bounds ?? {};
+  const limits = [
+    describeRange('be', min, max, String),
+    describeRange('have', minLength, maxLength, characters),
+    pattern === undefined ? undefined : `match \`${pattern}\``,
+  ].filter((limit) => limit !== undefined);
+  const subject = type.kind === 'list' ? 'Each element' : 'It';
+  return [
+    setTo && setterNotes[setTo],
+    isImmutable && 'It never changes.',
+    limits.length > 0 ? `${subject} must ${limits.join(' and ')}.` : undefined,
+    bounds && 'Changing it needs a majority.',
+  ].filter((note) => note !== undefined);
+}
+
+function describeRange(
+  verb: string,
+  min: number | undefined,
+  max: number | undefined,
+  format: (limit: number) => string,
+): string | undefined {
+  if (max === undefined) return min === undefined ? undefined : `${verb} at least ${format(min)}`;
+  return `${verb} ${min === undefined ? 'at most' : `from ${min} to`} ${format(max)}`;
 }
 
 export function inputType({ type }: Field, isRequired: boolean): string {
@@ -38,13 +75,17 @@ export function inputType({ type }: Field, isRequired: boolean): string {
 /** Returns the field as it is given in a new record or in an embedded value. */
 export function inputField(stored: StoredField): Member {
   const { name, description, deprecation } = outputField(stored);
-  const { defaultValue } = stored.field;
-  const isRequired = stored.field.isRequired && defaultValue === undefined && !stored.field.setTo;
+  const { defaultValue, setTo } = stored.field;
+  const isRequired = stored.field.isRequired && defaultValue === undefined && !setTo;
+  const needsAuthor = setTo === 'createdBy' && stored.field.isRequired;
+  const notes = [
+    defaultValue === undefined ? undefined : `Default: \`${defaultValue}\`.`,
+    setTo && `A USER must leave it out. Other roles ${needsAuthor ? 'must' : 'may'} give it.`,
+  ].filter((note) => note !== undefined);
   return {
     name,
     type: inputType(stored.field, isRequired),
-    description:
-      defaultValue === undefined ? description : `${description} Default: \`${defaultValue}\`.`,
+    description: [description, ...notes].join(' '),
     // GraphQL forbids deprecating an input field that clients must send.
     deprecation: isRequired ? undefined : deprecation,
   };

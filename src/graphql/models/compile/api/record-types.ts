@@ -24,6 +24,15 @@ export function printRecordTypes(
     const description = describe(node, generated.description);
     return { ...generated, description, deprecation: deprecationOf(directives) };
   });
+  const changeable = stored.filter(({ field }) => isChangeable(field));
+  const idNote = model.shape.isGenerated
+    ? ' A USER must leave it out. Other roles may give it.'
+    : '';
+  const updateInput = printType(
+    `input ${types.updateInput}`,
+    'The fields to change. A field that is left out keeps its value, and null clears an optional field.',
+    changeable.map(updateField),
+  );
   return [
     printType(`type ${name}`, describe(declaration.node, `A record of the ${name} model.`), [
       ...fields,
@@ -35,15 +44,16 @@ export function printRecordTypes(
       stored.map(outputField),
     ),
     printType(`input ${types.createInput}`, `The fields of a new ${name} record.`, [
-      member('id', 'ID', 'The ID of the new record. Default: a generated ID.'),
+      member('id', 'ID', `The ID of the new record. Default: a generated ID.${idNote}`),
       ...stored.map(inputField),
     ]),
-    printType(
-      `input ${types.updateInput}`,
-      'The fields to change. A field that is left out keeps its value, and null clears an optional field.',
-      stored.filter(({ field }) => !field.isImmutable && !field.setTo).map(updateField),
-    ),
+    ...(changeable.length > 0 ? [updateInput] : []),
   ];
+}
+
+/** Returns whether the field is in the update input. A model without such a field has no update mutation. */
+export function isChangeable({ isImmutable, setTo }: Field): boolean {
+  return !isImmutable && !setTo;
 }
 
 /** Returns the input type that changes a counter or a set, or undefined for any other field. */

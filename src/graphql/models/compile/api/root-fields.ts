@@ -8,6 +8,7 @@ import {
   readArguments,
   writeArguments,
 } from './arguments.ts';
+import { isChangeable } from './record-types.ts';
 import { member, type Member } from './sdl.ts';
 
 const id = member('id', 'ID!', 'The ID of the record.');
@@ -66,7 +67,7 @@ export function mutationFields(model: Model): readonly Member[] {
   const update = isLww
     ? `Replaces a ${name} record, so the input needs every field.`
     : `Changes a ${name} record.`;
-  return [
+  const all = [
     {
       ...member(
         fields.create,
@@ -98,6 +99,8 @@ export function mutationFields(model: Model): readonly Member[] {
       args: [id, context, ...writeArguments],
     },
   ];
+  const canUpdate = model.shape.fields.some(isChangeable);
+  return all.filter((field) => canUpdate || field.name !== fields.update);
 }
 
 export function subscriptionFields(model: Model): readonly Member[] {

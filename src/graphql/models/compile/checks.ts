@@ -1,0 +1,175 @@
+/** Reads the limits on a field's value: `@check`, and the bounds of `@counter`. */
+import { print } from 'graphql';
+import { namedTypeOf } from '../../../models/field-types.ts';
+import type { Bounds, Field, FieldCheck } from '../../../models/model.ts';
+import { checkBounds } from '../../../models/validation/field-errors.ts';
+import { intRange } from '../../../models/validation/misfit.ts';
+import { compilePattern, patternLimits } from '../../../models/validation/pattern.ts';
+import type { Declarations, FieldDeclaration } from './declarations.ts';
+import { findDirective, stringArgument, type Directive } from './directives.ts';
+import { schemaLimits } from './limits.ts';
+import { TooManyProblems, type Problems } from './problems.ts';
+
+const numberArguments = ['min', 'max'];
+const textArguments = ['minLength', 'maxLength', 'pattern'];
+
+/** The arguments of `@check` that apply to each scalar, and to the elements of its lists. */
+const argumentsByType = new Map([
+  ['Int', numberArguments],
+  ['Float', numberArguments],
+  ['String', textArguments],
+  ['ID', textArguments],
+]);
+
+/** Returns a field's `@check`, if it has a valid one. */
+export function readCheck(
+  field: Field,
+  { directives, node }: FieldDeclaration,
+  problems: Problems,
+): Pick<Field, 'check'> | undefined {
+  const directive = findDirective(directives, 'check');
+  if (!directive) return undefined;
+  const named = namedTypeOf(field.type);
+  const allowed = argumentsByType.get(named.name);
+  if (field.merge === 'counter') {
+    const message = '@check cannot limit a counter, because concurrent increments add up.';
+    problems.add(directive.node, message, 'Use @counter(min, max) instead.');
+    return undefined;
+  }
+  if (!allowed) {
+    const hint =
+      named.kind === 'object'
+        ? `Move it to the fields of ${named.name}.`
+        : 'Remove it. It applies to String, ID, Int and Float, and to each element of their lists.';
+    problems.add(directive.node, `@check cannot be used on the type ${print(node.type)}.`, hint);
+    return undefined;
+  }
+  const before = problems.count;
+  if ((directive.node.arguments ?? []).every(({ name }) => name.value === 'message'))
+    problems.add(directive.node, '@check has nothing to check.', `Add ${alternatives(allowed)}.`);
+  for (const [name, argument] of directive.args) {
+    if (name === 'message' || allowed.includes(name)) continue;
+    const note =
+      field.type.kind === 'list' ? " @check tests each element, and not the list's length." : '';
+    const message = `"${name}" does not apply to the type ${print(node.type)}.`;
+    problems.add(argument.node, message, `Use ${alternatives(allowed)}.${note}`);
+  }
+  if (problems.count > before) return undefined;
+  checkNumbers(directive, field, problems);
+  checkLengths(directive, problems);
+  checkPattern(directive, problems);
+  checkMessage(directive, problems);
+  if (problems.count > before) return undefined;
+  return { check: valuesOf(directive, [...allowed, 'message']) };
+}
+
+/** Returns the bounds of a counter, if it has valid ones. */
+export function readBounds(
+  field: Field,
+  { directives }: FieldDeclaration,
+  problems: Problems,
+): Pick<Field, 'bounds'> | undefined {
+  const directive = findDirective(directives, 'counter');
+  if (!directive || field.merge !== 'counter' || directive.args.size === 0) return undefined;
+  const before = problems.count;
+  checkNumbers(directive, field, problems);
+  if (problems.count > before) return undefined;
+  const bounds: Bounds = valuesOf(directive, numberArguments);
+  if (checkBounds(bounds, 0) === undefined) return { bounds };
+  const excluding = directive.args.get((bounds.min ?? 0) > 0 ? 'min' : 'max')?.node;
+  const hint = 'Include 0, and count from there. For a number that is only set, use @check.';
+  problems.add(excluding ?? directive.node, 'A counter starts at 0, outside these bounds.', hint);
+  return undefined;
+}
+
+function alternatives(names: readonly string[]): string {
+  return `${names.slice(0, -1).join(', ')} or ${names.at(-1) ?? ''}`;
+}
+
+/** The order is that of `names`, so that reordering the arguments does not count as a change. */
+function valuesOf({ args }: Directive, names: readonly string[]): FieldCheck {
+  const given = names.filter((name) => args.has(name));
+  return Object.fromEntries(given.map((name) => [name, args.get(name)?.value]));
+}
+
+function checkNumbers(directive: Directive, { type }: Field, problems: Problems): void {
+  const isInt = namedTypeOf(type).name === 'Int';
+  for (const name of numberArguments) {
+    const { value, node } = directive.args.get(name) ?? {};
+    if (!node || typeof value !== 'number') continue;
+    if (isInt ? (value | 0) === value : Number.isFinite(value)) continue;
+    const message = `Invalid value for "${name}": expected ${isInt ? 'Int' : 'Float'}, as the field is; got ${print(node)}.`;
+    const hint = isInt
+      ? `Write an integer from ${intRange.min} to ${intRange.max}, or make the field a Float.`
+      : 'Write a finite number, or remove it.';
+    problems.add(node, message, hint);
+  }
+  checkOrder(directive, 'min', 'max', problems);
+}
+
+function checkLengths(directive: Directive, problems: Problems): void {
+  for (const name of ['minLength', 'maxLength']) {
+    const { value, node } = directive.args.get(name) ?? {};
+    if (node && Number(value) < 0)
+      problems.add(node, `"${name}" cannot be negative; got ${print(node)}.`, 'Write 0 or more.');
+  }
+  checkOrder(directive, 'minLength', 'maxLength', problems);
+}
+
+function checkOrder({ args }: Directive, low: string, high: string, problems: Problems): void {
+  const [min, max] = [args.get(low), args.get(high)];
+  if (!min || !max || Number(min.value) <= Number(max.value)) return;
+  const message = `No value can pass: ${low} ${print(min.node)} is above ${high} ${print(max.node)}.`;
+  problems.add(min.node, message, 'Swap them, or remove one.');
+}
+
+function checkPattern(directive: Directive, problems: Problems): void {
+  const argument = stringArgument(directive, 'pattern');
+  if (!argument) return;
+  const { value, node } = argument;
+  if (value === '') {
+    problems.add(node, 'The pattern is empty.', 'Write one, such as "^[a-z]+$", or remove it.');
+  } else if (value.length > patternLimits.length) {
+    const message = `The pattern is too long: ${value.length} characters (limit ${patternLimits.length}).`;
+    problems.add(node, message, 'Shorten it, or use an enum for a list of values.');
+  } else if (/^\/\^|[^\\]\$\/[a-z]*$/.test(value)) {
+    const hint = 'Remove the slashes around it. To ignore case, start it with (?i).';
+    problems.add(node, 'The pattern is written as a JavaScript literal.', hint);
+  } else {
+    const result = compilePattern(value);
+    if ('syntaxError' in result) {
+      const hint = String.raw`Use RE2 syntax, which has no lookaround or backreferences. Write a code point as \\x{e9}.`;
+      problems.add(node, `Invalid pattern: ${result.syntaxError}.`, hint);
+    } else if ('excessiveSize' in result) {
+      const message = `The pattern is too complex: ${result.excessiveSize} instructions (limit ${patternLimits.size}).`;
+      problems.add(node, message, 'Replace counts such as {1,900} with + and maxLength.');
+      // Finding this out is slow, so one file must not cause it repeatedly.
+      throw new TooManyProblems();
+    }
+  }
+}
+
+function checkMessage(directive: Directive, problems: Problems): void {
+  const { value = '', node } = stringArgument(directive, 'message') ?? {};
+  if (!node) return;
+  if (value.trim() === '')
+    problems.add(node, 'The message is empty.', 'Write one, or remove it to use the default.');
+  else if (value.length > schemaLimits.messageLength) {
+    const message = `The message is too long: ${value.length} characters (limit ${schemaLimits.messageLength}).`;
+    problems.add(node, message, 'Shorten it.');
+  }
+}
+
+/** Warns of patterns without an anchor, whose authors usually expect them to describe the whole value. */
+export function warnOfPatterns({ objects }: Declarations, warnings: Problems): void {
+  for (const { directives } of [...objects.values()].flatMap(({ stored }) => [
+    ...stored.values(),
+  ])) {
+    const pattern = stringArgument(findDirective(directives, 'check'), 'pattern');
+    if (!pattern || /(?<!\[)\^|\$|\\[Az]|^\.\*/.test(pattern.value)) continue;
+    if (warnings.count === schemaLimits.problems) return;
+    const hint =
+      'Put it between ^ and $ to match the whole value, or start it with .* to keep this.';
+    warnings.add(pattern.node, 'The pattern accepts any value that contains a match.', hint);
+  }
+}

@@ -1,0 +1,98 @@
+import { memoize } from '../../runtime/memoize.ts';
+import type { Field, FieldCheck, FieldType, RecordShape } from '../model.ts';
+import { checkBounds, type FieldError } from './field-errors.ts';
+import { isMembers, memberOf, memberPath } from './misfit.ts';
+import { compilePattern, patternLimits } from './pattern.ts';
+
+/** Beyond this many errors, only the first of each further field is listed. A list can have any number. */
+const maxErrors = 100;
+
+export const hasChecks = memoize(({ fields, objects }: RecordShape): boolean =>
+  [fields, ...Object.values(objects)].flat().some(({ check, bounds }) => check ?? bounds),
+);
+
+/** Returns the values of a whole record that fail a `@check` or a counter's bound. */
+export function findFieldErrors(shape: RecordShape, record: unknown): readonly FieldError[] {
+  if (!hasChecks(shape)) return [];
+  const checker = new FieldChecker(shape.objects);
+  checker.checkMembers(shape.fields, '', record);
+  return checker.errors;
+}
+
+/** Collects the failed checks of one write. It skips a value of the wrong type, which is a misfit. */
+export class FieldChecker {
+  readonly errors: FieldError[] = [];
+  readonly #objects: RecordShape['objects'];
+  readonly #failed = new Set<Field>();
+  #stepsLeft: number = patternLimits.steps;
+
+  constructor(objects: RecordShape['objects']) {
+    this.#objects = objects;
+  }
+
+  checkMembers(fields: readonly Field[], path: string, value: unknown): void {
+    if (!isMembers(value)) return;
+    for (const field of fields) {
+      const { name, type } = field;
+      this.checkValue(field, { type, path: memberPath(path, name) }, memberOf(value, name));
+    }
+  }
+
+  /** Checks the value of a field, or one element of it. */
+  checkValue(field: Field, slot: { type: FieldType; path: string }, value: unknown): void {
+    const { type, path } = slot;
+    if (type.kind === 'object') this.checkMembers(this.#objects[type.name] ?? [], path, value);
+    else if (type.kind !== 'list') this.#checkLeaf(field, path, value);
+    else if (Array.isArray(value))
+      for (const [index, item] of value.entries())
+        this.checkValue(field, { type: type.item, path: `${path}[${index}]` }, item);
+  }
+
+  #checkLeaf(field: Field, path: string, value: unknown): void {
+    const check: FieldCheck | undefined = field.check ?? field.bounds;
+    if (!check || (this.errors.length >= maxErrors && this.#failed.has(field))) return;
+    const message = this.#findProblem(check, value);
+    if (message === undefined) return;
+    this.#failed.add(field);
+    // The elements that an update adds to one list have the same path.
+    const last = this.errors.at(-1);
+    if (last?.path !== path || last.message !== message) this.errors.push({ path, message });
+  }
+
+  /** No message quotes the value, which can be a secret. */
+  #findProblem(check: FieldCheck, value: unknown): string | undefined {
+    const { pattern: source, message } = check;
+    if (typeof value !== 'number' && typeof value !== 'string') return undefined;
+    const problem =
+      typeof value === 'number' ? checkBounds(check, value) : checkLength(check, value);
+    if (problem !== undefined) return message ?? problem;
+    if (source === undefined || typeof value !== 'string') return undefined;
+    const result = compilePattern(source);
+    if (!('pattern' in result)) throw new Error(`a stored pattern does not compile: ${source}`);
+    const { size, test } = result.pattern;
+    const maxLength = Math.floor(this.#stepsLeft / size);
+    if (value.length > maxLength)
+      return `Is too long to match against its pattern (limit ${maxLength} characters in this write).`;
+    this.#stepsLeft -= value.length * size;
+    return test(value) ? undefined : (message ?? `Must match the pattern ${source}.`);
+  }
+}
+
+function checkLength({ minLength, maxLength }: FieldCheck, text: string): string | undefined {
+  if (minLength === undefined && maxLength === undefined) return undefined;
+  const length = countCodePoints(text);
+  if (minLength !== undefined && length < minLength)
+    return minLength === 1 ? 'Must not be empty.' : `Must have at least ${characters(minLength)}.`;
+  if (maxLength === undefined || length <= maxLength) return undefined;
+  return `Must have at most ${characters(maxLength)}.`;
+}
+
+export function characters(count: number): string {
+  return count === 1 ? '1 character' : `${count} characters`;
+}
+
+function countCodePoints(text: string): number {
+  let count = 0;
+  for (let at = 0; at < text.length; count++) at += (text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;
+  return count;
+}
