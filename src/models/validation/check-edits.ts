@@ -63,6 +63,8 @@ function fieldAt(
   return type.kind === 'object' ? fieldAt(shape, shape.objects[type.name] ?? [], rest) : undefined;
 }
 
+type FieldSlot = Slot & Pick<Field, 'check'>;
+
 function findRootMisfit(shape: RecordShape, { kind, value }: Edit): Misfit | undefined {
   if (kind === 'set') return findRecordMisfit(shape, value);
   return { path: '', problem: `is an object, so "${kind}" needs the path of a field` };
@@ -77,13 +79,9 @@ function findEditMisfit(
   const field = parent.fields.find((candidate) => candidate.name === name);
   // Records retain the members of removed fields, and `unset` is how to clean them up.
   if (!field) return edit.kind === 'unset' ? undefined : unknownMember(parent, name);
-  const { type, isRequired } = field;
+  const { type } = field;
   const path = memberPath(parent.path, name);
-  if (rest.length === 0 && edit.kind === 'unset' && shape.queriedDefaults?.includes(path))
-    return unstoredDefault(path);
-  if (rest.length === 0 && edit.kind === 'increment' && limitsNumber(field))
-    return { path, problem: uncheckedSum };
-  if (rest.length === 0) return findTargetMisfit(shape, { type, isRequired, path }, edit);
+  if (rest.length === 0) return findTargetMisfit(shape, { ...field, path }, edit);
   if (isScalar(type, 'JSON')) return undefined;
   if (type.kind !== 'object') return { path, problem: 'has no members. Change the field itself' };
   const fields = shape.objects[type.name] ?? [];
@@ -92,21 +90,15 @@ function findEditMisfit(
   return findEditMisfit(shape, { fields, path }, edit, rest);
 }
 
-const uncheckedSum =
-  'has a @check that concurrent increments could break. Use "set", or declare it with @counter(min, max)';
-
-function limitsNumber({ type, check }: Field): boolean {
-  return check !== undefined && (isScalar(type, 'Int') || isScalar(type, 'Float'));
-}
-
 /** A change inside an object recreates it with only that member, even if the object is removed concurrently. */
 function canLeavePartialObject(field: Field, members: readonly Field[]): boolean {
   return !mustBeStored(field) && members.some(mustBeStored);
 }
 
-function findTargetMisfit(shape: RecordShape, slot: Slot, edit: Edit): Misfit | undefined {
+function findTargetMisfit(shape: RecordShape, slot: FieldSlot, edit: Edit): Misfit | undefined {
   const { type, path } = slot;
   const { kind } = edit;
+  if (kind === 'unset' && shape.queriedDefaults?.includes(path)) return unstoredDefault(path);
   if (kind === 'unset')
     return slot.isRequired ? { path, problem: 'is required, so it cannot be removed' } : undefined;
   const value: unknown = JSON.parse(edit.value);
@@ -120,11 +112,17 @@ function findTargetMisfit(shape: RecordShape, slot: Slot, edit: Edit): Misfit | 
   return findValueMisfit(shape, item, value);
 }
 
-function findIncrementMisfit({ type, path }: Slot, amount: unknown): Misfit | undefined {
-  if (isScalar(type, 'Float')) return undefined;
-  if (!isScalar(type, 'Int'))
+const uncheckedSum =
+  'has a @check that concurrent increments could break. Use "set", or declare it with @counter(min, max)';
+
+function findIncrementMisfit(
+  { type, path, check }: FieldSlot,
+  amount: unknown,
+): Misfit | undefined {
+  if (!isScalar(type, 'Int') && !isScalar(type, 'Float'))
     return { path, problem: 'is not a number, so "increment" does not apply' };
-  if (Number.isInteger(amount)) return undefined;
+  if (check) return { path, problem: uncheckedSum };
+  if (isScalar(type, 'Float') || Number.isInteger(amount)) return undefined;
   return { path, problem: `is an Int, so it cannot be incremented by ${String(amount)}` };
 }
 
