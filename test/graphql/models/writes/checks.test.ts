@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { createQuorateContext } from '../../../../src/graphql/extensions/context.ts';
+import { createRequestContext } from '../../../../src/graphql/request-context.ts';
 import { checkEdits } from '../../../../src/models/validation/check-edits.ts';
 import { findFieldErrors } from '../../../../src/models/validation/field-checker.ts';
 import { edit } from '../../../models/validation/shape.ts';
@@ -95,6 +97,22 @@ test("a whole record's error also lists its counters, and each element of a set 
       expect(await change('tags: { add: ["a"], remove: ["bb"] }, name: null')).toBeUndefined();
     },
   ));
+
+test("a custom resolver gets the failing fields from a user's store and from the tenant's", () =>
+  withModels(sdl(), async ({ services }) => {
+    const request = { principal: user('ada'), transport: 'http', preferences: {} };
+    const { signal } = new AbortController();
+    const context = createQuorateContext(createRequestContext(services, request), signal);
+    const item = { key: 'a', value: { name: '', stars: 6 } };
+    const failed = { fields: fields.slice(0, 2) };
+    for (const store of [context.store, context.asTenant()]) {
+      await expect(store.put({ keyspace: 'Item', ...item })).rejects.toMatchObject({
+        details: failed,
+      });
+      const { results } = await store.putMany({ keyspace: 'Item', items: [item] });
+      expect(results).toMatchObject([{ error: failed }]);
+    }
+  }));
 
 test('a model without an update mutation is served', () =>
   withModels('type Like @model { id: ID!  post: ID! @immutable }', async ({ run }) => {
