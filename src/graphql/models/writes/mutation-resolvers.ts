@@ -38,8 +38,8 @@ function writeRecord(
 ): Promise<WriteResult> {
   const { store, principal } = context;
   const idempotencyKey = orUndefined(args.idempotencyKey);
-  const generateId = (input: string) =>
-    newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input });
+  const generateId = (input: string, expectedId: string | undefined) =>
+    newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input, expectedId });
   const write = { ...planWrite(mutation, args, generateId), idempotencyKey };
   return store.write({ caller: principal, options }, write);
 }

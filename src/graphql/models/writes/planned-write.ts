@@ -6,6 +6,7 @@ import { checkKey } from '../../../service/request/validation.ts';
 import type { TransactionWrite } from '../../../service/store.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';
+import { canonicalInput, unexpectedIdError } from './record-id.ts';
 
 /** A generated root field of `Mutation`. */
 export interface TypedMutation {
@@ -17,6 +18,7 @@ export interface TypedMutation {
 export interface MutationArguments {
   readonly id?: string;
   readonly input?: Members;
+  readonly expectedId?: string | null;
   readonly context?: string | null;
   readonly ttlSeconds?: number | null;
   readonly idempotencyKey?: string | null;
@@ -29,14 +31,18 @@ export interface MutationArguments {
 export function planWrite(
   { model, action }: TypedMutation,
   args: MutationArguments,
-  generateId: (value: string) => string,
+  generateId: (input: string, expectedId: string | undefined) => string,
 ): TransactionWrite {
   const { name: keyspace, shape } = model;
   const { input = {} } = args;
   if (action === 'create') {
     const id = orUndefined(memberOf(input, 'id') as string | null | undefined);
     const value = encodeRecord(shape, input);
-    const key = id === undefined ? generateId(value) : checkKey(id, 'input.id');
+    const expectedId = orUndefined(args.expectedId);
+    if (expectedId !== undefined && id !== undefined)
+      throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
+    const hashed = shape.isGenerated ? canonicalInput({ ...input, id: undefined }) : '';
+    const key = id === undefined ? generateId(hashed, expectedId) : checkKey(id, 'input.id');
     const record = { action, shape, isKeyGenerated: id === undefined };
     return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
   }

@@ -65,11 +65,11 @@ function planSteps(request: TransactionRequest, idempotencyKey: string | undefin
   for (const [alias, node] of rootFieldNodes(info)) {
     const mutation = mutations.get(node.name.value);
     if (!mutation) throw untypedFieldError(node.name.value, alias);
-    const model = mutation.model.name;
+    const { name: model, shape } = mutation.model;
     try {
       authorizeKeyspace(context.principal, model);
-      const generateId = (input: string) =>
-        newRecordId(context, { shape: mutation.model.shape, idempotencyKey, alias, input });
+      const generateId = (input: string, expectedId: string | undefined) =>
+        newRecordId(context, { shape, idempotencyKey, alias, input, expectedId });
       const write = planWrite(mutation, argumentsOf(node, info), generateId);
       checkWrittenOnce(write, steps);
       steps.push({ alias, write });

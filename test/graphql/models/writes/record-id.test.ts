@@ -1,0 +1,67 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import { parseExact } from '../../../../src/graphql/extensions/store/json.ts';
+import { hasGeneratedForm } from '../../../../src/models/protected-fields.ts';
+import { admin, user, withModels } from '../support.ts';
+
+/** The client's tests use the same vectors. */
+const { sdl, vectors } = JSON.parse(
+  readFileSync(new URL('../../../fixtures/generated-ids.json', import.meta.url), 'utf8'),
+);
+
+function creation(alias) {
+  const head = 'mutation ($input: CreateDocInput!, $key: String, $id: ID)';
+  return alias
+    ? `${head} @transaction(idempotencyKey: $key) {
+        first: createDoc(input: {}) { id }
+        ${alias}: createDoc(input: $input, expectedId: $id) { id } }`
+    : `${head} { createDoc(input: $input, idempotencyKey: $key, expectedId: $id) { id } }`;
+}
+
+test.each([
+  ['the schema', sdl],
+  [
+    'other defaults and another field order',
+    sdl
+      .replace(
+        '"untitled")  ref: ID  count: Int',
+        '"other")  count: Int @default(value: 3)  ref: ID',
+      )
+      .replace('value: 1)', 'value: 2)'),
+  ],
+])('every vector gives its ID with %s', (_, text) =>
+  withModels(text, async ({ run }) => {
+    for (const { name, claims, idempotencyKey: key, alias, input, id } of vectors) {
+      const as = claims ? { ...user(claims.sub), claims } : admin;
+      const variables = { input: parseExact(input), key, id };
+      const { data, errors } = await run(creation(alias), { as, variables });
+      expect([name, errors ?? data[alias ?? 'createDoc'].id]).toEqual([name, id]);
+      expect(hasGeneratedForm(id)).toBe(true);
+    }
+  }),
+);
+
+test.each([undefined, 'second'])('a wrong expectedId writes nothing (alias: %s)', (alias) =>
+  withModels(sdl, async ({ run }) => {
+    const send = (variables) =>
+      run(creation(alias), { as: user('ada'), variables: { input: {}, ...variables } });
+    const refusals = [];
+    for (const more of [{ key: 'k' }, {}, { key: 'k', input: { id: 'wrong' } }])
+      refusals.push((await send({ id: 'wrong', ...more })).errors[0]);
+    const extensions = {
+      code: 'BAD_USER_INPUT',
+      outcome: 'NONE',
+      field: 'expectedId',
+      value: 'wrong',
+    };
+    expect(refusals).toMatchObject([
+      { extensions: { ...extensions, user: '[null,"ada"]' } },
+      { extensions, message: expect.stringContaining('needs an idempotencyKey') },
+      { extensions, message: expect.stringContaining('cannot be combined') },
+    ]);
+    expect((await run('{ docs { nodes { id } } }')).data.docs.nodes).toEqual([]);
+
+    const { generatedId: id } = refusals[0].extensions;
+    expect((await send({ key: 'k', id })).data[alias ?? 'createDoc']).toEqual({ id });
+  }),
+);
