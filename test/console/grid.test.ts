@@ -9,6 +9,7 @@ import {
 } from '../../console/src/grid/columns.ts';
 import { applyChanges, findClash } from '../../console/src/grid/edit/changes.ts';
 import { editorOf, parseDraft, plainText, toDraft } from '../../console/src/data/drafts.ts';
+import { fieldErrors } from '../../console/src/grid/edit/field-errors.ts';
 import { inputOf, readForm } from '../../console/src/grid/edit/row-draft.ts';
 import { move } from '../../console/src/grid/movement.ts';
 import { fromSearch, toSearch, withFilter } from '../../console/src/grid/query/grid-query.ts';
@@ -265,5 +266,18 @@ describe('rows', () => {
     ['Tab', false, undefined],
   ])('%s (with Control: %s) moves to %j', (key, ctrlKey, position) => {
     expect(move({ row: 1, column: 1 }, { row: 4, column: 3 }, { key, ctrlKey })).toEqual(position);
+  });
+});
+
+test('every failing field gets its message, and the parts of a field share its input', () => {
+  const fields = ['title', 'tags[0]', 'extra.a.b', 'tags[2]'].map((path) => ({
+    path,
+    message: 'No.',
+  }));
+  const error = { code: 'BAD_USER_INPUT', message: 'all', details: { field: 'title', fields } };
+  expect(Object.fromEntries(fieldErrors(error, typed))).toEqual({
+    '/title': 'No.',
+    '/tags': 'tags[0]: No. tags[2]: No.',
+    '/extra': 'extra.a.b: No.',
   });
 });

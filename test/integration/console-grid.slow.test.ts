@@ -28,7 +28,17 @@ const schema = `
     votes: Int! @counter
     tags: [String!]! @set
   }
-  enum Status { OPEN DONE }`;
+  enum Status { OPEN DONE }
+  type Post @model @allow(to: [READ, CREATE, UPDATE], when: "has(auth.sub)") {
+    id: ID! @generated
+    title: String!
+    status: Status! @immutable
+    seats: Int! @counter(min: 0, max: 2)
+    rooms: Int! @counter(max: 5)
+    authorId: ID! @createdBy
+    createdAt: DateTime! @createdAt
+    updatedAt: DateTime! @updatedAt
+  }`;
 
 let edge;
 let browser;
@@ -375,6 +385,60 @@ browserTest(
     expect(JSON.parse(await stored('Task', 'eve'))).toMatchObject({ points: 9, votes: 5 });
   },
 );
+
+browserTest('leaves protected fields to the gateway, and shows every failing field', async () => {
+  const page = await open('data/Post');
+  const add = async () => {
+    await click(page, 'Save');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    return /Added (\S+)\./.exec(await page.getByText(/^Added /).innerText())[1];
+  };
+  const startRow = async (note) => {
+    await click(page, 'Add row');
+    await see(page, note);
+    expect(await field(page, '(ID|createdAt|updatedAt)').count()).toBe(0);
+    await field(page, 'title').fill('first');
+    await field(page, 'status').selectOption('DONE');
+  };
+  await startRow('The gateway sets the ID, createdAt, and updatedAt.');
+  await click(page, 'Save');
+  await expectRefusal(page, 'authorId', 'This field is required');
+  await field(page, 'authorId').fill('bob');
+  expect(JSON.parse(await stored('Post', await add()))).toMatchObject({ authorId: 'bob' });
+
+  await viewAs(page, 'ada');
+  await startRow('The gateway sets the ID, authorId, createdAt, and updatedAt.');
+  const id = await add();
+  const created = JSON.parse(await stored('Post', id));
+  await cell(page, id, 1).press('Enter');
+  await see(page, 'Cannot edit status. This field is set when the row is created');
+  expect(await editor(page).count()).toBe(0);
+
+  await click(page, `Edit ${id}`);
+  for (const name of ['status', 'authorId', 'createdAt', 'updatedAt'])
+    expect([name, await field(page, name).isEditable()]).toEqual([name, false]);
+  await field(page, 'title').fill('second');
+  await field(page, 'seats').fill('3');
+  await field(page, 'rooms').fill('6');
+  await click(page, 'Save');
+  await expectRefusal(page, 'seats', 'Must be at most 2.');
+  await see(page, 'Must be at most 5.');
+  await expectAccessible(page, 'protected');
+  await field(page, 'seats').fill('2');
+  await field(page, 'rooms').fill('0');
+  // This moves `updatedAt`, which must not count as a clash.
+  await run(`mutation { updatePost(id: "${id}", input: { rooms: { increment: 1 } }) { id } }`);
+  await click(page, 'Save');
+  await see(page, 'Someone else’s changes to the row were kept');
+  expect(JSON.parse(await stored('Post', id))).toEqual({
+    ...created,
+    title: 'second',
+    authorId: 'ada',
+    seats: 2,
+    rooms: 1,
+    updatedAt: expect.not.stringMatching(created.updatedAt),
+  });
+});
 
 browserTest('two users edit one row while a replica is dead', async () => {
   await create('shared');

@@ -68,6 +68,7 @@ export interface DraftFieldProps {
   readonly hint: string;
   readonly placeholder?: string | undefined;
   readonly isRequired?: boolean;
+  readonly readOnly?: boolean;
 }
 
 export function DraftField({ label, error, hint, isRequired = false, ...input }: DraftFieldProps) {

@@ -100,6 +100,18 @@ export function appliesTo({ path }: Column, json: string): boolean {
   return isObject(json) === (path !== '');
 }
 
+const setterReasons = {
+  createdBy: 'This field records who created the row, and cannot change.',
+  createdAt: 'This field records when the row was created, and cannot change.',
+  updatedAt: 'The gateway sets this field whenever the row changes.',
+} as const;
+
+/** Returns why a model forbids editing this column of an existing row, or undefined if it does not. */
+export function readOnlyReason({ field }: Column): string | undefined {
+  if (field?.setTo) return setterReasons[field.setTo];
+  return field?.isImmutable && 'This field is set when the row is created, and cannot change.';
+}
+
 /** Shortens the stored form of a DateTime, such as `2027-03-09 14:30 UTC`. Returns undefined for any other value. */
 export function shortTime({ field }: Column, json: string | undefined): string | undefined {
   if (field?.type.kind !== 'scalar' || field.type.name !== 'DateTime') return undefined;

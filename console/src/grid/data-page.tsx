@@ -50,7 +50,7 @@ function KeyspaceData({ keyspace, caller, route }: PageProps & { readonly keyspa
   return (
     <KeyspaceGrid
       caller={caller}
-      source={{ keyspace, model, indexes: indexes.data }}
+      source={{ keyspace, model, indexes: indexes.data, isUser: caller.role === 'USER' }}
       query={fromSearch(route.search)}
       onIndexCreated={indexes.refetch}
     />

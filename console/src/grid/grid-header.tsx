@@ -1,6 +1,6 @@
 import { printFieldType } from '../../../src/models/field-types.ts';
 import { UserText } from '../ui/user-text.tsx';
-import type { Column } from './columns.ts';
+import { readOnlyReason, type Column } from './columns.ts';
 import type { GridQuery } from './query/grid-query.ts';
 import { planQuery, type Scan } from './query/plan-query.ts';
 import type { Source } from './source.ts';
@@ -18,7 +18,7 @@ interface SortHeaderProps {
 export function SortHeader({ source, query, scan, onQuery, column }: SortHeaderProps) {
   const path = column?.indexPath;
   const label = <UserText>{column?.label ?? (source.model ? 'ID' : 'Key')}</UserText>;
-  const type = column?.field && printFieldType(column.field);
+  const type = column && describeType(column);
   if (column && path === undefined)
     return (
       <th scope="col" tabIndex={-1}>
@@ -37,6 +37,11 @@ export function SortHeader({ source, query, scan, onQuery, column }: SortHeaderP
       </button>
     </th>
   );
+}
+
+function describeType(column: Column): string | undefined {
+  const type = column.field && printFieldType(column.field);
+  return readOnlyReason(column) ? `${type} · read-only` : type;
 }
 
 function indexNote(query: GridQuery, { indexes }: Source): string | undefined {

@@ -8,10 +8,11 @@ import { RelativeTime } from '../ui/relative-time.tsx';
 import { UserText } from '../ui/user-text.tsx';
 import { expiryOfKey } from '../data/expiry.ts';
 import { CellValue } from './cell-value.tsx';
-import { appliesTo, type Column } from './columns.ts';
+import { appliesTo, readOnlyReason, type Column } from './columns.ts';
 import { lostWrites } from './rows.ts';
 
 export interface RowActions {
+  /** Opens the cell's editor, or says why the cell is read-only. */
   readonly editCell: (row: Row, column: Column) => void;
   readonly editRow: (row: Row) => void;
   readonly deleteRow: (row: Row) => void;
@@ -101,6 +102,7 @@ interface FieldCellProps extends Pick<GridRowProps, 'row' | 'actions'> {
 function FieldCell({ row, column, actions, editor }: FieldCellProps) {
   const [json = '{}'] = versionsOf(row.current);
   const isEditable = !row.current.inConflict && !column.isNested && appliesTo(column, json);
+  const reason = readOnlyReason(column);
   const edit = (event: Event): void => {
     if (editor || !isEditable || !actions) return;
     event.preventDefault();
@@ -115,7 +117,8 @@ function FieldCell({ row, column, actions, editor }: FieldCellProps) {
     <td
       class={editor ? 'editing' : undefined}
       tabIndex={-1}
-      aria-readonly={!isEditable || !actions}
+      title={actions && reason}
+      aria-readonly={!isEditable || !actions || reason !== undefined}
       onDblClick={edit}
       onKeyDown={onKeyDown}
     >

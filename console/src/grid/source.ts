@@ -9,6 +9,8 @@ export interface Source {
   /** Undefined if the keyspace stores untyped values. */
   readonly model: Pick<Model, 'name' | 'names' | 'shape'> | undefined;
   readonly indexes: readonly Index[];
+  /** Whether the caller is a USER, whom the gateway records as the author of a new row. */
+  readonly isUser: boolean;
 }
 
 function quorumOrAbove(minimum: ConsistencyLevel): ConsistencyLevel {

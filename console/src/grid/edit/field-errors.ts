@@ -2,6 +2,12 @@ import type { RequestError } from '../../api/client.ts';
 import { childPath, namesIn } from '../../../../src/json/pointer.ts';
 import type { Source } from '../source.ts';
 
+/** An entry of an error's `extensions.fields`. */
+interface FieldError {
+  readonly path: string;
+  readonly message: string;
+}
+
 /** Stands for the key among the paths of a form's fields. No path looks like it. */
 export const keyInput = 'key';
 
@@ -19,12 +25,30 @@ export function fieldErrors(
     const paths = fields.map((path) => namesIn(path).map((name) => childPath('', name))[0] ?? '');
     return new Map(paths.map((path) => [path, uniqueMessage(fields.length, details)]));
   }
+  if (Array.isArray(details['fields'])) return byColumn(details['fields'] as FieldError[]);
   const [, name = details['field'], problem = message] = invalidInput.exec(message) ?? [];
   if (typeof name !== 'string') return new Map();
-  const [topLevel] = name.split(/[.[]/);
+  const topLevel = topLevelOf(name);
   if (model?.shape.fields.some((field) => field.name === topLevel))
     return new Map([[`/${topLevel}`, problem]]);
   return new Map(['key', 'id', 'input.id'].includes(name) ? [[keyInput, problem]] : []);
+}
+
+/** Returns `address` for `address.city`, and `tags` for `tags[2]`. */
+function topLevelOf(path: string): string {
+  return path.replace(/[.[].*/s, '');
+}
+
+/** An object or a list has one input, which shows the messages of all its parts. */
+function byColumn(errors: readonly FieldError[]): ReadonlyMap<string, string> {
+  const messages = new Map<string, string>();
+  for (const { path, message } of errors) {
+    const name = topLevelOf(path);
+    const text = path === name ? message : `${path}: ${message}`;
+    const earlier = messages.get(`/${name}`);
+    messages.set(`/${name}`, earlier === undefined ? text : `${earlier} ${text}`);
+  }
+  return messages;
 }
 
 /** The error names the other key only if the caller may read it. */

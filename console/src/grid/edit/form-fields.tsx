@@ -1,6 +1,7 @@
 import { printFieldType } from '../../../../src/models/field-types.ts';
 import { TextField } from '../../ui/text-field.tsx';
 import { UserText } from '../../ui/user-text.tsx';
+import { readOnlyReason, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import { DraftField, type DraftFieldProps } from '../../data/draft-input.tsx';
 import { plainText } from '../../data/drafts.ts';
@@ -14,29 +15,50 @@ interface ColumnFieldProps extends Pick<DraftFieldProps, 'value' | 'onChange' | 
 export function ColumnField({ source, input, ...props }: ColumnFieldProps) {
   const { column, editor, isNew } = input;
   const { field } = column;
+  if (!isNew && readOnlyReason(column))
+    return (
+      <DraftField
+        {...props}
+        readOnly
+        label={<Label source={source} column={column} trait="read-only" />}
+        // A select cannot be read-only, and a disabled one cannot be focused or copied.
+        editor={editor.kind === 'choice' ? { kind: 'text' } : editor}
+        hint={hintOf(source, input, props.value)}
+      />
+    );
   const fallback = isNew ? field?.defaultValue : undefined;
   const isRequired = !!field?.isRequired && fallback === undefined && field.type.kind !== 'list';
-  const isUnique = source.indexes.some(
-    ({ unique, fields }) => unique && fields.length === 1 && fields[0] === column.indexPath,
-  );
-  const traits = [
-    field && printFieldType({ ...field, isRequired: false }),
-    field?.merge,
-    isRequired && 'required',
-    isUnique && 'unique',
-  ].filter(Boolean);
-  const label = (
-    <>
-      <UserText>{column.label}</UserText> <small>{traits.join(' · ')}</small>
-    </>
-  );
   const placeholder = fallback === undefined ? undefined : `Default: ${plainText(fallback)}`;
   const hint = !field && props.value === '' ? '' : hintOf(source, input, props.value);
   return (
     <DraftField
-      {...{ ...props, label, editor, isRequired, placeholder }}
+      {...props}
+      label={<Label source={source} column={column} trait={isRequired && 'required'} />}
+      editor={editor}
+      isRequired={isRequired}
+      placeholder={placeholder}
       hint={editor.kind === 'date' && placeholder ? `${hint} ${placeholder}` : hint}
     />
+  );
+}
+
+interface LabelProps {
+  readonly source: Source;
+  readonly column: Column;
+  readonly trait: 'required' | 'read-only' | false;
+}
+
+function Label({ source, column, trait }: LabelProps) {
+  const { field } = column;
+  const isUnique = source.indexes.some(
+    ({ unique, fields }) => unique && fields.length === 1 && fields[0] === column.indexPath,
+  );
+  const type = field && printFieldType({ ...field, isRequired: false });
+  const traits = [type, field?.merge, trait, isUnique && 'unique'].filter(Boolean);
+  return (
+    <>
+      <UserText>{column.label}</UserText> <small>{traits.join(' · ')}</small>
+    </>
   );
 }
 

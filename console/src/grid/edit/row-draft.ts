@@ -1,5 +1,5 @@
 import { childPath } from '../../../../src/json/pointer.ts';
-import { cellOf, type Column } from '../columns.ts';
+import { cellOf, readOnlyReason, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import type { Changes } from './changes.ts';
 import { describeField, describeJson, editorOf, parseField, toDraft } from '../../data/drafts.ts';
@@ -25,6 +25,11 @@ export function inputOf(
   return { column, editor, initial: toDraft(editor, json), isNew: stored === undefined };
 }
 
+/** Returns whether the gateway fills in this column of a new row. It knows the author only if that is a USER. */
+export function isSetByGateway({ isUser }: Pick<Source, 'isUser'>, { field }: Column): boolean {
+  return field?.setTo !== undefined && (isUser || field.setTo !== 'createdBy');
+}
+
 export function parseInput({ column, editor, isNew }: Input, draft: string): Parsed {
   const parsed = parseField({ field: column.field, editor, isNew }, draft);
   if (column.path !== '' || 'problem' in parsed) return parsed;
@@ -33,8 +38,14 @@ export function parseInput({ column, editor, isNew }: Input, draft: string): Par
 }
 
 export function hintOf({ model }: Pick<Source, 'model'>, input: Input, draft: string): string {
-  const { column, editor } = input;
-  if (model && column.field) return describeField(column.field, editor, model.shape);
+  const { column, editor, isNew } = input;
+  const reason = readOnlyReason(column);
+  if (reason && !isNew) return reason;
+  if (column.field?.setTo) return 'Enter the author’s user ID. An API key has none of its own.';
+  if (model && column.field) {
+    const format = describeField(column.field, editor, model.shape);
+    return reason ? `${format} It cannot be changed later.`.trim() : format;
+  }
   const parsed = parseInput(input, draft);
   return 'json' in parsed ? describeJson(parsed.json) : '';
 }

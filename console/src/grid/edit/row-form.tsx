@@ -6,7 +6,7 @@ import { appliesTo, type Column } from '../columns.ts';
 import { ModalForm } from '../modal-form.tsx';
 import { keyInput } from './field-errors.ts';
 import { ColumnField, NewFields } from './form-fields.tsx';
-import type { NewField } from './row-draft.ts';
+import { isSetByGateway, type NewField } from './row-draft.ts';
 import { useRowDraft, type RowEditProps } from './use-row-draft.ts';
 import { DraftNotices } from './write-notices.tsx';
 
@@ -15,14 +15,18 @@ export function RowForm(props: RowEditProps & { readonly columns: readonly Colum
   const { source, row, onClose } = props;
   const { model } = source;
   const [stored] = row ? versionsOf(row.current) : [];
+  const filledIn = row ? [] : props.columns.filter((column) => isSetByGateway(source, column));
   const columns = props.columns.filter(
-    (column) => !column.isNested && (stored === undefined || appliesTo(column, stored)),
+    (column) =>
+      !column.isNested &&
+      !filledIn.includes(column) &&
+      (stored === undefined || appliesTo(column, stored)),
   );
   const [newFields, setNewFields] = useState<readonly NewField[]>(
     columns.length === 0 ? [{ name: '', draft: '' }] : [],
   );
   const draft = useRowDraft(props, columns, newFields);
-  const { inputs, bind, editor } = draft;
+  const { inputs, bind, editor, hasKeyInput } = draft;
   useLayoutEffect(
     () => focusInvalid(document.querySelector('dialog[open] form')),
     [draft.submitted, editor.error, editor.rejection],
@@ -42,7 +46,7 @@ export function RowForm(props: RowEditProps & { readonly columns: readonly Colum
       onSubmit={() => draft.save()}
       onClose={onClose}
     >
-      {!row && (
+      {hasKeyInput && (
         <TextField
           label={model ? 'ID' : 'Key'}
           placeholder={model ? 'Generated if left blank' : ''}
@@ -56,10 +60,18 @@ export function RowForm(props: RowEditProps & { readonly columns: readonly Colum
           {...bind(input.column.path, input.initial)}
         />
       ))}
+      {!row && <GatewayNote columns={filledIn} setsId={!hasKeyInput} />}
       {!model && isObject(stored ?? '{}') && (
         <NewFields fields={newFields} errorOf={draft.errorOf} onChange={setNewFields} />
       )}
       <DraftNotices source={source} row={row} draft={draft} />
     </ModalForm>
   );
+}
+
+/** Names what a new row gets from the gateway, and so has no input. */
+function GatewayNote({ columns, setsId }: { columns: readonly Column[]; setsId: boolean }) {
+  const names = [...(setsId ? ['the ID'] : []), ...columns.map(({ label }) => label)];
+  if (names.length === 0) return null;
+  return <p class="muted">The gateway sets {new Intl.ListFormat('en').format(names)}.</p>;
 }

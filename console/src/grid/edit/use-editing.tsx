@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { Row } from '../../data/paged-list.ts';
 import { UserText } from '../../ui/user-text.tsx';
-import type { Column } from '../columns.ts';
+import { readOnlyReason, type Column } from '../columns.ts';
 import type { RowActions } from '../grid-row.tsx';
 import { withPinned, withSaved } from '../rows.ts';
 import type { Source } from '../source.ts';
@@ -27,6 +27,7 @@ interface EditingOptions {
 export function useEditing({ source, columns, loaded, onWritten }: EditingOptions) {
   const [edit, setEdit] = useState<Edit>();
   const [last, setLast] = useState<{ readonly saved: Saved; readonly edit: Edit }>();
+  const [readOnlyColumn, setReadOnlyColumn] = useState<Column>();
   const isDirty = useRef(false);
   const panel = useRef<HTMLDivElement>(null);
   const { key = '', current } = last?.saved ?? {};
@@ -36,8 +37,10 @@ export function useEditing({ source, columns, loaded, onWritten }: EditingOption
     setEdit(undefined);
   };
   const start = (next: Edit): void => {
-    if (isDirty.current) document.querySelector<HTMLElement>('.cell-editor > *')?.focus();
-    else setEdit(next);
+    if (isDirty.current) return document.querySelector<HTMLElement>('.cell-editor > *')?.focus();
+    const isReadOnly = next.kind === 'cell' && readOnlyReason(next.column) !== undefined;
+    setReadOnlyColumn(isReadOnly ? next.column : undefined);
+    setEdit(isReadOnly ? undefined : next);
   };
   const onSaved = (saved: Saved): void => {
     if (edit) setLast({ saved, edit });
@@ -69,7 +72,9 @@ export function useEditing({ source, columns, loaded, onWritten }: EditingOption
   return {
     ...withEditedCell(edit, rows, columns),
     addRow: () => start({ kind: 'form', row: undefined }),
-    status: last && !edit && <Outcome {...last} />,
+    status: readOnlyColumn
+      ? `Cannot edit ${readOnlyColumn.label}. ${readOnlyReason(readOnlyColumn)}`
+      : last && !edit && <Outcome {...last} />,
     actions,
     editorOf,
     panel,

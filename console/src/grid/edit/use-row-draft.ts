@@ -55,14 +55,37 @@ export function useRowDraft(
     error: errorOf(id),
     onChange: (text: string) => setDrafts((previous) => new Map(previous).set(id, text)),
   });
-  const ids = [...(row ? [] : [keyInput]), ...inputs.map(({ column }) => column.path)];
-  const isErrorAtField = editor.error !== undefined && ids.some((id) => refused.has(id));
+  const hasKeyInput = !row && !source.model?.shape.isGenerated;
+  const ids = [...(hasKeyInput ? [keyInput] : []), ...inputs.map(({ column }) => column.path)];
+  const isErrorAtField = isShownAtFields(editor, refused, ids);
   const newest = row && newestState(editor.rejection?.current ?? row.current, live);
-  return { inputs, bind, errorOf, submitted, changes, newest, editor, isErrorAtField, save };
+  return {
+    inputs,
+    hasKeyInput,
+    bind,
+    errorOf,
+    submitted,
+    changes,
+    newest,
+    editor,
+    isErrorAtField,
+    save,
+  };
 }
 
 function refusalsOf({ error, rejection, lastEdit }: EditorState<RecordEdit>, source: Source) {
   if (rejection && !rejection.isUncertain && !lastEdit?.base)
     return new Map([[keyInput, `A row with this ${source.model ? 'ID' : 'key'} already exists.`]]);
   return error ? fieldErrors(error, source) : new Map<string, string>();
+}
+
+/** The fields of a unique index share one message, but each failed check has its own. */
+function isShownAtFields(
+  { error }: EditorState<RecordEdit>,
+  refused: ReadonlyMap<string, string>,
+  ids: readonly string[],
+): boolean {
+  const shown = ids.filter((id) => refused.has(id)).length;
+  if (!error || shown === 0) return false;
+  return shown === refused.size || error.code === 'UNIQUE_VIOLATION';
 }
