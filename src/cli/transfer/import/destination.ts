@@ -1,3 +1,5 @@
+import type { RecordShape } from '../../../models/model.ts';
+import { isProtected } from '../../../models/protected-fields.ts';
 import { levels } from '../../../service/levels.ts';
 import type { DataClient } from '../../data/data-client.ts';
 import {
@@ -6,6 +8,7 @@ import {
   type WriteSettings,
 } from '../../data/write-settings.ts';
 import type { ReadTarget } from '../stored-keys.ts';
+import { fetchShape } from './model-rows.ts';
 
 /**
  * The strategy that protects a concurrent write that the import has not read.
@@ -20,6 +23,8 @@ export interface Destination extends ReadTarget {
   readonly mode: WriteMode;
   /** Whether values are documents, which the keyspace stores in canonical form. */
   readonly merges: boolean;
+  /** Set if the keyspace stores a model. */
+  readonly shape: RecordShape | undefined;
   readonly hasDefaultTtl: boolean;
   readonly maxValueBytes: number;
   readonly singleVersionReason: string | undefined;
@@ -35,14 +40,18 @@ export async function resolveDestination(
   const { merges, hasDefaultTtl, singleVersionReason, level, maxValueBytes } = settings;
   const isLinearizable = level === 'LINEARIZABLE';
   const isStrict = isLinearizable && (await hasStrictContext(client, keyspace));
+  const shape = await fetchShape(client, keyspace);
+  const isRaised = shape !== undefined && isProtected(shape);
+  const raisedReason = `a put to model ${keyspace} replaces all other versions`;
   return {
     client,
     keyspace,
     mode: chooseWriteMode(settings, isStrict),
     merges,
+    shape,
     hasDefaultTtl,
     maxValueBytes,
-    singleVersionReason,
+    singleVersionReason: singleVersionReason ?? (isRaised && !merges ? raisedReason : undefined),
     // A stale read would make a conditional write fail although no other client is writing.
     readLevel: isLinearizable ? level : undefined,
     needsOneReplica: levels[level].writeNeed(3) === 1,

@@ -10,9 +10,11 @@ import { formatCount, formatQuantity, createProgressLine } from '../../output/pr
 import { Notices } from '../notices.ts';
 import { createRowReader } from '../row-reader.ts';
 import type { Row } from '../row.ts';
-import { resolveDestination } from './destination.ts';
+import { readKeys } from '../stored-keys.ts';
+import { resolveDestination, type Destination } from './destination.ts';
+import { findMisfit } from './model-rows.ts';
 import { storeRows, type Progress } from './store-rows.ts';
-import { liveVersions } from './versions.ts';
+import { isStored, liveVersions, storedVersions } from './versions.ts';
 
 /** Runs `quorate import`. It writes only the keys that differ from the file, so it is idempotent. */
 export async function importCommand(
@@ -36,7 +38,7 @@ export async function importCommand(
   let totalRows = 0;
   if (source.canReread)
     for await (const row of skipRows(skip, read(source.chunks(), notify))) {
-      liveVersions(row, destination, clock.nowMs());
+      await checkStorable(row, destination, clock.nowMs());
       totalRows += 1;
     }
   const stop = stopOnInterrupt();
@@ -75,6 +77,16 @@ export async function importCommand(
   } finally {
     stop.dispose();
   }
+}
+
+/** Throws `FileError` for a row that the keyspace would refuse. A record from before a schema change may stay as it is. */
+async function checkStorable(row: Row, destination: Destination, nowMs: number): Promise<void> {
+  const { shape } = destination;
+  const versions = liveVersions(row, destination, nowMs);
+  const [misfit] = shape ? versions.flatMap(({ json }) => findMisfit(shape, row, json) ?? []) : [];
+  if (!misfit) return;
+  const [entry] = await readKeys([row.key], destination);
+  if (!entry || !isStored(versions, storedVersions(entry.current), destination)) throw misfit;
 }
 
 const conflictAdvice =

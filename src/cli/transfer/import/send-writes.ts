@@ -160,7 +160,7 @@ function toFailure(error: unknown, { row }: Write): Failure {
   if (error instanceof ConnectionError)
     return { status: 'failed', reason: error, code: undefined, isUncertain: error.mayHaveApplied };
   if (!(error instanceof RejectedError)) throw error;
-  if (isBadInput(error)) throw new FileError(row.line, error.message);
+  if (isBadInput(error) || forbidsKey(error, row)) throw new FileError(row.line, error.message);
   if (error.code === 'UNIQUE_VIOLATION') throw duplicateError(row, error.extensions);
   const isUncertain = error.mayHaveApplied;
   if (!isUncertain && !error.isRetryable) throw error;
@@ -180,6 +180,10 @@ function duplicateError({ line, key }: Row, details: unknown = {}): FileError {
 
 function isBadInput(error: unknown): boolean {
   return error instanceof RejectedError && error.code === 'BAD_USER_INPUT';
+}
+
+function forbidsKey({ code, extensions }: RejectedError, { key }: Row): boolean {
+  return code === 'FORBIDDEN' && (extensions as { key?: string }).key === key;
 }
 
 function isRetryable(code: string): boolean {

@@ -5,6 +5,7 @@ import { oneLine } from '../json/one-line.ts';
 import type { Row } from '../row.ts';
 import type { StoredState } from '../stored-keys.ts';
 import type { Destination } from './destination.ts';
+import { leavesUnchanged, withoutId } from './model-rows.ts';
 
 /** A value and its expiry. `expiresAtMs` is Infinity for a value that does not expire. */
 export interface Version {
@@ -23,8 +24,13 @@ export function liveVersions(
   destination: Destination,
   nowMs: number,
 ): readonly Version[] {
-  const { line, versions, expiresAt, siblingExpiries } = row;
-  const all = versions.map((json, index) => toVersion(json, siblingExpiries?.[index] ?? expiresAt));
+  const { line, key, versions, expiresAt, siblingExpiries } = row;
+  const all = versions.map((json, index) =>
+    toVersion(
+      destination.shape ? withoutId(json, key) : json,
+      siblingExpiries?.[index] ?? expiresAt,
+    ),
+  );
   const live = distinct(all.filter(({ expiresAtMs }) => expiresAtMs > nowMs));
   // The gateway checks these limits too, but only after the rows above have been written.
   for (const { json, expiresAtMs } of live) {
@@ -67,15 +73,19 @@ export function latestExpiry(versions: readonly Version[]): number {
 export function isStored(
   wanted: readonly Version[],
   stored: readonly Version[],
-  { merges, hasDefaultTtl }: Pick<Destination, 'merges' | 'hasDefaultTtl'>,
+  { merges, hasDefaultTtl, shape }: Pick<Destination, 'merges' | 'hasDefaultTtl' | 'shape'>,
 ): boolean {
   // A MERGE keyspace sorts members, and an export puts each value on one line.
   const normalize = merges ? canonicalText : oneLine;
-  const expiries = new Map(stored.map(({ json, expiresAtMs }) => [normalize(json), expiresAtMs]));
+  const setsFields = shape?.fields.some(({ setTo }) => setTo) === true;
+  const isSame = (json: string, other: string): boolean =>
+    shape && setsFields
+      ? leavesUnchanged(shape, json, other)
+      : normalize(json) === normalize(other);
   return (
     wanted.length === stored.length &&
     wanted.every(({ json, expiresAtMs }) => {
-      const storedMs = expiries.get(normalize(json));
+      const storedMs = stored.findLast((version) => isSame(json, version.json))?.expiresAtMs;
       if (storedMs === undefined) return false;
       if (expiresAtMs === Infinity) return storedMs === Infinity || hasDefaultTtl;
       return Math.abs(storedMs - expiresAtMs) <= expiryToleranceMs;

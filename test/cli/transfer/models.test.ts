@@ -1,0 +1,196 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { targetFor } from '../../../src/service/schemas/model-state.ts';
+import { fakeSchemas, pushedSchema } from '../../gateway/models/models-edge.ts';
+import { servicesOf } from '../../graphql/models/support.ts';
+import { runAt } from '../../support/command.ts';
+import { authenticatorByName, bearer, principalOf } from '../../support/edge-users.ts';
+import { send, startMemoryEdge } from '../../support/edge.ts';
+import { openOverMemory } from '../../support/over-memory.ts';
+
+const kinds = [
+  ['MERGE', '', '@generated'],
+  ['SIBLINGS', '(conflicts: SIBLINGS)', '@generated'],
+  ['LINEARIZABLE', '(minimumWriteLevel: LINEARIZABLE)', '@generated'],
+  ['chosen IDs', '', ''],
+].map(([kind, settings, generated], index) => ({
+  kind,
+  settings,
+  generated,
+  name: `Post${index}`,
+}));
+
+const modelOf = (name, { settings, generated }) => `
+  type ${name} @model${settings} @allow(to: [READ, CREATE, UPDATE], when: "has(auth.sub)") {
+    id: ID! ${generated}
+    topic: String @immutable
+    authorId: ID! @createdBy
+    createdAt: DateTime! @createdAt
+    updatedAt: DateTime! @updatedAt
+    title: String! @check(maxLength: 10, message: "Too long.")
+    stars: Int @check(min: 1)
+  }`;
+const sdl = kinds
+  .map((kind) => modelOf(kind.name, kind) + modelOf(`${kind.name}Copy`, kind))
+  .join('');
+
+const folder = mkdtempSync(join(tmpdir(), 'quorate-models-'));
+const assembled = openOverMemory({ requestMs: 20_000 });
+let edge;
+/** Runs once, before the import's next write. */
+let beforeWrite;
+
+beforeAll(async () => {
+  for (const model of pushedSchema(sdl).compiled.models) {
+    const { settings } = targetFor(model, undefined, 3);
+    await assembled.store.createKeyspace(principalOf('ADMIN'), model.name, settings);
+  }
+  const schemas = fakeSchemas();
+  schemas.push('demo', sdl);
+  const { store } = servicesOf({ assembled }).services;
+  const hooked = ['putMany', 'compareAndSet'].map((method) => [
+    method,
+    async (...args) => {
+      const hook = beforeWrite;
+      beforeWrite = undefined;
+      await hook?.();
+      return store[method](...args);
+    },
+  ]);
+  const overrides = Object.fromEntries(hooked);
+  edge = await startMemoryEdge({
+    store: new Proxy({}, { get: (_target, name) => overrides[name] ?? store[name]?.bind(store) }),
+    schemas,
+    authenticator: authenticatorByName,
+  });
+});
+afterAll(async () => {
+  await edge.close();
+  await assembled.close();
+  rmSync(folder, { recursive: true });
+});
+
+const run = (as, ...words) => runAt(edge, words, { env: { QUORATE_API_KEY: as } });
+const toLines = (rows) => rows.map((row) => `${JSON.stringify(row)}\n`).join('');
+
+/** Returns the import's counts, or the message of its error. */
+async function load(as, keyspace, content, ...options) {
+  const file = join(folder, 'rows');
+  writeFileSync(file, typeof content === 'string' ? content : toLines(content));
+  const { out, err } = await run(as, 'import', keyspace, file, ...options).catch((error) => ({
+    err: error.message,
+  }));
+  return out ? JSON.parse(out) : err;
+}
+
+async function exported(keyspace, prefix = '') {
+  const { out } = await run('WRITER', 'export', keyspace, ...(prefix ? ['--prefix', prefix] : []));
+  return out.split('\n').flatMap((line) => (line ? JSON.parse(line) : []));
+}
+
+async function mutate(as, field) {
+  const reply = await send(edge, `mutation { result: ${field} { id } }`, { headers: bearer(as) });
+  expect(reply.errors).toBeUndefined();
+  return reply.data.result.id;
+}
+
+const then = '2020-01-01T00:00:00.000Z';
+const post = { topic: 'a', authorId: 'bob', createdAt: then, updatedAt: then, title: 'old' };
+
+describe.each(kinds)('a model with $kind', ({ name, generated }) => {
+  test('an export imports unchanged, into an empty keyspace and over itself', async () => {
+    const id = await mutate('ada', `create${name}(input: { title: "a", topic: "b" })`);
+    await mutate('ada', `update${name}(id: "${id}", input: { title: "c" })`);
+    await mutate('bob', `create${name}(input: { title: "d" })`);
+    const rows = await exported(name);
+    const csv = (await run('WRITER', 'export', name, '--format', 'csv')).out;
+    expect(await load('WRITER', `${name}Copy`, rows)).toMatchObject({ written: 2 });
+    expect(await exported(`${name}Copy`)).toEqual(rows);
+    for (const keyspace of [name, `${name}Copy`])
+      for (const content of [rows, csv])
+        expect(await load('WRITER', keyspace, content)).toMatchObject({ written: 0, kept: 2 });
+
+    await mutate('ada', `update${name}(id: "${id}", input: { title: "edited" })`);
+    expect(await load('WRITER', name, rows)).toMatchObject({ written: 1, kept: 1 });
+    expect(await load('WRITER', name, rows)).toMatchObject({ written: 0, kept: 2 });
+    await mutate('WRITER', `delete${name}(id: "${id}")`);
+    expect(await load('WRITER', name, rows)).toMatchObject({ written: 1, kept: 1 });
+    expect(await exported(name)).toEqual(rows);
+  });
+
+  test('a table gets the times that it lacks, and a second import changes nothing', async () => {
+    const table = 'id,title,authorId\ntable-1,First,ada\n';
+    expect(await load('WRITER', name, table, '--key', 'id')).toMatchObject({ written: 1 });
+    const [{ value }] = await exported(name, 'table');
+    const time = expect.stringMatching(/^\d{4}-.*Z$/);
+    expect(value).toEqual({ title: 'First', authorId: 'ada', createdAt: time, updatedAt: time });
+    for (const content of [table, 'id,title\ntable-1,First\n'])
+      expect(await load('WRITER', name, content, '--key', 'id')).toMatchObject({ kept: 1 });
+    const anonymous = await load('WRITER', name, 'id,title\ntable-2,Second\n', '--key', 'id');
+    expect(anonymous).toMatch(/^Line 2: .*"authorId"/);
+  });
+
+  test('a row that fails its checks stops the import before any write', async () => {
+    const rows = [post, { ...post, title: 'far too long', stars: 0 }].map((value, index) => ({
+      key: `bad${index}`,
+      value,
+    }));
+    expect(await load('WRITER', name, rows)).toMatch(
+      /^Line 2: .*"title": Too long.*"stars": Must be at least 1/,
+    );
+    expect(await exported(name, 'bad')).toEqual([]);
+  });
+
+  test.each([
+    ['WRITER', 'topic', 'b'],
+    ['WRITER', 'authorId', 'ada'],
+    ['ada', 'authorId', 'ada'],
+    ['ada', 'createdAt', '2099-01-01T00:00:00.000Z'],
+  ])('%s cannot change %s', async (as, field, other) => {
+    const rows = ['fixed1', 'fixed2'].map((key) => ({ key, value: post }));
+    await load('WRITER', name, rows);
+    const changed = rows.with(1, { key: 'fixed2', value: { ...post, [field]: other } });
+    expect(await load(as, name, changed)).toMatch(new RegExp(`^Line 2: .*"${field}"`));
+    expect(await exported(name, 'fixed')).toEqual(rows);
+  });
+
+  test('a user imports only what they could create', async () => {
+    expect(await load('ada', name, [{ key: 'own', value: post }])).toMatch(/^Line 1: .*FORBIDDEN/);
+    expect(await load('ada', name, [{ key: 'own', value: { title: 'a' } }])).toEqual(
+      generated
+        ? expect.stringMatching(/^Line 1: .*@generated/)
+        : expect.objectContaining({ written: 1 }),
+    );
+    const authors = (await exported(name, 'own')).map(({ value }) => value.authorId);
+    expect(authors).toEqual(generated ? [] : ['ada']);
+  });
+
+  test("a user's edit during the import is kept and reported", async () => {
+    await load('WRITER', name, [{ key: 'raced', value: post }]);
+    beforeWrite = () => mutate('bob', `update${name}(id: "raced", input: { title: "by Bob" })`);
+    const input = toLines([{ key: 'raced', value: { ...post, title: 'file' } }]);
+    const { err } = await runAt(edge, ['import', name], {
+      env: { QUORATE_API_KEY: 'WRITER' },
+      input,
+    });
+    expect(err).toMatch(/Line 1: .*another client/);
+    expect((await run('WRITER', 'get', name, 'raced', '--json')).out).toContain('by Bob');
+  });
+});
+
+test('a key in conflict is refused, because only one of its versions could be stored', async () => {
+  const siblings = [{ value: post }, { value: { ...post, title: 'other' } }];
+  expect(await load('WRITER', 'Post1', [{ key: 'two', siblings }])).toMatch(
+    /^Line 1: .*2 siblings/,
+  );
+});
+
+test('a record from before a stricter schema may stay as it is', async () => {
+  const [admin, value] = [principalOf('ADMIN'), { ...post, stars: 0 }];
+  const [{ shape }] = pushedSchema(sdl.replaceAll('@check(min: 1)', '')).compiled.models;
+  const write = { keyspace: 'Post0', key: 'lax', value: JSON.stringify(value) };
+  await assembled.store.put(admin, { ...write, record: { action: 'create', shape } }, {});
+  expect(await load('WRITER', 'Post0', [{ key: 'lax', value }])).toMatchObject({ kept: 1 });
+});
