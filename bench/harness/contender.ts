@@ -18,7 +18,8 @@ export interface Template {
   readonly headers?: Readonly<Record<string, string>>;
   /**
    * Each `{{key}}` and `{{value}}` is replaced on every request. In a header, `{{secret}}` becomes the credential of
-   * the key's tenant or user. `{{user}}` becomes the name of the key's user.
+   * the key's tenant or user. `{{user}}` becomes the name of the key's user, and `{{unique}}` a number that no other
+   * request has.
    */
   readonly body: string;
   /**

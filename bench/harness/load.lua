@@ -3,6 +3,7 @@
 local plan, serial, zipf, rankOf
 local random, floor, find, gmatch, sub = math.random, math.floor, string.find, string.gmatch, string.sub
 local wrong, firstWrong, served = 0, nil, 0
+local sent = 0
 local threads = {}
 
 function setup(thread) table.insert(threads, thread) end
@@ -92,6 +93,7 @@ function request()
     elseif part == 3 and plan.secrets then out[i] = plan.secrets[number % #plan.secrets + 1]
     elseif part == 3 then out[i] = string.format('%s%09d', plan.secret, number % plan.tenants)
     elseif part == 4 then out[i] = string.format('user%09d', number % #plan.secrets)
+    elseif part == 5 then sent = sent + 1; out[i] = string.format('%012d', plan.firstFresh + sent)
     else out[i] = part end
   end
   return table.concat(out)

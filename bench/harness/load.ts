@@ -24,6 +24,8 @@ interface LoadOptions {
 
 /** A multiple of 3, so base64 needs no padding. */
 const keyLength = 12;
+/** The number of digits that `load.lua` writes for `{{unique}}`. */
+const uniqueLength = 12;
 
 export function filler(valueBytes: number): string {
   return 'x'.repeat(Math.ceil((valueBytes - keyLength) / 3) * 3);
@@ -110,7 +112,9 @@ function operationOf(
     valueBytes: number;
   },
 ): string {
-  const parts = wire(template, running, valueBytes).split(/(\{\{(?:key|value|secret|user)\}\})/);
+  const parts = wire(template, running, valueBytes).split(
+    /(\{\{(?:key|value|secret|user|unique)\}\})/,
+  );
   const lua = parts.map((part) => gaps[part] ?? quoted(part));
   const { pair, pairs = 1, marks = [] } = template.answer;
   const isMany = parts.filter((part) => part === '{{key}}').length > 1;
@@ -124,6 +128,7 @@ const gaps: Readonly<Record<string, string>> = {
   '{{value}}': '2',
   '{{secret}}': '3',
   '{{user}}': '4',
+  '{{unique}}': '5',
 };
 
 /** Returns the raw request. Keys and values have fixed lengths, so Content-Length is constant. */
@@ -132,6 +137,7 @@ function wire({ path, headers, body }: Template, running: Running, valueBytes: n
     running.encoding === 'base64' ? Buffer.from(text).toString('base64') : text;
   const filled = body
     .replaceAll('{{user}}', userAt(0))
+    .replaceAll('{{unique}}', '0'.repeat(uniqueLength))
     .replaceAll('{{key}}', encoded(keyAt(0)))
     .replaceAll('{{value}}', encoded(keyAt(0) + filler(valueBytes)));
   const lines = Object.entries({

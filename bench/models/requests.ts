@@ -1,12 +1,10 @@
-import { chmodSync, mkdtempSync } from 'node:fs';
-import { join } from 'node:path';
 import { valueBytes, type Options } from '../comparison/options.ts';
 import { compare, type Case } from '../comparison/rounds.ts';
 import type { Running, Template } from '../harness/contender.ts';
 import { send } from '../harness/fill.ts';
 import { filler, keyAt } from '../harness/load.ts';
 import { arePeersInstalled } from '../peers/install.ts';
-import { peerOnPostgres } from '../peers/on-postgres.ts';
+import { startPostGraphile } from '../peers/postgraphile.ts';
 import { putAll, startGateway } from '../rules/application.ts';
 
 const pageSize = 50;
@@ -100,8 +98,6 @@ async function preload(gateway: Running): Promise<void> {
 
 /** Starts PostGraphile on one Postgres, with the same records in tables that have foreign keys and indexes. */
 function startPeer(options: Options): Promise<Running> {
-  const directory = mkdtempSync(join(options.directory, 'peer-'));
-  chmodSync(directory, 0o755);
   const key = (number: string): string => `'key' || lpad((${number})::text, 9, '0')`;
   const sql = `
     create table boards (key text collate "C" primary key, name text not null);
@@ -119,6 +115,5 @@ function startPeer(options: Options): Promise<Running> {
     `allTasks(condition: { boardKey: $k }, first: ${pageSize}) { nodes { key title board: boardByBoardKey { name } assignee: personByAssigneeKey { name } } }`,
     'String',
   );
-  const peer = { name: 'postgraphile', description: '', server: 'postgraphile.mjs' };
-  return peerOnPostgres({ ...peer, sql, operations: { range } }).start({ directory, keys: 0 });
+  return startPostGraphile(options, sql, { range });
 }

@@ -1,3 +1,6 @@
+import { chmodSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Options } from '../comparison/options.ts';
 import type { Running, Template } from '../harness/contender.ts';
 import { peerOnPostgres } from './on-postgres.ts';
 
@@ -51,3 +54,15 @@ export const postgraphile = peerOnPostgres({
       $$ select * from entries where key >= k order by key $$;
   `,
 });
+
+/** Starts PostGraphile on the tables that `sql` creates and fills. */
+export function startPostGraphile(
+  options: Options,
+  sql: string,
+  templates: Running['operations'],
+): Promise<Running> {
+  const directory = mkdtempSync(join(options.directory, 'peer-'));
+  chmodSync(directory, 0o755);
+  const peer = { name: 'postgraphile', description: '', server: 'postgraphile.mjs' };
+  return peerOnPostgres({ ...peer, sql, operations: templates }).start({ directory, keys: 0 });
+}

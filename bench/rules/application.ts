@@ -5,7 +5,7 @@ import type { Running, Template } from '../harness/contender.ts';
 import { send } from '../harness/fill.ts';
 import { filler, keyAt, userAt } from '../harness/load.ts';
 import { post } from '../harness/post.ts';
-import { product } from '../harness/product.ts';
+import { product, type ProductOptions } from '../harness/product.ts';
 import { valueBytes, type Options } from '../comparison/options.ts';
 
 export const writerSecret = 'the-secret-of-a-bench-writer';
@@ -36,15 +36,18 @@ export interface KeyspaceInput {
   readonly rules?: readonly Rule[];
 }
 
-/** Starts a gateway on three databases of its own. With `checkout`, it runs that version. */
-export async function startGateway(options: Options, checkout?: string): Promise<Running> {
+/** Starts a gateway on three databases of its own, or on three in each of `regions`. */
+export async function startGateway(
+  options: Options,
+  variant: Pick<ProductOptions, 'checkout' | 'regions'> = {},
+): Promise<Running> {
   const directory = mkdtempSync(join(options.directory, 'cluster-'));
   chmodSync(directory, 0o755);
   const apiKeys = [
     { secret: writerSecret, role: 'WRITER' },
     { secret: operatorSecret, role: 'OPERATOR' },
   ] as const;
-  const contender = product({ onlyNewest: true, apiKeys, checkout });
+  const contender = product({ onlyNewest: true, apiKeys, ...variant });
   return contender.start({ directory, keys: 0, profile: options.profile });
 }
 

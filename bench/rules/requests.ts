@@ -65,7 +65,7 @@ export async function compareCheckouts(options: Options): Promise<void> {
   if (options.before === undefined) throw new Error('--only checkouts needs --before DIRECTORY.');
   await using running = new AsyncDisposableStack();
   const start = async (checkout?: string): Promise<Running> => {
-    const gateway = running.adopt(await startGateway(options, checkout), (item) => item.stop());
+    const gateway = running.adopt(await startGateway(options, { checkout }), (item) => item.stop());
     await createLoaded(gateway, plain);
     return asWriter(gateway, plain.name);
   };
