@@ -2,10 +2,12 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import { recordPushEnding } from '../audit/push-ending.ts';
 import { reviewSchema } from '../graphql/models/push/review.ts';
 import type { Loop } from '../runtime/loop.ts';
+import { listKeyspaces } from '../service/keyspaces/mirrored-keyspaces.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
 import { PushFinisher } from '../service/schemas/push-finisher.ts';
 import { pushSchema, type PushDeps } from '../service/schemas/push.ts';
 import { SchemaDirectory } from '../service/schemas/schema-directory.ts';
+import { planWrites } from '../service/schemas/write-plan.ts';
 import type { AssembledStore } from './store.ts';
 
 const opened = new WeakMap<AssembledStore['directory'], SchemaDirectory>();
@@ -43,5 +45,9 @@ export function assembleSchemas(
     find: (tenant, deadlineMs) => schemas.find(tenant, deadlineMs),
     reload: (tenant) => schemas.reloadUnlessCutOff(tenant),
     push: (caller, request) => pushSchema(deps, caller, request),
+    async planWrites(caller, { models }) {
+      const keyspaces = await listKeyspaces(directory, caller, { mayBeStale: true });
+      return planWrites(models, new Map(keyspaces.map((keyspace) => [keyspace.name, keyspace])));
+    },
   };
 }

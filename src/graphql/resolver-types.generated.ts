@@ -258,6 +258,14 @@ export type CreatedApiKey = {
   readonly secret: Scalars['String']['output'];
 };
 
+export type CutOffLookup = {
+  readonly __typename?: 'CutOffLookup';
+  readonly fix: Scalars['String']['output'];
+  readonly keyspace: Scalars['String']['output'];
+  readonly model: Scalars['String']['output'];
+  readonly summary: Scalars['String']['output'];
+};
+
 export type DeleteManyPayload = {
   readonly __typename?: 'DeleteManyPayload';
   readonly deleted: Scalars['Int']['output'];
@@ -951,8 +959,11 @@ export type Path = {
 
 export type PushedSchema = {
   readonly __typename?: 'PushedSchema';
+  readonly cutOffLookups: ReadonlyArray<CutOffLookup>;
+  readonly preparing: ReadonlyArray<Scalars['String']['output']>;
   readonly sdl: Scalars['String']['output'];
   readonly version: Scalars['Int']['output'];
+  readonly writes: ReadonlyArray<WritePlan>;
 };
 
 export type PutItem = {
@@ -1352,8 +1363,11 @@ export type SchemaPushPayload = {
   readonly applied: Scalars['Boolean']['output'];
   readonly building: ReadonlyArray<SchemaPushIndex>;
   readonly changes: ReadonlyArray<SchemaPushChange>;
+  readonly cutOffLookups: ReadonlyArray<CutOffLookup>;
+  readonly preparing: ReadonlyArray<Scalars['String']['output']>;
   readonly version: Scalars['Int']['output'];
   readonly warnings: ReadonlyArray<SchemaPushWarning>;
+  readonly writes: ReadonlyArray<WritePlan>;
 };
 
 export type SchemaPushWarning = {
@@ -1593,6 +1607,20 @@ export type ValueAtPath = {
   readonly value: Scalars['JSON']['input'];
 };
 
+export type WritePlan = {
+  readonly __typename?: 'WritePlan';
+  readonly fix?: Maybe<Scalars['String']['output']>;
+  readonly level: WritePlanLevel;
+  readonly model: Scalars['String']['output'];
+  readonly operation: AccessOperation;
+  readonly summary: Scalars['String']['output'];
+};
+
+export type WritePlanLevel =
+  | 'ANY_LEVEL'
+  | 'MAJORITY'
+  | 'MIXED';
+
 export type WriteResolution =
   | 'APPLIED'
   | 'NEVER'
@@ -1716,6 +1744,7 @@ export type ResolversTypes = {
   CreateTenantInput: CreateTenantInput;
   CreatedApiKey: ResolverTypeWrapper<CreatedKey>;
   Cursor: ResolverTypeWrapper<Scalars['Cursor']['output']>;
+  CutOffLookup: ResolverTypeWrapper<CutOffLookup>;
   DateTime: ResolverTypeWrapper<Scalars['DateTime']['output']>;
   DeleteManyPayload: ResolverTypeWrapper<Omit<DeleteManyPayload, 'failed'> & { failed: ReadonlyArray<ResolversTypes['PutResult']> }>;
   DeletePayload: ResolverTypeWrapper<StoreWriteResult>;
@@ -1818,6 +1847,8 @@ export type ResolversTypes = {
   Usage: ResolverTypeWrapper<TenantUsage>;
   UserToken: ResolverTypeWrapper<UserToken>;
   ValueAtPath: ValueAtPath;
+  WritePlan: ResolverTypeWrapper<WritePlan>;
+  WritePlanLevel: WritePlanLevel;
   WriteResolution: WriteResolution;
 };
 
@@ -1847,6 +1878,7 @@ export type ResolversParentTypes = {
   CreateTenantInput: CreateTenantInput;
   CreatedApiKey: CreatedKey;
   Cursor: Scalars['Cursor']['output'];
+  CutOffLookup: CutOffLookup;
   DateTime: Scalars['DateTime']['output'];
   DeleteManyPayload: Omit<DeleteManyPayload, 'failed'> & { failed: ReadonlyArray<ResolversParentTypes['PutResult']> };
   DeletePayload: StoreWriteResult;
@@ -1935,6 +1967,7 @@ export type ResolversParentTypes = {
   Usage: TenantUsage;
   UserToken: UserToken;
   ValueAtPath: ValueAtPath;
+  WritePlan: WritePlan;
 };
 
 export type ConsistencyDirectiveArgs = {
@@ -2084,6 +2117,13 @@ export type CreatedApiKeyResolvers<ContextType = RequestContext, ParentType exte
 export interface CursorScalarConfig extends GraphQLScalarTypeConfig<ResolversTypes['Cursor'], any> {
   name: 'Cursor';
 }
+
+export type CutOffLookupResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['CutOffLookup'] = ResolversParentTypes['CutOffLookup']> = {
+  fix?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  keyspace?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  model?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+};
 
 export interface DateTimeScalarConfig extends GraphQLScalarTypeConfig<ResolversTypes['DateTime'], any> {
   name: 'DateTime';
@@ -2390,8 +2430,11 @@ export type PastVersionResolvers<ContextType = RequestContext, ParentType extend
 };
 
 export type PushedSchemaResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['PushedSchema'] = ResolversParentTypes['PushedSchema']> = {
+  cutOffLookups?: Resolver<ReadonlyArray<ResolversTypes['CutOffLookup']>, ParentType, ContextType>;
+  preparing?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  writes?: Resolver<ReadonlyArray<ResolversTypes['WritePlan']>, ParentType, ContextType>;
 };
 
 export type PutManyPayloadResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['PutManyPayload'] = ResolversParentTypes['PutManyPayload']> = {
@@ -2554,8 +2597,11 @@ export type SchemaPushPayloadResolvers<ContextType = RequestContext, ParentType 
   applied?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   building?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushIndex']>, ParentType, ContextType>;
   changes?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushChange']>, ParentType, ContextType>;
+  cutOffLookups?: Resolver<ReadonlyArray<ResolversTypes['CutOffLookup']>, ParentType, ContextType>;
+  preparing?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   warnings?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushWarning']>, ParentType, ContextType>;
+  writes?: Resolver<ReadonlyArray<ResolversTypes['WritePlan']>, ParentType, ContextType>;
 };
 
 export type SchemaPushWarningResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SchemaPushWarning'] = ResolversParentTypes['SchemaPushWarning']> = {
@@ -2689,6 +2735,14 @@ export type UserTokenResolvers<ContextType = RequestContext, ParentType extends 
   token?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
+export type WritePlanResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['WritePlan'] = ResolversParentTypes['WritePlan']> = {
+  fix?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  level?: Resolver<ResolversTypes['WritePlanLevel'], ParentType, ContextType>;
+  model?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  operation?: Resolver<ResolversTypes['AccessOperation'], ParentType, ContextType>;
+  summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+};
+
 export type Resolvers<ContextType = RequestContext> = {
   AccessCheck?: AccessCheckResolvers<ContextType>;
   AccessLookup?: AccessLookupResolvers<ContextType>;
@@ -2709,6 +2763,7 @@ export type Resolvers<ContextType = RequestContext> = {
   ConsistencyLevelStatistics?: ConsistencyLevelStatisticsResolvers<ContextType>;
   CreatedApiKey?: CreatedApiKeyResolvers<ContextType>;
   Cursor?: GraphQLScalarType;
+  CutOffLookup?: CutOffLookupResolvers<ContextType>;
   DateTime?: GraphQLScalarType;
   DeleteManyPayload?: DeleteManyPayloadResolvers<ContextType>;
   DeletePayload?: DeletePayloadResolvers<ContextType>;
@@ -2776,6 +2831,7 @@ export type Resolvers<ContextType = RequestContext> = {
   TransactPayload?: TransactPayloadResolvers<ContextType>;
   Usage?: UsageResolvers<ContextType>;
   UserToken?: UserTokenResolvers<ContextType>;
+  WritePlan?: WritePlanResolvers<ContextType>;
 };
 
 export type DirectiveResolvers<ContextType = RequestContext> = {

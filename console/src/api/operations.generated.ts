@@ -916,6 +916,11 @@ export type PushedSchemaQueryVariables = Exact<{ [key: string]: never; }>;
 
 export type PushedSchemaQuery = { readonly pushedSchema: { readonly version: number, readonly sdl: string } | null };
 
+export type WritePlansQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type WritePlansQuery = { readonly pushedSchema: { readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }> } | null };
+
 export type PushSchemaMutationVariables = Exact<{
   sdl: string;
   expectedVersion: number;
@@ -924,7 +929,7 @@ export type PushSchemaMutationVariables = Exact<{
 }>;
 
 
-export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly warnings: ReadonlyArray<{ readonly message: string, readonly hint: string, readonly line: number, readonly column: number }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
+export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly preparing: ReadonlyArray<string>, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly warnings: ReadonlyArray<{ readonly message: string, readonly hint: string, readonly line: number, readonly column: number }>, readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -2472,6 +2477,23 @@ export const PushedSchemaDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<PushedSchemaQuery, PushedSchemaQueryVariables>;
+export const WritePlansDocument = new TypedDocumentString(`
+    query WritePlans {
+  pushedSchema {
+    writes {
+      model
+      operation
+      summary
+      fix
+    }
+    cutOffLookups {
+      model
+      summary
+      fix
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<WritePlansQuery, WritePlansQueryVariables>;
 export const PushSchemaDocument = new TypedDocumentString(`
     mutation PushSchema($sdl: String!, $expectedVersion: Int!, $dryRun: Boolean!, $force: Boolean!) {
   pushSchema(
@@ -2491,6 +2513,18 @@ export const PushSchemaDocument = new TypedDocumentString(`
       line
       column
     }
+    writes {
+      model
+      operation
+      summary
+      fix
+    }
+    cutOffLookups {
+      model
+      summary
+      fix
+    }
+    preparing
     building {
       keyspace
       name

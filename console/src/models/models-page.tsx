@@ -1,5 +1,9 @@
 import type { Model } from '../../../src/models/model.ts';
-import { ModelListDocument, PushedSchemaDocument } from '../api/operations.generated.ts';
+import {
+  ModelListDocument,
+  PushedSchemaDocument,
+  WritePlansDocument,
+} from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
 import type { PageProps } from '../shell/page-props.ts';
 import { hasRole } from '../shell/roles.ts';
@@ -8,6 +12,7 @@ import { ErrorMessage } from '../ui/error-message.tsx';
 import { noSchema } from './push-schema.ts';
 import { SchemaEditor } from './schema-editor.tsx';
 import { printType } from './schema-text.ts';
+import { WritePlans } from './write-plans.tsx';
 
 type ListedModel = Omit<Model, 'rules'>;
 
@@ -17,8 +22,10 @@ export function ModelsPage({ caller }: PageProps) {
   const isAdmin = hasRole(caller, 'ADMIN');
   const list = useQuery(ModelListDocument, {}, pollIntervalMs);
   const schema = useQuery(PushedSchemaDocument, isAdmin ? {} : undefined);
+  const plans = useQuery(WritePlansDocument, isAdmin ? {} : undefined, pollIntervalMs);
+  const writes = plans.data?.pushedSchema;
   const models = list.data && (JSON.parse(list.data.models.json) as readonly ListedModel[]);
-  const failed = [list, schema].find(({ error }) => error);
+  const failed = [list, schema, plans].find(({ error }) => error);
   return (
     <div class="models" aria-busy={!failed && (!models || (isAdmin && !schema.data))}>
       <div class="headline">
@@ -30,10 +37,19 @@ export function ModelsPage({ caller }: PageProps) {
         <SchemaEditor
           tenant={caller.tenant}
           loaded={schema.data.pushedSchema ?? noSchema}
-          onPushed={list.refetch}
+          onPushed={() => [list, plans].forEach(({ refetch }) => refetch())}
         />
       )}
       {models && <ModelList models={models} isAdmin={isAdmin} />}
+      {writes && writes.writes.length > 0 && (
+        <section class="panel" aria-labelledby="write-plans">
+          <h2 id="write-plans">Writes</h2>
+          <p class="muted">
+            A write that needs a majority waits for other regions, and fails in one that is cut off.
+          </p>
+          <WritePlans label="Levels of writes" plans={writes} />
+        </section>
+      )}
     </div>
   );
 }

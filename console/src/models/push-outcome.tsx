@@ -3,6 +3,7 @@ import { linkTo } from '../shell/route.ts';
 import { plural } from '../ui/format.ts';
 import { UserText } from '../ui/user-text.tsx';
 import type { Changes, Outcome, Problem } from './push-schema.ts';
+import { WritePlans } from './write-plans.tsx';
 
 interface PushOutcomeProps {
   readonly outcome: Outcome | undefined;
@@ -32,6 +33,7 @@ export function PushOutcome(props: PushOutcomeProps) {
       {outcome.kind === 'plan' && (
         <Plan key={JSON.stringify(outcome.changes)} {...props} {...outcome} />
       )}
+      {outcome.kind === 'plan' && <PlannedWrites {...props} {...outcome} />}
       {outcome.kind === 'problems' && <Problems {...props} {...outcome} />}
       {outcome.kind === 'conflict' && <Conflict {...props} {...outcome} />}
       {outcome.kind === 'pushed' && <Pushed {...props} {...outcome} />}
@@ -81,11 +83,21 @@ function Plan({ changes, isRevised, isRunning, onPush }: PropsFor<'plan'>) {
   );
 }
 
+function PlannedWrites({ changes, writes }: PropsFor<'plan'>) {
+  if (changes.length === 0 || !writes?.writes.length) return null;
+  return (
+    <>
+      <h3>Writes after the push</h3>
+      <WritePlans label="Writes after the push" plans={writes} />
+    </>
+  );
+}
+
 function Problems({ problems, onGoTo }: PropsFor<'problems'>) {
   return (
     <>
       <h3 class="error-text">{plural(problems.length, 'problem')}</h3>
-      <ProblemList label="Problems" {...{ problems, onGoTo }} />
+      <ProblemList label="Problems" problems={problems} onGoTo={onGoTo} />
     </>
   );
 }
@@ -150,11 +162,14 @@ function Conflict({ latest, onRebase }: PropsFor<'conflict'>) {
   );
 }
 
-function Pushed({ schema, building }: PropsFor<'pushed'>) {
+function Pushed({ schema, building, preparing = [] }: PropsFor<'pushed'>) {
   return (
     <>
       <h3>Pushed version {schema.version}</h3>
       <p>Every gateway serves it within about two seconds.</p>
+      {preparing.length > 0 && (
+        <p>The stored records of {preparing.join(', ')} are being prepared.</p>
+      )}
       {building.map(({ keyspace, name }) => (
         <p key={`${keyspace}.${name}`}>
           Index{' '}

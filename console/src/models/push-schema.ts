@@ -1,5 +1,6 @@
 import { isEmptySchema } from '../../../src/models/empty-schema.ts';
 import type { SchemaProblem } from '../../../src/models/model.ts';
+import type { WriteLines } from '../../../src/models/write-summary.ts';
 import { RequestError, type Send } from '../api/client.ts';
 import {
   PushedSchemaDocument,
@@ -27,11 +28,17 @@ export type Outcome =
       readonly kind: 'plan';
       readonly changes: Changes;
       readonly warnings?: readonly Problem[];
+      readonly writes?: WriteLines;
       readonly isRevised?: true;
     }
   | { readonly kind: 'problems'; readonly problems: readonly Problem[] }
   | { readonly kind: 'conflict'; readonly latest: Schema }
-  | { readonly kind: 'pushed'; readonly schema: Schema; readonly building: Payload['building'] };
+  | {
+      readonly kind: 'pushed';
+      readonly schema: Schema;
+      readonly building: Payload['building'];
+      readonly preparing?: readonly string[];
+    };
 
 export const noSchema: Schema = { version: 0, sdl: '' };
 
@@ -61,9 +68,11 @@ async function sendPush(
 ): Promise<Outcome> {
   try {
     const response = await send(PushSchemaDocument, { sdl, expectedVersion, ...options });
-    const { version, changes, warnings, building } = response.pushSchema;
-    if (options.dryRun) return { kind: 'plan', changes, warnings };
-    return { kind: 'pushed', schema: { version, sdl }, building };
+    const { version, changes, warnings, building, preparing, writes, cutOffLookups } =
+      response.pushSchema;
+    if (options.dryRun)
+      return { kind: 'plan', changes, warnings, writes: { writes, cutOffLookups } };
+    return { kind: 'pushed', schema: { version, sdl }, building, preparing };
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const { problems, changes } = error.details as { problems?: Problem[]; changes?: Changes };

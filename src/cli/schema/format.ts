@@ -1,5 +1,6 @@
+import { summarizeWrites, type SummaryRow } from '../../models/write-summary.ts';
 import { plural } from '../../runtime/plural.ts';
-import type { PushChange, PushResult } from '../../service/schemas/push-api.ts';
+import type { PushChange } from '../../service/schemas/push-api.ts';
 import { printable } from '../output/printable.ts';
 import type { FileProblem, PushRefusal, PushResponse } from './push-client.ts';
 
@@ -11,12 +12,42 @@ export interface SchemaSource {
 /** A longer source line is shown from shortly before the problem. */
 const maxLineLength = 120;
 
-export function formatResult(file: string, result: PushResult): string {
-  const { version, applied, changes } = result;
-  if (changes.length === 0) return `The schema is up to date (version ${version}).\n`;
-  if (applied) return `${formatPlan(changes)}Pushed ${file} as version ${version}.\n`;
+/** A push that changes nothing shows the levels of writes only if it is a dry run. */
+export function formatResult(
+  file: string,
+  result: PushResponse,
+  { isDryRun = false } = {},
+): string {
+  const { version, applied, changes, preparing = [] } = result;
+  const preparation =
+    preparing.length === 0
+      ? ''
+      : `The stored records of ${preparing.join(', ')} are prepared in the background, which takes at least 35 seconds. "quorate status" shows when that has ended.\n`;
+  const writes = isDryRun || changes.length > 0 ? formatWrites(result) : '';
+  if (changes.length === 0)
+    return `${writes}The schema is up to date (version ${version}).\n${preparation}`;
+  const plan = formatPlan(changes) + writes;
+  if (applied) return `${plan}Pushed ${file} as version ${version}.\n${preparation}`;
   const advice = changes.some(({ breaking }) => breaking) ? ' The push needs --force.' : '';
-  return `${formatPlan(changes)}Nothing was changed, because this is a dry run.${advice}\n`;
+  return `${plan}Nothing was changed, because this is a dry run.${advice}\n`;
+}
+
+/** Models with the same plan share their lines, and each fix is printed once, so that a large schema stays readable. */
+function formatWrites({ writes = [], cutOffLookups = [] }: PushResponse): string {
+  if (writes.length === 0) return '';
+  const models = [...summarizeWrites({ writes, cutOffLookups })];
+  const fixes = [...new Set(models.flatMap(([, rows]) => rows.flatMap(({ fix }) => fix ?? [])))];
+  const formatRow = ({ label, summary, fix }: SummaryRow): string =>
+    `    ${label}: ${summary}${fix ? ` [${fixes.indexOf(fix) + 1}]` : ''}`;
+  const groups = Map.groupBy(models, ([, rows]) => JSON.stringify(rows));
+  const lines = [
+    ...[...groups.values()].flatMap((group) => [
+      `  ${group.map(([name]) => name).join(', ')}`,
+      ...(group[0]?.[1] ?? []).map(formatRow),
+    ]),
+    ...fixes.map((fix, index) => `  [${index + 1}] ${fix}`),
+  ];
+  return `Writes:\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
 }
 
 export function formatWarnings(source: SchemaSource, { warnings = [] }: PushResponse): string {

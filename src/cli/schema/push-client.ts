@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { decodeText, findInvalidUtf8, normalizeSpaces } from '../../config/text-file.ts';
 import type { SchemaProblem } from '../../models/model.ts';
 import type { ModelProblem, PushChange, PushResult } from '../../service/schemas/push-api.ts';
+import type { WritePlans } from '../../service/schemas/write-plan.ts';
 import {
   newField,
   queryGateway,
@@ -21,8 +22,9 @@ export interface PushVariables {
 
 export type FileProblem = SchemaProblem & Pick<ModelProblem, 'ids' | 'hasMore'>;
 
-/** An older gateway returns no `warnings`. */
-export type PushResponse = PushResult & { readonly warnings?: readonly SchemaProblem[] };
+/** An older gateway returns no `warnings` and no plans of writes. */
+export type PushResponse = Omit<PushResult, keyof WritePlans> &
+  Partial<WritePlans> & { readonly warnings?: readonly SchemaProblem[] };
 
 /** `changes` is the plan of a push that was refused because it needs `force`. */
 export type PushRefusal =
@@ -41,6 +43,9 @@ const mutation = `mutation ($sdl: String!, $dryRun: Boolean, $force: Boolean, $e
   pushSchema(sdl: $sdl, dryRun: $dryRun, force: $force, expectedVersion: $expectedVersion) {
     version applied changes { description breaking } building { keyspace name }
     ${newField('warnings', 'message hint line column')}
+    ${newField('writes', 'model operation level summary fix')}
+    ${newField('cutOffLookups', 'model keyspace summary fix')}
+    ${newField('preparing')}
   }
 }`;
 

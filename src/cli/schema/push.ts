@@ -29,7 +29,10 @@ export async function pushCommand(
     return 1;
   }
   const result = response.pushSchema;
-  if (!isJson) ctx.print(formatWarnings({ file, sdl }, result) + formatResult(file, result));
+  if (!isJson)
+    ctx.print(
+      formatWarnings({ file, sdl }, result) + formatResult(file, result, { isDryRun: dryRun }),
+    );
   const mustWait = !dryRun && flags['no-wait'] !== true;
   const { building, exitCode } = mustWait
     ? await waitForIndexes(result.building, flags, ctx)

@@ -1,6 +1,7 @@
 import type { CompiledSchema, Model, SchemaProblem } from '../../models/model.ts';
 import type { Caller } from '../store.ts';
 import type { SchemaLookup } from './schema-directory.ts';
+import type { WritePlans } from './write-plan.ts';
 
 export interface PushChange {
   readonly description: string;
@@ -40,7 +41,7 @@ export interface PushRequest {
   locate(model: string): Pick<SchemaProblem, 'line' | 'column'>;
 }
 
-export interface PushResult {
+export interface PushResult extends WritePlans {
   readonly version: number;
   readonly applied: boolean;
   readonly changes: readonly PushChange[];
@@ -61,4 +62,6 @@ export interface PushAuthor extends Caller {
 export interface SchemaService extends SchemaLookup {
   /** Rejects only with `StoreError`. Its outcome is NONE unless the push had started to store its target. */
   push(caller: PushAuthor, request: PushRequest): Promise<PushResult>;
+  /** Plans the writes of a schema with the tenant's current keyspaces. A region that is cut off uses its last ones. */
+  planWrites(caller: Caller, compiled: CompiledSchema): Promise<WritePlans>;
 }

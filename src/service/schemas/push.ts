@@ -18,6 +18,7 @@ import {
 import { forceRequired, pushInterrupted, schemaRefused, versionConflict } from './push-errors.ts';
 import type { PushLease } from './push-lease.ts';
 import { reportReplaced, takeOver, type ResumeDeps } from './resume-push.ts';
+import { planWrites } from './write-plan.ts';
 
 export interface Growth {
   readonly keyspaces: number;
@@ -46,11 +47,23 @@ export async function pushSchema(
   try {
     const earlier = lease && (await takeOver(deps, lease));
     authorizeModels(request, earlier?.target);
-    const { current, targets, changes, isNewVersion } = await check(deps, caller, request, lease);
+    const { current, keyspaces, targets, changes, isNewVersion } = await check(
+      deps,
+      caller,
+      request,
+      lease,
+    );
+    const plans = planWrites(
+      request.compiled.models,
+      new Map([
+        ...keyspaces.map((keyspace) => [keyspace.name, keyspace] as const),
+        ...targets.map(({ name, settings }) => [name, settings] as const),
+      ]),
+    );
     const version = current?.version ?? 0;
     const found = targets.flatMap(({ existing }) => existing ?? []);
     if (!lease || (changes.length === 0 && !earlier && !found.some(needsPreparation)))
-      return { version, applied: false, changes, building: buildingIndexes(found) };
+      return { version, applied: false, changes, building: buildingIndexes(found), ...plans };
     const settings = targets.map((target) => target.settings);
     await fenceForModels(deps.coordinator, deps.cluster, settings);
     await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
@@ -64,7 +77,7 @@ export async function pushSchema(
       if (earlier) await reportReplaced(deps, earlier);
       await endPush(deps, lease, await applyPlan(deps, lease, { schema, isNewVersion, targets }));
       const building = buildingIndexes(await deps.directory.list(caller.tenant));
-      return { version: schema.version, applied: changes.length > 0, changes, building };
+      return { version: schema.version, applied: changes.length > 0, changes, building, ...plans };
     } catch (error) {
       throw error instanceof StoreError ? pushInterrupted(error) : error;
     }
@@ -83,7 +96,8 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
       problems.map((problem) => ({ ...problem, ...request.locate(problem.model) })),
     );
   };
-  const targets = await findTargets(deps, caller, request);
+  const keyspaces = await deps.directory.list(caller.tenant);
+  const targets = findTargets(deps, keyspaces, request);
   refuse(targets.flatMap((target) => findSettingsProblems(target, deps.cluster.topology)));
   refuse(await findReleaseProblems(deps, targets));
   // A rule could otherwise reveal the contents of a keyspace that the caller cannot read.
@@ -97,7 +111,7 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
     changes.push({ description: 'Store the file. No keyspace changes.', breaking: false });
   if (lease && !force && changes.some(({ breaking }) => breaking)) throw forceRequired(changes);
   refuse(await findDataProblems({ ...deps, onPage: async () => lease?.renew() }, scope));
-  return { current, targets, changes, isNewVersion };
+  return { current, keyspaces, targets, changes, isNewVersion };
 }
 
 function authorizeModels(
@@ -116,12 +130,12 @@ async function readCurrent({ schemas }: PushDeps, { tenant }: Caller, request: P
   return current;
 }
 
-async function findTargets(
+function findTargets(
   { directory }: PushDeps,
-  { tenant }: Caller,
+  keyspaces: readonly Keyspace[],
   request: PushRequest,
-): Promise<readonly KeyspaceTarget[]> {
-  const targets = targetsFor(request.compiled.models, await directory.list(tenant), directory);
+): readonly KeyspaceTarget[] {
+  const targets = targetsFor(request.compiled.models, keyspaces, directory);
   for (const { name, existing } of targets) {
     request.authorize(name);
     if (existing) checkOpen(existing);

@@ -8,7 +8,7 @@ export const schemaQueries: Pick<QueryResolvers, 'pushedSchema' | 'models'> = {
     const pushed = await schemas.reload(principal.tenant);
     // The file holds the rules of every model.
     for (const { name } of pushed?.compiled.models ?? []) authorizeKeyspace(principal, name);
-    return pushed;
+    return pushed && { ...pushed, ...(await schemas.planWrites(principal, pushed.compiled)) };
   },
   models: async (_root, _args, { schemas, principal }) => {
     const pushed = await schemas.find(principal.tenant);
