@@ -45,6 +45,12 @@ const cachePolicy: CachePolicy = {
 };
 
 /**
+ * A push relies on gateways enforcing a model's new directives after `keyspaceCacheMs`. An idle one must therefore not
+ * use its old record just because the reload is slow, or because one failed long ago.
+ */
+const modelPolicy: CachePolicy = { ...cachePolicy, reloadWaitMs: 1_000, failureTtlMs: 10_000 };
+
+/**
  * Access rules are used for at most a second, unless the directory is unreachable. They then last as long as
  * credentials do.
  */
@@ -133,7 +139,10 @@ export class Directory {
   }
 
   async find(tenant: string, name: string, deadlineMs?: number): Promise<Keyspace | undefined> {
-    const record = await this.#records.find(keyOf(tenant, name), deadlineMs);
+    const key = keyOf(tenant, name);
+    const record = await (this.#records.peek(key)?.settings.model
+      ? this.#records.findRecent(key, modelPolicy, deadlineMs)
+      : this.#records.find(key, deadlineMs));
     return record && this.#keyspaceOf(tenant, name, record);
   }
 

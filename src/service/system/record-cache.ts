@@ -10,6 +10,8 @@ export interface CachePolicy {
   readonly staleWhileRevalidateMs: number;
   /** Beyond that, how long callers wait for a reload (counted from its start) before they use the stale record. */
   readonly reloadWaitMs: number;
+  /** How long after a failed reload's retry was due callers still skip that wait. Default: until a reload succeeds. */
+  readonly failureTtlMs?: number;
   /** The maximum age of a record that cannot be reloaded. After that, `find` rejects with the load error. */
   readonly maxAgeMs: number;
   /** How long a record's absence is cached. 0 disables negative caching. */
@@ -148,7 +150,10 @@ export class RecordCache<R extends object> {
     const loading = result.catch((error: unknown) => this.#useStale(entry, error, policy));
     if (!isUsable) return loading;
     const isTransient = this.#isTransient(entry.record);
-    if (this.#isUnreachable(entry) || (staleMs <= policy.staleWhileRevalidateMs && !isTransient)) {
+    if (
+      this.#isUnreachable(entry, policy) ||
+      (staleMs <= policy.staleWhileRevalidateMs && !isTransient)
+    ) {
       // No caller waits for this reload, so its error is ignored.
       loading.catch(() => undefined);
       return Promise.resolve(entry.record);
@@ -234,8 +239,9 @@ export class RecordCache<R extends object> {
     return maxAgeMs === Infinity ? maxAgeMs : (this.#mirror?.maxCutOffMs ?? maxAgeMs);
   }
 
-  #isUnreachable({ lastLoadFailed }: CacheEntry<R>): boolean {
-    return lastLoadFailed || this.#mirror?.isCutOff === true;
+  #isUnreachable(entry: CacheEntry<R>, { failureTtlMs = Infinity }: CachePolicy): boolean {
+    const isRecent = this.#clock.monotonicMs() - entry.retryAtMs <= failureTtlMs;
+    return (entry.lastLoadFailed && isRecent) || this.#mirror?.isCutOff === true;
   }
 
   #isAbsent(key: string): boolean {

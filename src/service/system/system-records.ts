@@ -132,8 +132,8 @@ export class SystemRecords<R extends object> implements Records<R> {
   }
 
   /** Like `find`, under a stricter policy than the kind's. */
-  findRecent(key: string, policy: CachePolicy): Promise<R | undefined> {
-    return this.#cache.find(key, () => this.#load(key), Infinity, policy);
+  findRecent(key: string, policy: CachePolicy, deadlineMs = Infinity): Promise<R | undefined> {
+    return this.#cache.find(key, () => this.#load(key), deadlineMs, policy);
   }
 
   /** Returns the record from a read that starts after this call, and caches it. */
