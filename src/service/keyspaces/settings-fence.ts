@@ -1,5 +1,6 @@
 import type { Deps } from '../../coordinator/deps.ts';
 import { isProtected } from '../../models/protected-fields.ts';
+import { hasChecks } from '../../models/validation/field-checker.ts';
 import type { Feature } from '../../replica/gateway-level.ts';
 import { usesNewerConditions } from '../../rules/compile.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -18,9 +19,7 @@ interface NewerSetting {
 
 /** Returns true if a model has `@generated`, `@immutable`, a field that the gateway sets, a bound or a `@check`. */
 export function usesWriteDirectives({ model }: Partial<KeyspaceSettings>): boolean {
-  if (!model) return false;
-  const fields = [model.fields, ...Object.values(model.objects)].flat();
-  return isProtected(model) || fields.some(({ check, bounds }) => check ?? bounds);
+  return model !== undefined && (isProtected(model) || hasChecks(model));
 }
 
 const writeDirectives: NewerSetting = {

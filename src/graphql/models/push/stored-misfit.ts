@@ -1,4 +1,5 @@
 import type { Field, FieldType, RecordShape } from '../../../models/model.ts';
+import { findFieldErrors } from '../../../models/validation/field-checker.ts';
 import { describeMisfit, findObjectMisfit, isMembers } from '../../../models/validation/misfit.ts';
 import type { RecordCheck } from '../../../service/schemas/push-api.ts';
 
@@ -9,7 +10,13 @@ const hint =
 export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType<RecordCheck> {
   const { fields } = shape;
   const misfit = findObjectMisfit(shape, { fields, path: '' }, onlyFields(shape, fields, value));
-  return misfit && { message: `${describeMisfit(misfit)}.`, hint };
+  if (misfit) return { message: `${describeMisfit(misfit)}.`, hint };
+  const [failed] = findFieldErrors(shape, value);
+  if (!failed) return undefined;
+  return {
+    message: `field "${failed.path}" fails its @check or its bounds: ${failed.message}`,
+    hint: 'Update or delete these records first, or relax the limit.',
+  };
 }
 
 function onlyFields(shape: RecordShape, fields: readonly Field[], value: unknown): unknown {

@@ -144,6 +144,57 @@ describe('adding directives to a model with records', () => {
     expect(await fixed()).toEqual(['owner']);
   });
 
+  test.each(['is slow', 'failed long ago'])(
+    'an idle gateway enforces them although its reload %s',
+    async (fault) => {
+      const { bench, eu, us, push, write, pass } = await open();
+      await bench.run(write(us, 'a', { owner: 'ada' }, {}));
+      if (fault !== 'is slow') {
+        await pass(5_000);
+        bench.isolated.add('us');
+        await bench.run(us.directory.find('t', 'Note'));
+        await pass(6_000);
+        bench.isolated.clear();
+      }
+      eu.schemas.startFinishing();
+      await push(sdl());
+      await pass(preparedMs);
+      if (fault === 'is slow') for (const replica of bench.replicas) replica.all({ afterMs: 200 });
+      const error = await failure(bench.run(write(us, 'a', { owner: 'bob' }, {})));
+      expect(error.message).toMatch(/cannot change/);
+    },
+  );
+
+  test('stored records must pass new limits, and refused inputs count as breaking', async () => {
+    const { bench, eu, push, write } = await open(
+      plain.replace('text: String', 'text: String n: Int! @counter'),
+    );
+    const withFields = (fields) => plain.replace('text: String', fields);
+    await bench.run(write(eu, 'a', { text: 'long', n: 3 }, {}));
+    for (const [fields, message] of [
+      [
+        'text: String @check(maxLength: 3) n: Int! @counter',
+        /"a": field "text" fails.*at most 3 char/,
+      ],
+      ['text: String n: Int! @counter(max: 2)', /"a": field "n" fails.*at most 2/],
+      ['text: String n: Int! @counter by: ID! @createdBy', /"a": field "by"/],
+      ['text: String n: Int! @counter at: DateTime! @createdAt', /"a": field "at"/],
+    ])
+      expect((await failure(push(withFields(fields)))).message).toMatch(message);
+    const { changes } = await push(
+      sdl({ team: '@createdBy' }).replace(
+        'text: String',
+        'text: String @check(maxLength: 4) n: Int! @counter(max: 3)',
+      ),
+    );
+    expect(
+      changes
+        .filter(({ breaking }) => breaking)
+        .map(({ description }) => description)
+        .join(),
+    ).toMatch(/UpdateNoteInput.owner.*Note.id becomes @generated.*Note.team becomes @createdBy/);
+  });
+
   test('another gateway resumes the scan at its stored position', async () => {
     const { bench, eu, us, push, write, pass, fixed } = await open();
     const keys = Array.from({ length: 210 }, (_, index) => `k${1_000 + index}`);
