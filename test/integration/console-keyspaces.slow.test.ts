@@ -218,9 +218,18 @@ browserTest('a schema is previewed, pushed, corrected and removed', async () => 
   await click(page, 'Start from an example');
   await click(page, 'Preview changes');
   await see(page, 'Create model Task.');
+  await page
+    .getByRole('list', { name: 'Writes after the push' })
+    .getByText('Task', { exact: true })
+    .waitFor();
   expect(await tenant.run('{ pushedSchema { version } }')).toBeNull();
   await click(page, 'Push schema');
   await see(page, 'Pushed version 1');
+  await page
+    .getByRole('list', { name: 'Levels of writes' })
+    .getByText('Task', { exact: true })
+    .waitFor();
+  await expectAccessible(page, 'writes');
   await link(page, 'Keyspace of Task').click();
   await see(page, 'This keyspace stores a model');
   expect(await button(page, 'Drop keyspace').count()).toBe(0);

@@ -26,10 +26,10 @@ export function formatResult(
   const writes = isDryRun || changes.length > 0 ? formatWrites(result) : '';
   if (changes.length === 0)
     return `${writes}The schema is up to date (version ${version}).\n${preparation}`;
-  const plan = formatPlan(changes) + writes;
-  if (applied) return `${plan}Pushed ${file} as version ${version}.\n${preparation}`;
+  const plan = formatPlan(changes);
+  if (applied) return `${plan}Pushed ${file} as version ${version}.\n${writes}${preparation}`;
   const advice = changes.some(({ breaking }) => breaking) ? ' The push needs --force.' : '';
-  return `${plan}Nothing was changed, because this is a dry run.${advice}\n`;
+  return `${plan}${writes}Nothing was changed, because this is a dry run.${advice}\n`;
 }
 
 /** Models with the same plan share their lines, and each fix is printed once, so that a large schema stays readable. */

@@ -144,7 +144,8 @@ function modelLimit({ model: { shape }, settings, operation }: Subject): Limit |
         cause: 'the model has immutable fields and its ID is not @generated',
         fix: addGenerated,
       };
-    return { cause: 'the client chooses the ID', fix: addGenerated, except: {} };
+    const fix = consensus ? addGenerated : 'Create records without "id".';
+    return { cause: 'the client chooses the ID', fix, except: {} };
   }
   if (operation !== 'UPDATE' || !consensus) return undefined;
   if (!merges) return siblingsLimit;
