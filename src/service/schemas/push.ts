@@ -47,7 +47,7 @@ export async function pushSchema(
   try {
     const earlier = lease && (await takeOver(deps, lease));
     authorizeModels(request, earlier?.target);
-    const { current, keyspaces, targets, changes, isNewVersion } = await check(
+    const { version, keyspaces, targets, changes, isNewVersion } = await check(
       deps,
       caller,
       request,
@@ -60,9 +60,9 @@ export async function pushSchema(
         ...targets.map(({ name, settings }) => [name, settings] as const),
       ]),
     );
-    const version = current?.version ?? 0;
     const found = targets.flatMap(({ existing }) => existing ?? []);
-    if (!lease || (changes.length === 0 && !earlier && !found.some(needsPreparation)))
+    const hasWork = changes.length > 0 || found.some(needsPreparation);
+    if (!lease || (!hasWork && !earlier))
       return { version, applied: false, changes, building: buildingIndexes(found), ...plans };
     const settings = targets.map((target) => target.settings);
     await fenceForModels(deps.coordinator, deps.cluster, settings);
@@ -71,8 +71,12 @@ export async function pushSchema(
     const schema = { version: isNewVersion ? version + 1 : version, sdl, compiled };
     const storageNames = found.map(({ storageName }) => storageName);
     try {
-      const { preparation } = earlier?.push.progress ?? {};
-      const progress = { actor: caller.credential, role: caller.role, storageNames, preparation };
+      const progress = {
+        actor: caller.credential,
+        role: caller.role,
+        storageNames,
+        preparation: earlier?.push.progress.preparation,
+      };
       await deps.schemas.unfinished.store(lease, schema, progress);
       if (earlier) await reportReplaced(deps, earlier);
       await endPush(deps, lease, await applyPlan(deps, lease, { schema, isNewVersion, targets }));
@@ -111,7 +115,7 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
     changes.push({ description: 'Store the file. No keyspace changes.', breaking: false });
   if (lease && !force && changes.some(({ breaking }) => breaking)) throw forceRequired(changes);
   refuse(await findDataProblems({ ...deps, onPage: async () => lease?.renew() }, scope));
-  return { current, keyspaces, targets, changes, isNewVersion };
+  return { version: current?.version ?? 0, keyspaces, targets, changes, isNewVersion };
 }
 
 function authorizeModels(

@@ -19,7 +19,8 @@ export function compareShapes(before: RecordShape, after: RecordShape): ShapeCha
     for (const field of fields) {
       const label = `${owner}.${field.name}`;
       const previous = oldFields.get(field.name);
-      const reason = findMisfit(previous, field, { before, after });
+      const reason =
+        findMisfit(previous, field, { before, after }) ?? findNewLimit(previous, field);
       if (reason !== undefined) reasons.add(`${label} ${reason}.`);
       if (!previous) continue;
       if (previous.defaultValue !== field.defaultValue && !isAlwaysStored(previous))
@@ -61,13 +62,17 @@ function findMisfit(previous: Field | undefined, field: Field, shapes: Shapes): 
   if ((field.isRequired && !previous.isRequired) || !fits(previous.type, field.type))
     return `changes from ${printFieldType(previous)} to ${printFieldType(field)}`;
   if (field.merge && field.merge !== previous.merge) return `becomes a ${field.merge}`;
-  if (field.check && !isDeepStrictEqual(field.check, previous.check)) return 'has a new @check';
-  if (field.bounds && !isDeepStrictEqual(field.bounds, previous.bounds)) return 'has new bounds';
   if (from.kind !== 'enum' || to.kind !== 'enum') return undefined;
   const kept = new Set(shapes.after.enums[to.name]);
   const removed = shapes.before.enums[from.name]?.filter((value) => !kept.has(value)) ?? [];
   if (removed.length === 0) return undefined;
   return `no longer allows ${removed.slice(0, 5).join(', ')}${removed.length > 5 ? ' and others' : ''}`;
+}
+
+/** A new field counts too, because records keep the values of a removed field of the same name. */
+function findNewLimit(previous: Field | undefined, { check, bounds }: Field): string | undefined {
+  if (check && !isDeepStrictEqual(check, previous?.check)) return 'has a new @check';
+  return bounds && !isDeepStrictEqual(bounds, previous?.bounds) ? 'has new bounds' : undefined;
 }
 
 /** Returns whether every value of one type is a value of the other. The caller compares the members of named types. */
