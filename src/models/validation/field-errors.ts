@@ -21,9 +21,7 @@ export function invalidFieldsError(
   fields: readonly FieldError[],
   key?: string,
 ): StoreError {
-  const problems = fields
-    .slice(0, maxDescribed)
-    .map(({ path, message }) => `Field "${path}": ${message.replace(/[^.!?]$/, '$&.')}`);
+  const problems = fields.slice(0, maxDescribed).map(describe);
   if (fields.length > maxDescribed) problems.push(`And ${fields.length - maxDescribed} more.`);
   const details = { field: fields[0]?.path, fields, keyspace: name, ...(key && { key }) };
   return new StoreError(
@@ -31,4 +29,15 @@ export function invalidFieldsError(
     `The write does not fit model ${name}. ${problems.join(' ')}`,
     details,
   );
+}
+
+/** Returns an error's message with every failing field, for a reader who does not get `details`. */
+export function fullMessageOf({ message, details }: StoreError): string {
+  const rest = (details['fields'] as readonly FieldError[] | undefined)?.slice(maxDescribed) ?? [];
+  if (rest.length === 0) return message;
+  return message.replace(/And \d+ more\.$/, () => rest.map(describe).join(' '));
+}
+
+function describe({ path, message }: FieldError): string {
+  return `Field "${path}": ${message.replace(/[^.!?]$/, '$&.')}`;
 }

@@ -7,6 +7,7 @@ import { memberSpans, rootSource } from '../../json/source.ts';
 import { objectText } from '../../json/tree.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
+import { invalidFieldsError } from '../../models/validation/field-errors.ts';
 import { misfitError } from '../../models/validation/misfit.ts';
 import type { Claims } from '../../rules/rule.ts';
 
@@ -77,13 +78,16 @@ export function completeEdits(shape: RecordShape, edits: readonly Edit[], nowMs:
   return [...edits, ...stamps];
 }
 
-/** Returns FORBIDDEN if a USER's new record has an ID or a value that only the gateway or a WRITER may choose. */
+/**
+ * Returns FORBIDDEN if a USER's new record has an ID or a value that only the gateway or a WRITER may choose, and
+ * BAD_USER_INPUT if another role's lacks a required author.
+ */
 export function checkCreation(
   shape: RecordShape,
   { key, value, isKeyChosen }: { key: string; value: string; isKeyChosen: boolean },
   { isUser, sub }: Author,
 ): StoreError | undefined {
-  if (!isUser) return undefined;
+  if (!isUser) return checkAuthorGiven(shape, value, key);
   const { name: model, fields, isGenerated } = shape;
   const forbid = (field: string, reason: string): StoreError =>
     new StoreError('FORBIDDEN', `Cannot create a ${model}: ${reason}`, {
@@ -107,6 +111,16 @@ export function checkCreation(
   return undefined;
 }
 
+function checkAuthorGiven(shape: RecordShape, value: string, key: string): StoreError | undefined {
+  const missing = shape.fields.find(
+    ({ name, setTo, isRequired }) =>
+      setTo === 'createdBy' && isRequired && !isSet(membersOf(value).get(name)),
+  );
+  const problem =
+    'is required. Only a signed-in user is recorded as the author (@createdBy), so other callers must give it';
+  return missing && misfitError(shape, { path: missing.name, problem }, key);
+}
+
 /** Returns the first of the fields whose value differs between two records. Null and missing are equal. */
 export function findChanged(names: readonly string[], a: string, b: string): string | undefined {
   if (a === b || names.length === 0) return undefined;
@@ -120,8 +134,11 @@ export function checkReplacement(
   { key, before, value }: { key: string; before: string; value: string },
 ): StoreError | undefined {
   const names = shape.fields.flatMap(({ name, isImmutable }) => (isImmutable ? name : []));
-  const path = findChanged(names, before, value);
-  return path === undefined ? undefined : misfitError(shape, { path, problem: immutable }, key);
+  if (findChanged(names, before, value) === undefined) return undefined;
+  const errors = names
+    .filter((name) => findChanged([name], before, value))
+    .map((path) => ({ path, message: `It ${immutable}.` }));
+  return invalidFieldsError(shape, errors, key);
 }
 
 const immutable = 'is set when the record is created, and cannot change';

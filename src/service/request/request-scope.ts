@@ -1,6 +1,7 @@
 import { latestUs, type Sibling } from '../../causality/cell.ts';
 import { reachesMajority, type Plan } from '../../coordinator/plan.ts';
 import type { StoreError } from '../../errors.ts';
+import { fullMessageOf } from '../../models/validation/field-errors.ts';
 import type { HybridClock } from '../../runtime/hybrid-clock.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { RequestPath } from '../levels.ts';
@@ -90,12 +91,18 @@ function unlistedPlan(
 /** Converts an error into a batch item's result, including the write ID if the outcome is unknown. */
 export function failedItem(
   key: string,
-  { code, message, outcome, details }: StoreError,
+  error: StoreError,
 ): Extract<BatchItemResult, { error: unknown }> {
+  const { code, outcome, details } = error;
   const { writeId, givesDocumentSize, fields } = details;
   return {
     key,
-    error: { code, message, outcome, ...(Array.isArray(fields) && { fields }) },
+    error: {
+      code,
+      message: fullMessageOf(error),
+      outcome,
+      ...(Array.isArray(fields) && { fields }),
+    },
     ...(typeof writeId === 'string' ? { writeId } : {}),
     ...(givesDocumentSize === true ? { givesDocumentSize } : {}),
   };

@@ -129,7 +129,7 @@ describe.each(kinds)('a model with $kind', ({ name, generated }) => {
     for (const content of [table, 'id,title\ntable-1,First\n'])
       expect(await load('WRITER', name, content, '--key', 'id')).toMatchObject({ kept: 1 });
     const anonymous = await load('WRITER', name, 'id,title\ntable-2,Second\n', '--key', 'id');
-    expect(anonymous).toMatch(/^Line 2: .*"authorId"/);
+    expect(anonymous).toMatch(/^Line 2: .*"authorId" is required. Only a signed-in user/);
   });
 
   test('a row that fails its checks stops the import before any write', async () => {

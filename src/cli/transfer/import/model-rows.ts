@@ -5,6 +5,7 @@ import { memberTexts } from '../../../json/source.ts';
 import { objectText } from '../../../json/tree.ts';
 import type { RecordShape } from '../../../models/model.ts';
 import { checkRecord } from '../../../models/validation/check-record.ts';
+import { fullMessageOf } from '../../../models/validation/field-errors.ts';
 import { completeRecord } from '../../../service/records/protected-write.ts';
 import { newField } from '../../client/graphql-client.ts';
 import type { DataClient } from '../../data/data-client.ts';
@@ -45,6 +46,6 @@ export function findMisfit(shape: RecordShape, { line }: Row, json: string): Fil
     return undefined;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    return new FileError(line, `${error.message} (${error.code})`);
+    return new FileError(line, `${fullMessageOf(error)} (${error.code})`);
   }
 }

@@ -125,6 +125,8 @@ describe.each(models)('a model with $kind', (model) => {
         });
         const { message } = await write(as, key, { ...value, title: '', stars: 6 });
         expect(message).toMatch(/"title".*"stars"/);
+        const both = await write(as, key, { ...value, topic: 'b', authorId: 'bob' });
+        expect(both.message).toMatch(/"topic".*"authorId"/);
         expect((await entryOf(key)).value).toEqual(value);
 
         const title = `by a ${role}`;
@@ -275,4 +277,15 @@ describe.each(Object.entries(callers))('a transaction of a %s', (role, as) => {
       const { value } = await entryOf(second.key);
       expect([value.seats, value.updatedAt > second.value.updatedAt]).toEqual([2, true]);
     }));
+});
+
+test.each(Object.entries(callers))("a %s's batch item names every failing field", (_role, as) => {
+  const names = Array.from({ length: 12 }, (_, index) => `f${index}`);
+  const fields = names.map((name) => `${name}: Int @check(min: 1)`).join(' ');
+  const sdl = `type Post @model @allow(to: [READ, CREATE], when: "true") { id: ID! ${fields} }`;
+  return withModels(sdl, async (context) => {
+    const value = Object.fromEntries(names.map((name) => [name, 0]));
+    const { message } = await paths.putMany(context, as, 'k', value);
+    expect(message.match(/f\d+/g)).toEqual(names);
+  });
 });
