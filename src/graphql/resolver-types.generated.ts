@@ -467,8 +467,15 @@ export type IndexViolation = {
 export type ItemError = {
   readonly __typename?: 'ItemError';
   readonly code: Scalars['String']['output'];
+  readonly fields?: Maybe<ReadonlyArray<ItemErrorField>>;
   readonly message: Scalars['String']['output'];
   readonly outcome: Outcome;
+};
+
+export type ItemErrorField = {
+  readonly __typename?: 'ItemErrorField';
+  readonly message: Scalars['String']['output'];
+  readonly path: Scalars['String']['output'];
 };
 
 export type KeyAvailability =
@@ -1777,6 +1784,7 @@ export type ResolversTypes = {
   IndexViolation: ResolverTypeWrapper<StoreIndexViolation>;
   Int: ResolverTypeWrapper<Scalars['Int']['output']>;
   ItemError: ResolverTypeWrapper<ItemError>;
+  ItemErrorField: ResolverTypeWrapper<ItemErrorField>;
   JSON: ResolverTypeWrapper<Scalars['JSON']['output']>;
   KeyAvailability: KeyAvailability;
   KeyCopy: ResolverTypeWrapper<StoreKeyCopy>;
@@ -1908,6 +1916,7 @@ export type ResolversParentTypes = {
   IndexViolation: StoreIndexViolation;
   Int: Scalars['Int']['output'];
   ItemError: ItemError;
+  ItemErrorField: ItemErrorField;
   JSON: Scalars['JSON']['output'];
   KeyCopy: StoreKeyCopy;
   KeyHistory: FoundHistory;
@@ -2272,8 +2281,14 @@ export type IndexViolationResolvers<ContextType = RequestContext, ParentType ext
 
 export type ItemErrorResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ItemError'] = ResolversParentTypes['ItemError']> = {
   code?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  fields?: Resolver<Maybe<ReadonlyArray<ResolversTypes['ItemErrorField']>>, ParentType, ContextType>;
   message?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   outcome?: Resolver<ResolversTypes['Outcome'], ParentType, ContextType>;
+};
+
+export type ItemErrorFieldResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ItemErrorField'] = ResolversParentTypes['ItemErrorField']> = {
+  message?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  path?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
 export interface JsonScalarConfig extends GraphQLScalarTypeConfig<ResolversTypes['JSON'], any> {
@@ -2786,6 +2801,7 @@ export type Resolvers<ContextType = RequestContext> = {
   IndexVerification?: IndexVerificationResolvers<ContextType>;
   IndexViolation?: IndexViolationResolvers<ContextType>;
   ItemError?: ItemErrorResolvers<ContextType>;
+  ItemErrorField?: ItemErrorFieldResolvers<ContextType>;
   JSON?: GraphQLScalarType;
   KeyCopy?: KeyCopyResolvers<ContextType>;
   KeyHistory?: KeyHistoryResolvers<ContextType>;

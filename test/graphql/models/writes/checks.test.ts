@@ -60,17 +60,19 @@ describe.each([
       ],
     ],
   ])('%s', (model, mutations) =>
-    withModels(sdl(model), async ({ run, store, put: storeValue }) => {
+    withModels(sdl(model), async ({ run, put: storeValue }) => {
       await storeValue('Item', 'old', { name: 'old' });
       for (const mutation of mutations) {
         const { errors } = await run(`mutation ${mutation}`, { as });
         const extensions = { code: 'BAD_USER_INPUT', outcome: 'NONE', field: 'name', fields };
         expect({ mutation, errors }).toMatchObject({ mutation, errors: [{ extensions }] });
       }
-      const value = JSON.stringify({ name: '', stars: 6 });
-      const batch = { keyspace: 'Item', items: [{ key: 'new', value }] };
-      const { results } = await store.putMany(as, batch, {});
-      expect(results).toMatchObject([{ error: { fields: fields.slice(0, 2) } }]);
+      const items = `[{ key: "new", value: ${bad} }]`;
+      const batch = await run(
+        `mutation { putMany(keyspace: "Item", items: ${items}) { results { error { fields { path message } } } } }`,
+        { as },
+      );
+      expect(batch.data.putMany.results).toEqual([{ error: { fields } }]);
       const { data } = await run('{ items { nodes { id name stars } } }');
       expect(data.items.nodes).toEqual([{ id: 'old', name: 'old', stars: null }]);
     }),
