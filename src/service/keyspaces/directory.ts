@@ -28,6 +28,7 @@ import {
 import { checkExpectedVersion, publicVersion } from './keyspace-version.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
+import { RequiredVersions } from './required-versions.ts';
 import { fenceForSettings } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
 import { SystemRecords, type PlanOverrides } from '../system/system-records.ts';
@@ -65,6 +66,8 @@ const rulesPolicy: CachePolicy = {
 /** How long a gateway may use a cached keyspace record without waiting for a new read. */
 export const keyspaceCacheMs = cachePolicy.freshMs + cachePolicy.staleWhileRevalidateMs;
 
+const cachedPolicy: CachePolicy = { ...cachePolicy, freshMs: keyspaceCacheMs };
+
 /** How long a gateway that can reach the directory may use a keyspace's previous rules. */
 export const rulesCacheMs = rulesPolicy.freshMs + rulesPolicy.staleWhileRevalidateMs;
 
@@ -80,6 +83,7 @@ export class Directory {
   /** One `Keyspace` object per record, because placements are memoized by object identity. */
   readonly #keyspaces = new WeakMap<KeyspaceRecord, Keyspace>();
   readonly #pendingRemovals = new Set<Promise<boolean>>();
+  readonly #requiredVersions: RequiredVersions;
   readonly dropped: DroppedKeyspaces;
   /** Called after this gateway has dropped a keyspace with a unique index. */
   onUniqueDropped = (): void => undefined;
@@ -96,6 +100,7 @@ export class Directory {
       isTransient: ({ restoring }) => restoring === true,
       cache: cachePolicy,
     });
+    this.#requiredVersions = new RequiredVersions(deps, cluster);
     this.dropped = new DroppedKeyspaces({ ...deps, cluster, records: this.#records });
   }
 
@@ -334,9 +339,19 @@ export class Directory {
     });
   }
 
-  /** Brings a keyspace's record to all its replicas. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
-  replicate(tenant: string, name: string): Promise<void> {
-    return this.#records.replicate(keyOf(tenant, name));
+  /**
+   * Brings a keyspace's record to all its replicas, and forbids writes under an earlier one. Throws QUORUM_UNAVAILABLE or
+   * READ_TIMEOUT.
+   */
+  async replicate(tenant: string, name: string): Promise<void> {
+    const record = await this.#records.replicate(keyOf(tenant, name));
+    if (record) await this.#requiredVersions.store(keyspaceOf(tenant, name, record));
+  }
+
+  /** Throws QUORUM_UNAVAILABLE if a model's record is older than caches allow, and `replicate` has replaced it. */
+  async checkWritable(keyspace: Keyspace, deadlineMs: number): Promise<void> {
+    if (this.#records.getFresh(keyOf(keyspace.tenant, keyspace.name), cachedPolicy)) return;
+    await this.#requiredVersions.check(keyspace, deadlineMs);
   }
 
   /** Like `reload`, but does nothing if the record is not cached. */

@@ -82,9 +82,10 @@ export class RequestLifecycle {
     // After a suspend or a clock step, wait until the clock has been resynchronized with the replicas.
     const resync = coordinator.clock.resync?.();
     if (resync) await awaitClock(coordinator, resync, times.deadlineMs);
-    const keyspace =
-      directory.getFresh(caller.tenant, name) ??
-      (await directory.require(caller.tenant, name, times.deadlineMs));
+    const fresh = directory.getFresh(caller.tenant, name);
+    const keyspace = fresh ?? (await directory.require(caller.tenant, name, times.deadlineMs));
+    if (!fresh && path === 'write' && keyspace.model)
+      await directory.checkWritable(keyspace, times.deadlineMs);
     const { region } = coordinator;
     const requested = {
       keyspace,

@@ -141,9 +141,9 @@ export class SystemRecords<R extends object> implements Records<R> {
     return this.#cache.reload(key, () => this.#load(key));
   }
 
-  /** Brings a record to all its replicas. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
-  async replicate(key: string): Promise<void> {
-    await this.#read(key, { need: this.#place(key).replicationFactor });
+  /** Brings a record to all its replicas, and returns it. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
+  replicate(key: string): Promise<R | undefined> {
+    return this.#read(key, { need: this.#place(key).replicationFactor });
   }
 
   peek(key: string): R | undefined {

@@ -3,6 +3,7 @@ import { openRecords } from '../../../../src/assembly/tenancy.ts';
 import { backupRecords } from '../../../../src/cli/backup/backup.ts';
 import { restoreRecords } from '../../../../src/cli/backup/restore.ts';
 import { StoreError } from '../../../../src/errors.ts';
+import { ReplicaError } from '../../../../src/replica/replica.ts';
 import { RegionBench } from '../../../support/region-bench.ts';
 import { admin, connect, failure } from './support.ts';
 
@@ -142,6 +143,35 @@ describe('adding directives to a model with records', () => {
     expect(await bench.run(transfer)).toEqual(fixedAtEnd);
     await pass(preparedMs / 2);
     expect(await fixed()).toEqual(['owner']);
+  });
+
+  test.each([
+    ['stops a gateway that reaches its replicas but not the directory', false, /model has changed/],
+    ['control: without the required version, it changes the field', true, /^written$/],
+  ])('%s', async (_, isDamaged, outcome) => {
+    const { bench, eu, us, push, write, pass, fixed } = await open();
+    const transfer = () =>
+      bench.run(write(us, 'a', { owner: 'bob' }, { level: 'LOCAL_QUORUM' })).then(
+        () => 'written',
+        ({ message }) => message,
+      );
+    await bench.run(write(us, 'a', { owner: 'ada' }, { level: 'ALL' }));
+    for (const replica of us.assembled.cluster.replicas)
+      for (const call of ['read', 'readDigests']) {
+        const send = replica[call].bind(replica);
+        replica[call] = (refs, options) =>
+          [refs].flat()[0].storageName === 'keyspaces'
+            ? Promise.reject(new ReplicaError('DOWN', 'unreachable', false))
+            : send(refs, options);
+      }
+    if (isDamaged) us.directory.checkWritable = async () => undefined;
+    await pass(5_000);
+    expect(await transfer()).toBe('written');
+    eu.schemas.startFinishing();
+    await push(sdl());
+    await pass(preparedMs);
+    expect(await fixed()).toEqual(['owner']);
+    expect(await transfer()).toMatch(outcome);
   });
 
   test.each(['is slow', 'failed long ago'])(
