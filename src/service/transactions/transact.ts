@@ -1,6 +1,7 @@
 import { uncertainName } from '../../causality/write-id.ts';
 import { combineReceipts } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
+import { mapInSlices } from '../../runtime/time-slices.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
@@ -55,7 +56,10 @@ async function runOnSeveralKeys(
   { keys, idempotencyKey }: Retry & { readonly keys: readonly TransactionKey[] },
 ): Promise<TransactionResult> {
   const { coordinator, intents } = deps;
-  const steps = keys.map((key) => prepareStep(deps, scope.of(key.keyspace), key));
+  const prepared = mapInSlices(coordinator.clock, keys, (key) =>
+    prepareStep(deps, scope.of(key.keyspace), key),
+  );
+  const steps = prepared instanceof Promise ? await prepared : prepared;
   await intents.enable();
   const retry =
     idempotencyKey === undefined

@@ -1,5 +1,6 @@
 import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer.ts';
 import { StoreError } from '../../errors.ts';
+import { mapInSlices } from '../../runtime/time-slices.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import { withLevel } from '../request/request-plan.ts';
@@ -54,23 +55,29 @@ export async function writeMany(
   const keys = items.map(({ key }) => key);
   const scope = await requests.start(caller, keyspace, { options, path: 'write', keys });
   let { session } = scope;
-  const results = await Promise.all(
-    items.map(async (item): Promise<BatchItemResult> => {
-      const { key, value } = item;
-      const write: Write =
-        value === null
-          ? { ...item, keyspace, kind: 'delete' }
-          : { ...item, keyspace, kind: 'put', value };
-      try {
-        const { result, addTo } = await apply(deps, scope, write);
-        session = addTo(session);
-        return { key, result: requests.finish(scope, session, result) };
-      } catch (error) {
-        if (!(error instanceof StoreError)) throw error;
-        return failedItem(key, error);
-      }
-    }),
-  );
+  const run = async (item: PutManyArguments['items'][number]): Promise<BatchItemResult> => {
+    const { key, value } = item;
+    const write: Write =
+      value === null
+        ? { ...item, keyspace, kind: 'delete' }
+        : { ...item, keyspace, kind: 'put', value };
+    try {
+      const { result, addTo } = await apply(deps, scope, write);
+      session = addTo(session);
+      return { key, result: requests.finish(scope, session, result) };
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      return failedItem(key, error);
+    }
+  };
+  // The patterns of a model's checks can make an item costly to validate.
+  const started = mapInSlices(deps.coordinator.clock, items, (item) => {
+    const running = run(item);
+    // It is awaited only once all items have started.
+    running.catch(() => undefined);
+    return running;
+  });
+  const results = await Promise.all(started instanceof Promise ? await started : started);
   return requests.finish(scope, session, { results });
 }
 
