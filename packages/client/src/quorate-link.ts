@@ -20,7 +20,7 @@ export type {
   TransactRequest,
 } from './transactions/documents.ts';
 export { ContentionError, UnknownOutcomeError } from './transactions/errors.ts';
-export type { ExactNumber } from './transactions/exact-json.ts';
+export type { ExactNumber } from './exact-json.ts';
 export {
   snapshot,
   transact,

@@ -3,7 +3,7 @@ import type { User } from '../identity/identity.ts';
 import { identityLinkOf } from '../links/identity-link.ts';
 import type { ResponseTextContext } from '../links/response-text.ts';
 import { Transport } from '../sync/transport.ts';
-import { parseExact, supportsExactNumbers } from './exact-json.ts';
+import { parseExact, supportsExactNumbers } from '../exact-json.ts';
 
 export interface RequestOptions {
   /** Stops the call. If a commit is in flight, the call fails with `UnknownOutcomeError`. */

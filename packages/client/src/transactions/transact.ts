@@ -10,7 +10,7 @@ import {
   type TransactionWrite,
   type TransactRequest,
 } from './documents.ts';
-import { parseExact, stringifyExact } from './exact-json.ts';
+import { parseExact, stringifyExact } from '../exact-json.ts';
 
 export interface SnapshotEntry<Value = unknown> extends EntryKey {
   readonly exists: boolean;

@@ -3,7 +3,7 @@ import { parsePointer } from '../sync/json-pointer.ts';
 import { pointerOf, withChanges, type DocumentChange } from '../sync/json.ts';
 import { expiryOf } from '../keys/plan-write.ts';
 import { idOf, labelOf, type ExpiryArguments, type TransactionWrite } from './documents.ts';
-import { isExactNumber, parseExact, stringifyExact } from './exact-json.ts';
+import { isExactNumber, parseExact, stringifyExact } from '../exact-json.ts';
 
 /** A buffered write: changes to the stored document, or else a new value. An undefined value deletes the key. */
 export interface BufferedWrite {
