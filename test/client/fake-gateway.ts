@@ -31,6 +31,8 @@ const clock = {
 const entryFields = `__typename id key current { __typename revision exists value inConflict context updatedAt expiresAt
   siblings { __typename value dot writtenAt } }`;
 
+const modelOf = (mutation) => /\b(?:create|update|delete)([A-Z]\w*)\(/.exec(mutation)[1];
+
 /** Runs the real schema and store over in-memory replicas. Only the change feed is faked, as a single log of states. */
 export function createFakeGateway() {
   const shared = { clock, random: systemRandom, log: silentLog, metrics: createMetrics() };
@@ -65,9 +67,9 @@ export function createFakeGateway() {
   const catalogs = new Map();
   const followers = new Set<() => void>();
 
-  async function execute(tenant, { query, variables = {}, extensions = {} }, level?) {
+  async function execute(tenant, { query, variables = {}, extensions = {} }, level?, claims?) {
     const context = createRequestContext(services, {
-      principal: { tenant, role: 'ADMIN' },
+      principal: claims ? { tenant, role: 'USER', claims } : { tenant, role: 'ADMIN' },
       transport: 'http',
       preferences: {
         ...parsePreferences(() => undefined, { noCache: extensions.noCache }),
@@ -82,22 +84,28 @@ export function createFakeGateway() {
       ? await engine.selectSchema(document, context.principal)
       : undefined;
     const errors = models ? engine.validate(document, context.principal, { models }) : [];
+    // As in a real request, only the variables of type JSON keep every digit.
+    const parsed = JSON.parse(JSON.stringify(variables));
     const result =
       errors.length > 0
         ? { errors }
-        : await engine.execute({ document, variables, context, models });
+        : await engine.execute({ document, variables: parsed, context, models });
     const plain = parseExact(stringifyResult(result));
     const { keyspace, key } = variables;
     if (query.startsWith('mutation') && key !== undefined && !plain.errors)
       publish({ tenant, keyspace, entry: await entry(tenant, keyspace, key) });
     if (models && query.startsWith('mutation'))
-      for (const [field, payload] of Object.entries(plain.data ?? {}))
-        await publishRecord(tenant, field.replace(/^(create|update|delete)/, ''), payload.id);
+      for (const { __typename = '', id } of Object.values(plain.data ?? {}))
+        await publishRecord(tenant, __typename.replace(/Payload$/, '') || modelOf(query), id);
     return plain;
   }
 
   async function push(tenant, sdl) {
-    await run(tenant, 'mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }', { sdl });
+    await run(
+      tenant,
+      'mutation ($sdl: String!) { pushSchema(sdl: $sdl, force: true) { version } }',
+      { sdl },
+    );
     catalogs.set(tenant, (await run(tenant, '{ models { models } }')).models.models);
   }
 

@@ -15,16 +15,20 @@ export function tokenOf(user: string, claims = {}): string {
   return `e30.${Buffer.from(JSON.stringify(payload)).toString('base64url')}.x`;
 }
 
-function tenantOf(authorization = ''): string | undefined {
+function claimsOf(authorization = '') {
   const payload = authorization.split('.')[1];
-  const claims = payload && JSON.parse(Buffer.from(payload, 'base64url').toString());
+  return payload && JSON.parse(Buffer.from(payload, 'base64url').toString());
+}
+
+function tenantOf(authorization = ''): string | undefined {
+  const claims = claimsOf(authorization);
   return claims && claims.exp * 1000 > Date.now() ? claims.tenant : undefined;
 }
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const errorOf = (code: string) => ({
   message: code,
-  extensions: { code, retryable: false, outcome: 'NONE' },
+  extensions: { code, retryable: code === 'QUORUM_UNAVAILABLE', outcome: 'NONE' },
 });
 
 /** Returns a function that turns each state of a key into the event of a feed over an index, if it causes one. */
@@ -58,8 +62,10 @@ export function createFakeNetwork(gateway) {
     /** The `quorate-consistency` header that a proxy adds: a level, or `{ read, write }`. */
     level: undefined,
     socketDelayMs: 5,
-    /** Decides the fate of a request: `status`, `requestMs`, `responseMs`, `isLost`. */
+    /** Decides the fate of a request: `status`, an error's `code`, `requestMs`, `responseMs`, `isLost`. */
     fate: (_request) => ({}),
+    /** The tenants whose tokens have the USER role, without any access rules. The others have ADMIN. */
+    restricted: new Set(),
     requests: [],
     sockets,
     cut() {
@@ -68,14 +74,23 @@ export function createFakeNetwork(gateway) {
     },
     async fetch(_url, { body, headers }) {
       const request = { ...parseExact(body), tenant: tenantOf(headers.authorization) };
-      const { status, requestMs = 5, responseMs = 5, isLost = false } = network.fate(request) ?? {};
+      const {
+        status,
+        code,
+        requestMs = 5,
+        responseMs = 5,
+        isLost = false,
+      } = network.fate(request) ?? {};
       await sleep(requestMs);
       if (network.isDown) throw new TypeError('fetch failed');
       if (status) return responseOf(status, 'Bad Gateway', 'text/plain');
       network.requests.push(request);
       if (!request.tenant)
         return responseOf(401, JSON.stringify({ errors: [errorOf('UNAUTHENTICATED')] }));
-      const result = await gateway.execute(request.tenant, request, network.level);
+      const claims = network.restricted.has(request.tenant) && claimsOf(headers.authorization);
+      const result = code
+        ? { data: null, errors: [errorOf(code)] }
+        : await gateway.execute(request.tenant, request, network.level, claims);
       await sleep(responseMs);
       if (isLost || network.isDown) throw new TypeError('fetch failed');
       const response = responseOf(200, JSON.stringify(result));

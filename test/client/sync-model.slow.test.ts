@@ -1,15 +1,16 @@
 /**
- * Runs the same random histories over both sources of the sync engine. Once settled, every live query must equal the
+ * Runs the same random histories over both sources of the sync engine, and over `@generated` models. Once settled, every live query must equal the
  * same query sent fresh, and every accepted edit must be stored or reported.
  */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
+import { Bindings } from '../../packages/client/src/models/writes/pending-mutation.ts';
 import { useEntry, useFind, useRange } from '../../packages/client/src/react.ts';
 import { ListState } from '../../packages/client/src/sync/list-state.ts';
 import { Queue } from '../../packages/client/src/sync/queue.ts';
 import { Rereads } from '../../packages/client/src/sync/rereads.ts';
 import { tokenOf } from './fake-network.ts';
-import { createTypedWorld, mutations, outboxOf } from './typed-world.ts';
+import { createTypedWorld, generatedSdl, mutations, outboxOf } from './typed-world.ts';
 import { createWorld, finish, pass } from './world.ts';
 
 afterEach(() => jest.restoreAllMocks());
@@ -93,8 +94,8 @@ const plain = (data) =>
 const ignore = () => undefined;
 
 const models = {
-  async createWorld() {
-    const world = await createTypedWorld(users);
+  async createWorld(schema?) {
+    const world = await createTypedWorld(users, 1, schema);
     for (const tenant of users) {
       await world.run(tenant, mutations.project, { id: 'q' });
       await world.run(tenant, mutations.create, { input: { id: 'tally', projectId: 'q', due: 0 } });
@@ -158,6 +159,60 @@ const models = {
   },
 };
 
+/** Ann is a USER. Bob's token looks like a USER's but is not, so a gateway corrects the IDs that his client computes. */
+const generated = {
+  ...models,
+  async createWorld() {
+    const world = await models.createWorld(generatedSdl);
+    world.network.restricted.add('ann');
+    return Object.assign(world, { creations: [], refusals: [] });
+  },
+  /** The tasks g and h are the editor's own. It changes them under the IDs that they first had. */
+  editor(world, client, currentUser) {
+    const shared = models.editor(world, client);
+    const own = new Map();
+    const send = async (text, variables, context?) => {
+      const outcome = await world.mutate(client, text, variables, { context });
+      if (/^[A-Z_]{3,}$/.test(outcome)) world.refusals.push(outcome);
+    };
+    const create = (name, input) => {
+      const creation = { user: currentUser(), title: `new ${world.creations.length}` };
+      world.creations.push(creation);
+      const onRecordId = (id) => {
+        creation.id ??= id;
+        if (!creation.isDeleted) own.set(name, creation);
+      };
+      return send(mutations.create, { input: { ...input, title: creation.title } }, { onRecordId });
+    };
+    return {
+      ...shared,
+      write(letter, input) {
+        const name = `${currentUser()} ${letter}`;
+        if (letter <= 'f') return shared.write(letter, input);
+        return own.has(name)
+          ? send(mutations.update, { id: own.get(name).id, input })
+          : create(name, input);
+      },
+      remove(letter) {
+        const name = `${currentUser()} ${letter}`;
+        const creation = own.get(name);
+        if (!own.delete(name)) return shared.remove(letter);
+        creation.isDeleted = true;
+        return send(mutations.remove, { id: creation.id });
+      },
+    };
+  },
+  async check(world, user) {
+    const { tasks } = await world.run(user, '{ tasks(first: 100) { nodes { title } } }');
+    const created = tasks.nodes.flatMap(({ title }) => title ?? []).toSorted();
+    const kept = world.creations.filter((one) => one.user === user && !one.isDeleted);
+    expect({ created, refusals: world.refusals }).toEqual({
+      created: kept.map(({ title }) => title).toSorted(),
+      refusals: [],
+    });
+  },
+};
+
 const viewArbitrary = fc.record({
   size: fc.integer({ min: 1, max: 4 }),
   isBackward: fc.boolean(),
@@ -165,11 +220,11 @@ const viewArbitrary = fc.record({
 });
 const stepArbitrary = fc.record({
   kind: fc.constantFrom(
-    ...'mine mine theirs theirs theirs myDelete theirDelete vote vote more lag cut lose reload switchUser'.split(
+    ...'mine mine theirs theirs theirs myDelete theirDelete vote vote more lag cut stall lose reload switchUser'.split(
       ' ',
     ),
   ),
-  id: fc.constantFrom(...ids),
+  id: fc.constantFrom(...ids, 'g', 'g'),
   value: fc.record({ projectId: fc.constantFrom('p', 'p', 'q'), due: fc.nat(70) }),
   thenMs: fc.constantFrom(0, 7, 30, 300, 2_500),
 });
@@ -183,10 +238,17 @@ class Run {
   votes = { ann: { accepted: 0, failed: 0 }, bob: { accepted: 0, failed: 0 } };
   lostResponses = 0;
   hasPaged = false;
+  /** Whether the votes lack a majority. */
+  isStalled = false;
 
   constructor(source, world, specs) {
     Object.assign(this, { source, world, specs });
-    world.network.fate = () => ({
+    world.network.fate = ({ query, variables }) => ({
+      code:
+        this.isStalled &&
+        /^mutation/.test(query) &&
+        variables.id === 'tally' &&
+        'QUORUM_UNAVAILABLE',
       requestMs: Math.random() * 100,
       responseMs: Math.random() * 400,
       isLost: this.lostResponses > 0 && this.lostResponses-- > 0,
@@ -202,7 +264,7 @@ class Run {
       outbox: outboxOf(this.rows, tab),
     });
     if (snapshot) this.client.restore(JSON.parse(snapshot));
-    this.editor = source.editor(world, this.client);
+    this.editor = source.editor(world, this.client, () => this.user);
     this.views = this.specs.map((spec) => source.view(world, this.client, spec));
   }
 
@@ -210,6 +272,7 @@ class Run {
   myDelete = ({ id }) => void this.editor.remove(id);
   theirs = ({ id, value }) => this.source.write(this.world, this.user, id, value);
   theirDelete = ({ id }) => this.source.remove(this.world, this.user, id);
+  stall = () => void (this.isStalled = !this.isStalled);
   lose = () => void (this.lostResponses += 2);
 
   vote() {
@@ -254,11 +317,12 @@ class Run {
 
   async check(turns) {
     Object.assign(this.world.network, { isDown: false, socketDelayMs: 5 });
-    this.lostResponses = 0;
+    Object.assign(this, { lostResponses: 0, isStalled: false });
     for (let turn = 0; turn < turns; turn++) {
       if (turn > 0) await this.switchUser();
       await pass(40_000);
       for (const view of this.views) await view.compare(this.user, this.hasPaged);
+      await this.source.check?.(this.world, this.user);
       const { accepted, failed } = this.votes[this.user];
       const stored = await this.source.votes(this.world, this.user);
       expect({
@@ -315,6 +379,18 @@ const controls = {
     failure: /"lost"/,
     apply: () => jest.spyOn(Queue.prototype, 'restore').mockReturnValue(undefined),
   },
+  'stored creations are not restored': {
+    only: 'generated',
+    steps: 'lag lag+3000 cut mine:g:p:1+300 reload',
+    failure: /"created"/,
+    apply: () => jest.spyOn(Queue.prototype, 'restore').mockReturnValue(undefined),
+  },
+  'an ID is computed without an idempotency key': {
+    only: 'generated',
+    steps: 'lag lag+3000 mine:g:p:1+300 myDelete:g',
+    failure: /BAD_USER_INPUT/,
+    apply: () => jest.spyOn(Bindings.prototype, 'addKey').mockReturnValue(undefined),
+  },
   'a list has no window': {
     only: 'models',
     steps: 'lag lag+3000 theirs:g:p:1',
@@ -323,7 +399,7 @@ const controls = {
   },
 };
 
-describe.each(Object.entries({ keys, models }))('%s', (name, source) => {
+describe.each(Object.entries({ keys, models, generated }))('%s', (name, source) => {
   test('once settled, live queries equal fresh ones, and accepted edits are stored or reported', async () => {
     const views = fc.tuple(viewArbitrary, viewArbitrary, viewArbitrary);
     const steps = fc.array(stepArbitrary, { minLength: 5, maxLength: 25, size: 'max' });
@@ -334,7 +410,9 @@ describe.each(Object.entries({ keys, models }))('%s', (name, source) => {
     await fc.assert(property, { numRuns, endOnFailure: true });
   }, 600_000);
 
-  const own = Object.entries(controls).filter(([, { only = name }]) => only === name);
+  const own = Object.entries(controls).filter(([, { only }]) =>
+    only ? only === name : name !== 'generated',
+  );
   test.each(own)('control: the model fails when %s', async (_, { steps, failure, apply }) => {
     const parsed = steps.split(' ').map((text) => {
       const [action, thenMs = 0] = text.split('+');

@@ -2,7 +2,7 @@ import { gql } from '@apollo/client';
 import { useQuery } from '@apollo/client/react';
 import { createWorld, finish } from './world.ts';
 
-const sdl = `
+export const sdl = `
   type Project @model { id: ID!  name: String  tasks: TaskConnection! @hasMany(index: "byProject") }
   type Task @model @index(name: "byProject", fields: ["projectId", "due"]) {
     id: ID!
@@ -19,6 +19,18 @@ const sdl = `
   type Place { city: String! }
 `;
 
+/** The same models, with the directives that let users write at any level. */
+export const generatedSdl = sdl.replaceAll('id: ID!', 'id: ID! @generated').replace(
+  'extra: JSON',
+  `extra: JSON
+    code: String @check(minLength: 2, message: "Too short.")
+    kind: String @immutable
+    seats: Int! @counter(min: 0, max: 2)
+    authorId: ID @createdBy
+    createdAt: DateTime! @createdAt
+    updatedAt: DateTime! @updatedAt`,
+);
+
 export const mutations = {
   project: 'mutation ($id: ID!) { createProject(input: { id: $id }) { id } }',
   create: 'mutation Create($input: CreateTaskInput!) { createTask(input: $input) { id } }',
@@ -30,10 +42,10 @@ export const mutations = {
 export const idsOf = (connection) => connection?.nodes.map(({ id }) => id).join('');
 
 /** A world whose users each have the project `p` with the tasks a to f, which are due at 10 to 60. */
-export async function createTypedWorld(users = ['ann'], seed = 1) {
+export async function createTypedWorld(users = ['ann'], seed = 1, schema = sdl) {
   const world = await createWorld([], seed);
   for (const user of users) {
-    await finish(world.gateway.push(user, sdl));
+    await finish(world.gateway.push(user, schema));
     await world.run(user, mutations.project, { id: 'p' });
     for (const [at, id] of [...'abcdef'].entries())
       await world.run(user, mutations.create, { input: { id, projectId: 'p', due: 10 * at + 10 } });

@@ -43,6 +43,17 @@ export function grantsOf(credential: string | undefined): string {
   return fingerprint(claims.sort().join());
 }
 
+/** Returns the JSON text of a JWT's issuer and subject, by which a gateway knows a USER. Empty for other credentials. */
+export function subjectOf(credential: string | undefined): string {
+  const { iss, sub } = claimsOf(credential ?? '', decodeUtf8) ?? {};
+  return sub === undefined ? '' : JSON.stringify([iss, sub]);
+}
+
+function decodeUtf8(bytes: string): string {
+  const escape = (byte: string): string => `%${byte.charCodeAt(0).toString(16)}`;
+  return decodeURIComponent(bytes.replace(/[%\x80-\xff]/g, escape));
+}
+
 function tenantClaims(claims: object, path: readonly string[]): [string, unknown][] {
   return Object.entries(claims).flatMap(([name, value]: [string, unknown]) => {
     const claimPath = [...path, name];
@@ -58,11 +69,17 @@ function tenantClaims(claims: object, path: readonly string[]): [string, unknown
   });
 }
 
-function claimsOf(token: string): Readonly<Record<string, unknown>> | undefined {
+/** By default, each byte becomes a character. The names of the users in stored outboxes depend on that. */
+function claimsOf(
+  token: string,
+  decode = (bytes: string) => bytes,
+): Readonly<Record<string, unknown>> | undefined {
   const [, payload, signature] = token.split('.');
   if (payload === undefined || signature === undefined) return undefined;
   try {
-    const claims: unknown = JSON.parse(atob(payload.replaceAll('-', '+').replaceAll('_', '/')));
+    const claims: unknown = JSON.parse(
+      decode(atob(payload.replaceAll('-', '+').replaceAll('_', '/'))),
+    );
     return typeof claims === 'object' && claims ? (claims as Record<string, unknown>) : undefined;
   } catch {
     return undefined;

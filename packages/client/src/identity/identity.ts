@@ -96,6 +96,11 @@ export class Identity {
     return this.#login.user;
   }
 
+  /** The credential of the last check. */
+  get credential(): string | undefined {
+    return this.#login.credential;
+  }
+
   get isSignedOut(): boolean {
     return this.#blocked !== undefined;
   }

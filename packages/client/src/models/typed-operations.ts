@@ -13,7 +13,7 @@ import { deferred, isDocumentRefused } from './exchange.ts';
 import { markStaleLists } from './live/stale-reads.ts';
 import { listSpecOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 import type { UserModels } from './user-models.ts';
-import { withoutTypenames } from './writes/typenames.ts';
+import { withoutReadOnlyMembers } from './writes/read-only-members.ts';
 
 type Operation = ApolloLink.Operation;
 type Result = ApolloLink.Result;
@@ -57,7 +57,7 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
         query: request.query,
         variables:
           operation.operationType === OperationTypeNode.MUTATION
-            ? withoutTypenames(catalog, request)
+            ? withoutReadOnlyMembers(before, request)
             : operation.variables,
       })
     : operation;

@@ -9,6 +9,7 @@ import type { RecordState } from '../sync/record-state.ts';
 import type { Page } from '../sync/list-spec.ts';
 import type { SyncData } from '../sync/sync-data.ts';
 import { Transport } from '../sync/transport.ts';
+import { Author } from './author.ts';
 import { CacheWriter } from './cache/cache-writer.ts';
 import type { PolicySource } from './cache/model-policies.ts';
 import type { Watches } from './cache/watches.ts';
@@ -40,6 +41,7 @@ export class UserModels implements PolicySource {
   readonly user: User;
   readonly transport: Transport;
   readonly source: CatalogSource;
+  readonly author: Author;
   readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
   /** The records that a query shows as null until they are read. */
@@ -54,15 +56,17 @@ export class UserModels implements PolicySource {
   #isStopped = false;
 
   constructor(deps: UserModelsDeps, user: User) {
-    const { client, url, storage, maxSubscriptions, onGatewayReached } = deps;
+    const { client, identity, url, storage, maxSubscriptions, onGatewayReached } = deps;
     this.#deps = deps;
     this.user = user;
     const transport = (this.transport = new Transport(client, user));
     const onChange = (catalog: Catalog): void => this.#onCatalog(catalog);
     this.source = new CatalogSource({ transport, user, url, storage, onChange });
+    this.author = new Author({ identity, user, url, storage });
     this.edits = new PendingEdits(
       () => this.catalog,
       () => this.data,
+      () => this.author.sub,
     );
     this.#engine = new Engine({
       type: this.edits,

@@ -1,4 +1,5 @@
 import { asError } from '../errors.ts';
+import { parseExact } from '../exact-json.ts';
 import type { User } from '../identity/identity.ts';
 import type { OutboxStorage, StoredWrite } from './outbox-storage.ts';
 
@@ -117,7 +118,7 @@ export class Journal<Write extends Journaled> {
   #parse({ text }: StoredWrite): Write[] {
     const { versions } = this.#format;
     try {
-      const record = JSON.parse(text) as { formatVersion: number; write: Write };
+      const record = parseExact(text) as { formatVersion: number; write: Write };
       if (versions.includes(record.formatVersion)) return [record.write];
       throw new Error(
         `A stored write has format ${record.formatVersion}; expected ${versions.join(' or ')}.`,

@@ -1,5 +1,6 @@
 import { asError, IdentityError } from '../errors.ts';
 import type { Identity, User } from '../identity/identity.ts';
+import type { RetryContext } from '../links/retry-link.ts';
 import { Journal, type JournalFormat } from '../outbox/journal.ts';
 import type { OutboxStorage } from '../outbox/outbox-storage.ts';
 import type { Outbox } from '../outbox/outbox.ts';
@@ -26,6 +27,8 @@ export interface Sender<Write, Result> {
    * which it removes the write. Otherwise the edit would briefly be shown twice, or not at all.
    */
   send(write: Write): Promise<() => Result | Promise<Result>>;
+  /** Returns whether a failed write gives up its turn, and is sent again once `mustFollow` allows it. */
+  yieldsTurn?(error: unknown, write: Write): boolean;
   isTemporary(error: unknown, write: Write): boolean;
   onRestored(write: Write): void;
   onRemoved(write: Write, error: Error | undefined): void;
@@ -43,7 +46,7 @@ export interface Transmission<Response> {
   /** Whether it is safe to repeat the request after gateways have forgotten its idempotency key. */
   readonly isRepeatable: boolean;
   /** Sends the request with these additions to its context. Rejects if it failed. */
-  send(context: object): Promise<Response>;
+  send(context: Required<Pick<RetryContext, 'quorateOnRetry'>>): Promise<Response>;
   wroteNothing(error: unknown): boolean;
   /** Called when it is certain again that no attempt has been applied. */
   onUnapplied?(): void;
@@ -142,6 +145,11 @@ export class Queue<Write extends Queued, Result> {
     }
   }
 
+  /** Starts the writes that need no longer wait, after the results of `mustFollow` have changed. */
+  reconsider(): void {
+    for (const ticket of this.#tickets) if (ticket.wake && !this.#isBlocked(ticket)) ticket.wake();
+  }
+
   /** Fails all queued writes. One in flight may still be applied. */
   discard(): void {
     const error = new IdentityError('The write was discarded because its user signed out.');
@@ -197,6 +205,11 @@ export class Queue<Write extends Queued, Result> {
       const result = apply();
       if (this.#remove(ticket, undefined)) ticket.resolve(result);
     } catch (error) {
+      if (this.#sender.yieldsTurn?.(error, write)) {
+        ticket.isStarted = false;
+        this.reconsider();
+        return this.#attempt(ticket);
+      }
       if (this.#sender.isTemporary(error, write)) throw error;
       await this.#journal.remove(write);
       this.fail(write, asError(error));

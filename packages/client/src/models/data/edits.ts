@@ -20,6 +20,8 @@ export interface RecordEdit {
   readonly model: string;
   readonly id: string;
   readonly input: Values;
+  /** The device's time of the edit, which stands in for the gateway's. Earlier releases did not store it. */
+  readonly madeAt?: string | undefined;
   /**
    * The record's counters when the mutation was first sent. From then on, an event may already include the increments,
    * so they are added to these values instead. A counter that was unknown is missing.
@@ -33,11 +35,15 @@ type View = Values | null | undefined;
 export class PendingEdits implements ValueType<Values> {
   readonly #catalog: () => Catalog;
   readonly #data: () => SyncData<Values>;
+  readonly #author: () => unknown;
+  /** The time that a record's `@createdAt` showed before a gateway confirmed it. */
+  readonly #draftTimes = new WeakMap<RecordState<Values>, string | undefined>();
   #byRecord = new Map<string, RecordEdit[]>();
 
-  constructor(catalog: () => Catalog, data: () => SyncData<Values>) {
+  constructor(catalog: () => Catalog, data: () => SyncData<Values>, author: () => unknown) {
     this.#catalog = catalog;
     this.#data = data;
+    this.#author = author;
   }
 
   revisionOf(value: Values): string {
@@ -53,7 +59,17 @@ export class PendingEdits implements ValueType<Values> {
   viewOf({ collection, id, value }: RecordState<Values>): View {
     const model = this.#catalog().model(collection);
     const edits = this.#byRecord.get(recordKey(collection, id)) ?? [];
-    return model && edits.reduce((last, edit) => withEdit(model, last, edit), value);
+    return model && edits.reduce((last, edit) => this.#withEdit(model, last, edit), value);
+  }
+
+  /** Returns whether a read of a record can have returned this value for a field that no update changes. */
+  hasShown(model: Model, id: string, { name, type, setTo }: Field, input: unknown): boolean {
+    const record = this.#data().peek(model.name, id);
+    const view = record && this.viewOf(record);
+    if (!view) return false;
+    const value = coerce(model, type, input);
+    if (setTo === 'createdAt' && value === this.#draftTimes.get(record)) return true;
+    return sameJson(value, coerce(model, type, view[name]));
   }
 
   hasEdits({ collection, id }: RecordState<Values>): boolean {
@@ -93,6 +109,8 @@ export class PendingEdits implements ValueType<Values> {
       const group = this.#byRecord.get(key) ?? [];
       this.#byRecord.set(key, group);
       group.push(edit);
+      if (edit.kind === 'create')
+        this.#draftTimes.set(this.#data().record(edit.model, edit.id), edit.madeAt);
     }
     const data = this.#data();
     for (const [edit] of new Map([...previous, ...this.#byRecord]).values())
@@ -111,20 +129,28 @@ export class PendingEdits implements ValueType<Values> {
         : this.#data().record(edit.model, edit.id).value;
       const names = countersOf(model, edit);
       edit.counters = Object.fromEntries(names.map((name) => [name, record?.[name]]));
-      before.set(key, withEdit(model, record, edit));
+      before.set(key, this.#withEdit(model, record, edit));
     }
+  }
+
+  /** Returns a record as it will be after an edit. Applying an edit that the record already includes changes nothing. */
+  #withEdit(model: Model, record: View, edit: RecordEdit): View {
+    if (edit.kind === 'delete') return null;
+    if (edit.kind === 'create') return record ?? created(model, edit, this.#author);
+    if (!record) return record;
+    const changed = model.shape.fields.flatMap((field): [string, unknown][] => {
+      const { name, isImmutable, setTo } = field;
+      if (setTo === 'updatedAt') return [[name, latest(record[name], edit.madeAt)]];
+      if (isImmutable || !Object.hasOwn(edit.input, name)) return [];
+      return [[name, updated(model, field, record, edit)]];
+    });
+    return { ...record, ...Object.fromEntries(changed) };
   }
 }
 
-/** Returns a record as it will be after an edit. Applying an edit that the record already includes changes nothing. */
-function withEdit(model: Model, record: View, edit: RecordEdit): View {
-  if (edit.kind === 'delete') return null;
-  if (edit.kind === 'create') return record ?? created(model, edit);
-  if (!record) return record;
-  const changed = model.shape.fields
-    .filter(({ name }) => Object.hasOwn(edit.input, name))
-    .map((field): [string, unknown] => [field.name, updated(model, field, record, edit)]);
-  return { ...record, ...Object.fromEntries(changed) };
+/** Keeps a record's time from going back if the device's clock is behind. */
+function latest(stored: unknown, madeAt: string | undefined): unknown {
+  return madeAt === undefined || (typeof stored === 'string' && stored > madeAt) ? stored : madeAt;
 }
 
 /** Returns the names of the counters that an edit increments. */
@@ -135,7 +161,11 @@ export function countersOf(model: Model | undefined, { kind, input }: RecordEdit
     .map(({ name }) => name);
 }
 
-function created(model: Model, { id, input }: RecordEdit): Values {
+function created(model: Model, { id, input, madeAt }: RecordEdit, author: () => unknown): Values {
+  const { fields } = model.shape;
+  const stamps = fields.flatMap(({ name, setTo }): [string, unknown][] =>
+    setTo ? [[name, input[name] ?? (setTo === 'createdBy' ? author() : madeAt)]] : [],
+  );
   const _meta = {
     __typename: `${model.name}Meta`,
     revision: '',
@@ -144,7 +174,8 @@ function created(model: Model, { id, input }: RecordEdit): Values {
     expiresAt: null,
     conflicts: [],
   };
-  return { ...withDefaults(model, model.shape.fields, input), __typename: model.name, id, _meta };
+  const values = withDefaults(model, fields, { ...input, ...Object.fromEntries(stamps) });
+  return { ...values, __typename: model.name, id, _meta };
 }
 
 function updated(model: Model, field: Field, record: Values, edit: RecordEdit): unknown {

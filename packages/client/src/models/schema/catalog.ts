@@ -13,6 +13,11 @@ export interface Field {
   /** JSON text. */
   readonly defaultValue?: string;
   readonly merge?: 'counter' | 'set';
+  /** From `@counter(min, max)`. */
+  readonly bounds?: object;
+  readonly isImmutable?: true;
+  /** Set if the gateway gives the field its value, by the directive of this name. */
+  readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
 }
 
 export interface ModelIndex {
@@ -31,6 +36,7 @@ export interface Model {
   readonly shape: {
     readonly fields: readonly Field[];
     readonly objects: Readonly<Record<string, readonly Field[]>>;
+    readonly isGenerated?: true;
   };
   readonly settings?: {
     readonly defaultReadLevel?: string;

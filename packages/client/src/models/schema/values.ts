@@ -10,8 +10,19 @@ export function coerce(model: Model, type: FieldType, input: unknown): unknown {
     return { __typename: type.name, ...withDefaults(model, fields, membersOf(input)) };
   }
   if (type.name === 'ID' && typeof input === 'number') return String(input);
-  if (type.name !== 'DateTime') return input;
-  const date = new Date(input as string);
+  return type.name === 'DateTime' ? normalizeDateTime(input) : input;
+}
+
+const dateTime =
+  /^(\d{4}-\d\d-\d\d)T(\d\d:\d\d)(:\d\d)?(?:\.(\d{1,9}))?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i;
+
+/** A gateway accepts spellings that `Date` does not, such as the offset `+02`. */
+function normalizeDateTime(input: unknown): unknown {
+  const parts = typeof input === 'string' ? dateTime.exec(input) : null;
+  const [, day, time, seconds = ':00', fraction = '', hours = '+00', minutes = '00'] = parts ?? [];
+  const milliseconds = fraction.slice(0, 3).padEnd(3, '0');
+  const standard = parts && `${day}T${time}${seconds}.${milliseconds}${hours}:${minutes}`;
+  const date = new Date(standard ?? (input as string));
   return Number.isNaN(date.getTime()) ? input : date.toISOString();
 }
 

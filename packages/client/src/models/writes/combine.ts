@@ -1,11 +1,10 @@
 /** Combines consecutive updates of one record, as when a user types, into one request with the same effect. */
-import { getMainDefinition } from '@apollo/client/utilities';
-import { Kind, parse, print, type OperationDefinitionNode } from 'graphql';
+import { parse, print } from 'graphql';
 import { randomId } from '../../random-id.ts';
 import { sameJson } from '../../sync/json.ts';
 import { membersOf, type Field, type Model, type Values } from '../schema/catalog.ts';
 import { coerce } from '../schema/values.ts';
-import { Bindings, writtenFields, type Update } from './pending-mutation.ts';
+import { Bindings, inputOf, isBound, writtenFields, type Update } from './pending-mutation.ts';
 
 /** Returns undefined unless the requests differ only in their inputs, and one input can have the effect of both. */
 export function combineUpdates(model: Model, first: Update, second: Update): Update | undefined {
@@ -13,30 +12,34 @@ export function combineUpdates(model: Model, first: Update, second: Update): Upd
   if (first.edits.length > 1 || second.edits.length > 1) return undefined;
   if (edit?.kind !== 'update' || next?.kind !== 'update') return undefined;
   if (edit.model !== next.model || edit.id !== next.id) return undefined;
+  if ([edit, next].some(({ input }) => changesBoundedCounter(model, input))) return undefined;
   const input = combineInputs(model, edit.input, next.input);
   if (!input) return undefined;
   // The combination is another request than either update, so it has its own key.
   const key = randomId();
   const [a, b] = [first, second].map((update) => withInput(model, update, input, key));
   if (!a || !sameJson(a, b)) return undefined;
-  return { ...a, edits: [{ kind: 'update', model: edit.model, id: edit.id, input }] };
+  return { ...a, edits: [{ ...next, input }] };
+}
+
+/** Such an update needs a majority, which others must not wait for, and a sum could pass where one step would not. */
+function changesBoundedCounter({ shape }: Model, input: Values): boolean {
+  return shape.fields.some(({ name, bounds }) => bounds && Object.hasOwn(input, name));
 }
 
 function withInput(model: Model, { text, variables }: Update, input: Values, key: string) {
   const query = parse(text, { noLocation: true });
   const [field] = writtenFields({ query, variables });
-  const keyNode = field?.node.arguments?.find(({ name }) => name.value === 'idempotencyKey')?.value;
-  const hasGeneratedKey = keyNode?.kind === Kind.VARIABLE && /^quorate\d/.test(keyNode.name.value);
   // The application's own key and context each belong to one request.
-  if (!field?.args['input'] || !hasGeneratedKey || field.args['context']) return undefined;
+  if (!field?.args['input'] || !isBound(field.node, 'idempotencyKey') || field.args['context'])
+    return undefined;
+  // The combined input comes from the edits, whose numbers are rounded.
+  const exact = JSON.stringify(inputOf(field.node, variables));
+  if (exact !== JSON.stringify(JSON.parse(exact))) return undefined;
   const bindings = new Bindings(variables);
   bindings.set(field.key, 'idempotencyKey', 'String', key);
   bindings.set(field.key, 'input', `Update${model.name}Input!`, input);
-  const document = bindings.applyTo(query);
-  const { variableDefinitions = [] } = getMainDefinition(document) as OperationDefinitionNode;
-  const used = variableDefinitions.map(({ variable }) => variable.name.value);
-  const entries = Object.entries(bindings.variables).filter(([name]) => used.includes(name));
-  return { text: print(document), variables: Object.fromEntries(entries) };
+  return { text: print(bindings.applyTo(query)), variables: bindings.variables };
 }
 
 function combineInputs(model: Model, first: Values, second: Values): Values | undefined {

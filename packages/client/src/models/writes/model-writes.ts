@@ -1,7 +1,7 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { parse, print } from 'graphql';
 import { isDenied } from '../../access.ts';
-import { wroteNothing } from '../../errors.ts';
+import { hasCode, wroteNothing } from '../../errors.ts';
 import { hasNetwork } from '../../network.ts';
 import { isTemporaryFailure } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
@@ -13,8 +13,41 @@ import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
 import { membersOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { combineUpdates } from './combine.ts';
-import { isQueueable, planMutation, type PendingMutation } from './pending-mutation.ts';
-import { withoutTypenames } from './typenames.ts';
+import {
+  editsOf,
+  isQueueable,
+  planMutation,
+  type PendingMutation,
+  type Update,
+} from './pending-mutation.ts';
+import { withoutReadOnlyMembers, withoutTypenames } from './read-only-members.ts';
+import {
+  correctionOf,
+  fitIds,
+  refusesChosenId,
+  renamed,
+  type Fitted,
+  type Renaming,
+} from './record-ids.ts';
+import { SendOrder, waitsAlone } from './send-order.ts';
+
+/** The options that a typed mutation takes in its `context`. */
+export interface MutationContext {
+  /**
+   * Whether the mutation is optimistic and queued.
+   *
+   * @default true
+   */
+  readonly outbox?: boolean;
+  /**
+   * Receives the ID of each record that a queued mutation creates, without waiting for a gateway. It is called again
+   * if the ID has to change.
+   *
+   * @example
+   * createBoard({ variables: { input }, context: { onRecordId: setBoardId } });
+   */
+  readonly onRecordId?: (id: string, details: { model: string; replaces?: string }) => void;
+}
 
 /** A mutation that the application has just made. */
 export interface MutationCall {
@@ -36,17 +69,27 @@ interface Callers {
 /** Bounds the stored form of a mutation, which holds all of its parts. */
 const maxParts = 100;
 
-/** Adapts the queue to typed mutations. They are shown immediately, and sent one at a time. */
+/** Adapts the queue to typed mutations. They are shown immediately, and sent in the order of `SendOrder`. */
 export class ModelWrites {
   readonly queue: Queue<PendingMutation, Response>;
   readonly #deps: QueueDeps;
   readonly #models: UserModels;
   readonly #callers = new WeakMap<PendingMutation, Callers>();
   readonly #custom = new WeakSet<PendingMutation>();
+  /** The mutations whose latest attempt started while an earlier one was queued. */
+  readonly #passing = new WeakSet<PendingMutation>();
+  /** The IDs that have changed after the application saw them. It may still hold the old ones. */
+  readonly #renamings: Renaming[] = [];
+  readonly #order: SendOrder;
 
   constructor(deps: QueueDeps, models: UserModels) {
     this.#deps = deps;
     this.#models = models;
+    this.#order = new SendOrder({
+      writes: () => this.queue.writes,
+      recordOf: ({ model, id }) =>
+        models.catalog.model(model) && { value: models.data.peek(model, id)?.value },
+    });
     this.queue = new Queue<PendingMutation, Response>(deps, {
       format: {
         // Version 1 belongs to the hooks. A release that knows only version 2 would drop `rest`.
@@ -54,11 +97,14 @@ export class ModelWrites {
         versionOf: ({ rest }) => (rest?.length ? 3 : 2),
         storedForm: (mutation) => mutation,
       },
-      // A mutation may depend on any earlier one, as a task does on its board.
-      mustFollow: () => true,
+      mustFollow: (mutation, earlier) => this.#order.mustFollow(mutation, earlier),
       send: (mutation) => this.#send(mutation),
-      isTemporary: (error, mutation) =>
-        !this.#custom.has(mutation) && isTemporaryFailure(error, deps.identity),
+      yieldsTurn: (error, mutation) => {
+        const yields = this.#mustWaitForEarlier(error, mutation);
+        if (yields) this.#order.defer(mutation);
+        return yields;
+      },
+      isTemporary: (error, mutation) => this.#isTemporary(error, mutation),
       onRestored: () => this.#show(),
       onRemoved: (mutation, error) => {
         if (error && !this.#custom.has(mutation)) this.#noteRejection(editsOf(mutation), error);
@@ -70,7 +116,7 @@ export class ModelWrites {
   /** Resolves to the gateway's response. Rejects with CombinedGraphQLErrors if that has no data. */
   add(call: MutationCall): Promise<Response> {
     const { request, context } = call;
-    const planned = planMutation(request, context['headers']);
+    const planned = this.#plan(call);
     const joined = this.#join(planned, call);
     if (joined) return joined;
     const refusal = this.queue.refusal({});
@@ -82,7 +128,20 @@ export class ModelWrites {
     this.#callers.set(mutation, { first: call, parts: [part], isSealed: false });
     this.queue.add(mutation).then(part.resolve, part.reject);
     this.#show();
+    for (const { kind, model, id } of mutation.edits)
+      if (kind === 'create') reportId(context, id, { model });
     return part.outcome;
+  }
+
+  #plan({ request, context }: MutationCall): PendingMutation {
+    const models = this.#models;
+    const current = { ...request, variables: renamed(request.variables, this.#renamings) };
+    const variables = withoutReadOnlyMembers(models, current);
+    const planned = planMutation({ ...request, variables }, context['headers']);
+    const fitted = fitIds(models.catalog, models.author.id, planned);
+    // The second pass reaches the IDs that are literals of the document.
+    const renamings = [...this.#renamings, ...(fitted?.renamings ?? [])];
+    return renamed({ ...planned, ...fitted?.request }, renamings);
   }
 
   /** Adds an update to the last mutation if that has to wait anyway. Passing other mutations could change their effect. */
@@ -117,12 +176,15 @@ export class ModelWrites {
   }
 
   #show(): void {
+    this.#order.invalidate();
     this.#models.edits.replace(this.queue.writes.flatMap(editsOf));
     this.#models.publish();
   }
 
   async #send(mutation: PendingMutation): Promise<() => Response> {
     const { source } = this.#models;
+    if (this.queue.writes[0] === mutation) this.#passing.delete(mutation);
+    else this.#passing.add(mutation);
     // During an outage, read first: unlike a failed write, a failed read leaves no unknown outcome.
     const isOffline = this.#deps.outbox.state.isOffline || !hasNetwork();
     if (!source.current || (isOffline && mutation.uncertainSince === undefined))
@@ -134,6 +196,27 @@ export class ModelWrites {
     if (request && !isQueueable(this.#models.catalog, request))
       return this.#sendCustom(mutation, request);
     return this.#sendParts(mutation, callers);
+  }
+
+  #isTemporary(error: unknown, mutation: PendingMutation): boolean {
+    if (this.#custom.has(mutation)) return false;
+    return isTemporaryFailure(error, this.#deps.identity) || refusesChosenId(error, mutation);
+  }
+
+  /** A mutation that passed may be refused for lack of an earlier one, such as a membership that its rule needs. */
+  #mustWaitForEarlier(error: unknown, mutation: PendingMutation): boolean {
+    if (!this.#passing.has(mutation) || this.#custom.has(mutation)) return false;
+    if (this.#isTemporary(error, mutation))
+      return this.#order.isStalled(mutation) && this.#order.isSurplus(mutation);
+    // No write to another record can make an invalid request valid.
+    const isInvalid = hasCode(error, 'BAD_USER_INPUT') || wasRefused(error);
+    return CombinedGraphQLErrors.is(error) && !isInvalid;
+  }
+
+  #stall(mutation: PendingMutation): void {
+    if (this.#order.isStalled(mutation)) return;
+    this.#order.stall(mutation);
+    this.queue.reconsider();
   }
 
   /** Sends a mutation, and then any parts that have to be sent one by one. */
@@ -158,31 +241,83 @@ export class ModelWrites {
 
   /** Returns false if the error concerns the whole mutation. Otherwise, its next part is sent alone. */
   #failPart(mutation: PendingMutation, error: unknown): boolean {
-    const { identity, outbox } = this.#deps;
-    if (!(error instanceof Error) || isTemporaryFailure(error, identity)) return false;
-    if (!this.queue.outcomeOf(mutation)) return false;
+    if (!(error instanceof Error) || this.#isTemporary(error, mutation)) return false;
+    if (!this.queue.outcomeOf(mutation) || this.#mustWaitForEarlier(error, mutation)) return false;
     // One update may be invalid, or a rule may allow only the single steps.
     if (mutation.parts) return mutation.uncertainSince === undefined;
     if (!mutation.rest?.length) return false;
     this.#noteRejection(mutation.edits, error);
     const caller = this.#callers.get(mutation)?.parts.shift();
     if (caller) caller.reject(error);
-    else outbox.report(error);
+    else this.#deps.outbox.report(error);
     return true;
   }
 
-  /** Sends a mutation again if a push made the gateway refuse its document. */
+  /** Sends a mutation, and repeats it if a gateway corrects an ID, or if a push made the gateway refuse it. */
   async #sendPlanned(mutation: PendingMutation): Promise<() => Response> {
     const models = this.#models;
-    const { catalog } = models;
-    try {
-      return await this.#transmit(mutation);
-    } catch (error) {
-      if (!CombinedGraphQLErrors.is(error) || !isDocumentRefused(error)) throw error;
-      await models.source.refresh();
-      if (models.catalog === catalog) throw error;
-      return this.#transmit(mutation);
+    for (let corrections = 0; ;) {
+      const { catalog } = models;
+      const fitted = fitIds(catalog, models.author.id, mutation);
+      if (fitted) await this.#changeIds(mutation, fitted);
+      try {
+        return await this.#transmit(mutation);
+      } catch (error) {
+        if (waitsAlone(error)) this.#stall(mutation);
+        const correction = correctionOf(error, mutation);
+        // A gateway corrects one creation at a time.
+        if (correction && corrections++ < mutation.edits.length) {
+          models.author.correct(correction.user);
+          await this.#changeIds(mutation, { request: mutation, renamings: [correction] });
+          continue;
+        }
+        const isIdRefused = refusesChosenId(error, mutation);
+        if (!isIdRefused && !(CombinedGraphQLErrors.is(error) && isDocumentRefused(error)))
+          throw error;
+        await models.source.refresh();
+        if (models.catalog !== catalog) continue;
+        // A push changes a model's keyspace before it publishes the models.
+        if (isIdRefused) this.#stall(mutation);
+        throw error;
+      }
     }
+  }
+
+  /** Gives a mutation's records their new IDs, also in the mutations that name them. Those have not been sent. */
+  async #changeIds(mutation: PendingMutation, { request, renamings }: Fitted): Promise<void> {
+    if (mutation.uncertainSince !== undefined)
+      for (const renaming of renamings) await this.#checkUnapplied(renaming);
+    this.#renamings.push(...renamings);
+    const rename = (target: PendingMutation, { text, variables }: Fitted['request']): boolean => {
+      const { edits, parts, rest } = target;
+      const before = { text, variables, edits, parts, rest };
+      const after = renamed(before, renamings);
+      Object.assign(target, after);
+      return after !== before;
+    };
+    const dependents = this.queue.writes.filter(
+      (other) => other !== mutation && other.uncertainSince === undefined && rename(other, other),
+    );
+    rename(mutation, request);
+    this.#show();
+    for (const { model, from, to } of renamings)
+      reportId(this.#callers.get(mutation)?.first.context, to, { model, replaces: from });
+    // The creation is stored last. If the page closes before that, the next one arrives at the same IDs.
+    await Promise.all(dependents.map((other) => this.queue.save(other)));
+  }
+
+  /** Throws if an attempt with an unknown outcome has created the record. Another ID would create it twice. */
+  async #checkUnapplied({ model, from: id }: Renaming): Promise<void> {
+    const { catalog, transport } = this.#models;
+    const field = catalog.model(model)?.names.one;
+    const query = parse(`query QuorateExists($id: ID!) { record: ${field}(id: $id) { id } }`);
+    const data = await transport.request(query, { id }).catch((error: unknown) => {
+      if (isTemporaryFailure(error, this.#deps.identity)) throw error;
+    });
+    if (!membersOf(data)['record']) return;
+    throw new Error(
+      `An earlier attempt created the ${model} "${id}", but its response was lost. The mutation was not repeated, because the record would now get another ID.`,
+    );
   }
 
   #transmit(mutation: PendingMutation): Promise<() => Response> {
@@ -194,13 +329,16 @@ export class ModelWrites {
     const variables = withoutTypenames(catalog, { query, variables: mutation.variables });
     return this.queue.transmit(mutation, {
       isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
-      send: async (context) => {
+      send: async ({ quorateOnRetry }) => {
         const request = models.extend({ query, variables });
         const startedAt = data.tick();
         const response = await exchange(transport, request, {
           headers,
           ...this.#callers.get(mutation)?.first.context,
-          ...context,
+          quorateOnRetry: (error: unknown) => {
+            quorateOnRetry(error);
+            if (waitsAlone(error)) this.#stall(mutation);
+          },
           quorateIsRepeatable: true,
           quorateOnSchemaVersion: models.noteVersion,
         });
@@ -254,12 +392,17 @@ export class ModelWrites {
   }
 }
 
-function updateOf({ text, variables, edits }: PendingMutation) {
+function updateOf({ text, variables, edits }: PendingMutation): Update {
   return { text, variables, edits };
 }
 
-function editsOf({ edits, rest = [] }: PendingMutation): RecordEdit[] {
-  return [...edits, ...rest.flatMap((part) => part.edits)];
+/** Runs the application's function in its own microtask, so that its exception cannot fail the mutation. */
+function reportId(
+  context: MutationContext | undefined,
+  ...args: Parameters<NonNullable<MutationContext['onRecordId']>>
+): void {
+  const onRecordId = context?.onRecordId;
+  if (onRecordId) queueMicrotask(() => onRecordId(...args));
 }
 
 /** Returns whether a gateway refused a request before it ran any field, as it does for invalid variables. */

@@ -2,15 +2,18 @@ import {
   Kind,
   parse,
   print,
+  valueFromASTUntyped,
   visit,
   type ASTNode,
   type DirectiveNode,
   type DocumentNode,
   type FieldNode,
   type OperationDefinitionNode,
+  type ValueNode,
   type VariableDefinitionNode,
 } from 'graphql';
 import { getMainDefinition } from '@apollo/client/utilities';
+import { parseExact } from '../../exact-json.ts';
 import { builtInMutations } from '../../links/built-in-fields.ts';
 import { randomId } from '../../random-id.ts';
 import { nextCreatedAt, type Queued } from '../../sync/queue.ts';
@@ -49,6 +52,15 @@ export interface Update {
 
 export const mutationIdPrefix = 'mutation/';
 
+export function editsOf({ edits, rest = [] }: PendingMutation): RecordEdit[] {
+  return [...edits, ...rest.flatMap((part) => part.edits)];
+}
+
+export function transactionOf(query: DocumentNode): DirectiveNode | undefined {
+  const { directives } = getMainDefinition(query) as OperationDefinitionNode;
+  return directives?.find(({ name }) => name.value === 'transaction');
+}
+
 export function writtenFields(request: Request): Selected[] {
   return selectedFields(request).filter(({ name }) => name !== '__typename');
 }
@@ -61,7 +73,7 @@ export function isQueueable(catalog: Catalog, request: Request): boolean {
 
 const generatedName = /^(create|update|delete)([A-Z].*)$/;
 const payloadFields = ['__typename', 'id', 'revision', 'writeId', 'receipt', 'session'];
-const writeArguments = ['id', 'input', 'context', 'ttlSeconds'];
+const writeArguments = ['id', 'input', 'expectedId', 'context', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
 
 /** Returns whether a mutation has the shape of generated fields, which makes it worth asking for the models. */
@@ -83,24 +95,28 @@ export function looksGenerated(request: Request): boolean {
   return fields.length > 0 && fields.every(isGenerated);
 }
 
-/** Gives a mutation its record IDs and idempotency keys, so that every attempt is the same request. */
+/**
+ * Gives a mutation its record IDs and idempotency keys, so that every attempt is the same request. It needs no models,
+ * and so treats none as `@generated`; see `fitIds`.
+ */
 export function planMutation(request: Request, headers: unknown): PendingMutation {
-  const operation = getMainDefinition(request.query) as OperationDefinitionNode;
-  const bindings = new Bindings(JSON.parse(JSON.stringify(request.variables)) as Values);
-  const transaction = operation.directives?.find(({ name }) => name.value === 'transaction');
-  if (transaction) bindings.addKey(transaction);
-  const fields = writtenFields({ query: request.query, variables: bindings.variables });
+  const variables = parseExact(JSON.stringify(request.variables)) as Values;
+  const bindings = new Bindings(variables);
+  const transaction = transactionOf(request.query);
+  if (transaction) bindings.addKey(transaction, transactionKey, timeOrderedKey);
+  const fields = writtenFields({ query: request.query, variables });
+  const madeAt = new Date().toISOString();
   const edits = fields.map(({ name, key, args, node }): RecordEdit => {
     const [, prefix, model = ''] = generatedName.exec(name) ?? [];
     const kind = prefix as WriteKind;
-    const input = membersOf(args['input']);
-    const given = (kind === 'create' ? input['id'] : args['id']) as
+    const input = inputOf(node, variables);
+    const given = (kind === 'create' ? (input['id'] ?? args['expectedId']) : args['id']) as
       string | number | null | undefined;
     const id = String(given ?? timeOrderedId());
-    if (!transaction) bindings.addKey(node, key);
+    if (!transaction) bindings.addKey(node, key, kind === 'create' ? timeOrderedKey : randomId);
     if (kind === 'create' && (given ?? undefined) === undefined && args['input'])
       bindings.set(key, 'input', `Create${model}Input!`, { ...input, id });
-    return { kind, model, id, input: JSON.parse(JSON.stringify(input)) as Values };
+    return { kind, model, id, input: JSON.parse(JSON.stringify(input)) as Values, madeAt };
   });
   const levels = Object.entries(membersOf(headers)).filter(
     ([name]) => name.toLowerCase() === 'quorate-consistency',
@@ -116,12 +132,36 @@ export function planMutation(request: Request, headers: unknown): PendingMutatio
   };
 }
 
+/** Returns a field's input as plain JSON, with every digit of its numbers. */
+export function inputOf({ arguments: args = [] }: FieldNode, variables: Values): Values {
+  const valueOf = (node: ValueNode): unknown => {
+    if (node.kind === Kind.INT || node.kind === Kind.FLOAT) return parseExact(node.value);
+    if (node.kind === Kind.LIST) return node.values.map(valueOf);
+    if (node.kind !== Kind.OBJECT) return valueFromASTUntyped(node, variables);
+    return Object.fromEntries(node.fields.map(({ name, value }) => [name.value, valueOf(value)]));
+  };
+  const input = args.find(({ name }) => name.value === 'input')?.value;
+  return parseExact(JSON.stringify(membersOf(input && valueOf(input)))) as Values;
+}
+
 let lastIdTime = 0;
+let lastKeyTime = 0;
 
 /** Returns a UUIDv7, as a gateway would. The 8 bits after its time count up, so one tab's IDs sort by creation. */
 function timeOrderedId(): string {
   lastIdTime = Math.max(Date.now() * 256, lastIdTime + 1);
-  const time = lastIdTime.toString(16).padStart(14, '0');
+  return uuidV7(lastIdTime);
+}
+
+/** A `@generated` ID takes only the milliseconds of its key, so each key gets a later one. */
+function timeOrderedKey(): string {
+  lastKeyTime = Math.max(Date.now(), lastKeyTime + 1);
+  return uuidV7(lastKeyTime * 256);
+}
+
+/** `ticks` counts 256ths of a millisecond. */
+function uuidV7(ticks: number): string {
+  const time = ticks.toString(16).padStart(14, '0');
   const random = randomId();
   const variant = (8 + (parseInt(random.charAt(0), 16) % 4)).toString(16);
   const groups = [time.slice(0, 8), time.slice(8, 12), `7${time.slice(12)}${random.charAt(1)}`];
@@ -130,20 +170,30 @@ function timeOrderedId(): string {
 
 const transactionKey = '@transaction';
 
+/** Returns whether the client, and not the application, gave an argument its value. */
+export function isBound({ arguments: args = [] }: FieldNode, argument: string): boolean {
+  const value = args.find(({ name }) => name.value === argument)?.value;
+  return value?.kind === Kind.VARIABLE && /^quorate\d/.test(value.name.value);
+}
+
 /** Binds arguments of root fields and of `@transaction` to new variables. */
 export class Bindings {
   readonly variables: Record<string, unknown>;
-  /** The new variable of each argument, by the field's response key. */
-  readonly #arguments = new Map<string, Map<string, string>>();
+  /** The new variable of each argument, by the field's response key. Undefined removes the argument. */
+  readonly #arguments = new Map<string, Map<string, string | undefined>>();
   readonly #definitions: string[] = [];
 
   constructor(variables: Values) {
     this.variables = { ...variables };
   }
 
-  addKey(node: FieldNode | DirectiveNode, owner = transactionKey): void {
+  get isEmpty(): boolean {
+    return this.#arguments.size === 0;
+  }
+
+  addKey(node: FieldNode | DirectiveNode, owner: string, newKey: () => string): void {
     if (!argumentsOf(node, this.variables)['idempotencyKey'])
-      this.set(owner, 'idempotencyKey', 'String', randomId());
+      this.set(owner, 'idempotencyKey', 'String', newKey());
   }
 
   set(owner: string, argument: string, type: string, value: unknown): void {
@@ -152,10 +202,14 @@ export class Bindings {
     const name = `quorate${count}`;
     this.#definitions.push(`$${name}: ${type}`);
     this.variables[name] = value;
-    const bound = this.#arguments.get(owner) ?? new Map<string, string>();
-    this.#arguments.set(owner, bound.set(argument, name));
+    this.#argumentsOf(owner).set(argument, name);
   }
 
+  remove(owner: string, argument: string): void {
+    this.#argumentsOf(owner).set(argument, undefined);
+  }
+
+  /** Returns the document with the new arguments, and drops the variables that it no longer uses. */
   applyTo(document: DocumentNode): DocumentNode {
     const bound = visit(document, {
       Directive: (node) =>
@@ -170,6 +224,8 @@ export class Bindings {
       VariableDefinition: () => false,
       Variable: ({ name }) => void used.add(name.value),
     });
+    for (const name of Object.keys(this.variables))
+      if (!used.has(name)) Reflect.deleteProperty(this.variables, name);
     return visit(bound, {
       OperationDefinition: (node) => ({
         ...node,
@@ -178,6 +234,12 @@ export class Bindings {
         ),
       }),
     });
+  }
+
+  #argumentsOf(owner: string): Map<string, string | undefined> {
+    const bound = this.#arguments.get(owner) ?? new Map<string, string | undefined>();
+    this.#arguments.set(owner, bound);
+    return bound;
   }
 
   #parsed(): readonly VariableDefinitionNode[] {
@@ -190,11 +252,12 @@ export class Bindings {
     const bound = this.#arguments.get(owner);
     if (!bound) return undefined;
     const kept = (node.arguments ?? []).filter(({ name }) => !bound.has(name.value));
-    const added = [...bound].map(([argument, variable]) => ({
-      kind: Kind.ARGUMENT as const,
-      name: { kind: Kind.NAME as const, value: argument },
-      value: { kind: Kind.VARIABLE as const, name: { kind: Kind.NAME as const, value: variable } },
-    }));
+    const nameOf = (value: string) => ({ kind: Kind.NAME as const, value });
+    const added = [...bound].flatMap(([argument, variable]) => {
+      if (variable === undefined) return [];
+      const value = { kind: Kind.VARIABLE as const, name: nameOf(variable) };
+      return { kind: Kind.ARGUMENT as const, name: nameOf(argument), value };
+    });
     return { ...node, arguments: [...kept, ...added] };
   }
 }

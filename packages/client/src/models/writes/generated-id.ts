@@ -1,0 +1,64 @@
+/** Computes a `@generated` ID as a gateway does. Both sides are tested against test/fixtures/generated-ids.json. */
+import { isExactNumber } from '../../exact-json.ts';
+import { membersOf, type Field, type FieldType, type Model } from '../schema/catalog.ts';
+import { coerce } from '../schema/values.ts';
+import { sha256 } from './sha256.ts';
+
+export interface Creation {
+  /** The JSON text of `[iss, sub]` for a signed-in USER, and otherwise empty. */
+  readonly user: string;
+  readonly idempotencyKey: string;
+  /** The field's response key, if it is part of a transaction. */
+  readonly alias: string | undefined;
+  /** The input as it is sent, so without Date objects or undefined members. */
+  readonly input: unknown;
+}
+
+const uuidV7 = /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i;
+
+export function generatedId(model: Model, creation: Creation): string {
+  const { user, idempotencyKey, alias, input } = creation;
+  const { id: _id, ...fields } = membersOf(input);
+  const text = recordText(model, model.shape.fields, fields);
+  const digest = sha256(JSON.stringify([user, model.name, idempotencyKey, alias, text]));
+  const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
+  return `${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
+}
+
+function recordText(model: Model, fields: readonly Field[], input: unknown): string {
+  const { __typename: _typename, ...members } = membersOf(input);
+  return objectText(members, (value, name) => {
+    const field = fields.find((other) => other.name === name);
+    // A push may have added the field since the models were read.
+    return field ? valueText(model, field.type, value) : jsonText(value);
+  });
+}
+
+/** Returns the canonical text of a value after GraphQL has coerced it. That of an invalid value does not matter. */
+function valueText(model: Model, type: FieldType, value: unknown): string {
+  if (value === null) return 'null';
+  if (type.kind === 'list')
+    return listText([value].flat(), (item) => valueText(model, type.item, item));
+  if (type.kind === 'object') return recordText(model, model.shape.objects[type.name] ?? [], value);
+  if (type.name === 'JSON') return jsonText(value);
+  // A gateway keeps every digit of a number only inside a JSON field.
+  return JSON.stringify(coerce(model, type, isExactNumber(value) ? Number(value.rawJSON) : value));
+}
+
+function jsonText(value: unknown): string {
+  if (Array.isArray(value)) return listText(value, jsonText);
+  const isObject = typeof value === 'object' && value !== null && !isExactNumber(value);
+  return isObject ? objectText(value, jsonText) : JSON.stringify(value);
+}
+
+function listText(items: readonly unknown[], textOf: (item: unknown) => string): string {
+  return `[${items.map(textOf).join(',')}]`;
+}
+
+/** Sorts by UTF-16 code units. An object cannot hold that order, because it lists names such as "9" first. */
+function objectText(object: object, textOf: (value: unknown, name: string) => string): string {
+  const members = Object.entries(object)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, value]) => `${JSON.stringify(name)}:${textOf(value, name)}`);
+  return `{${members.join(',')}}`;
+}
