@@ -70,14 +70,13 @@ describe('the rules', () => {
     (await send(gateways[0].url, query, {}, tokens[user])).errors?.[0].extensions.code;
   const newTask = (boardId, assigneeId, more = '') =>
     `createTask(input: { title: "t", due: ${day}, boardId: "${boardId}", assigneeId: "${assigneeId}" ${more} })`;
-  const newTransfer = (boardId, userId) =>
-    `createTransfer(input: { boardId: "${boardId}", userId: "${userId}", direction: IN, title: "t", at: ${day} })`;
-  const newNote = (ownerId, more = '') =>
-    `createNote(input: { ownerId: "${ownerId}", text: "n", createdAt: ${day} ${more} })`;
+  const newTransfer = (boardId, more = '') =>
+    `createTransfer(input: { boardId: "${boardId}", direction: IN, title: "t" ${more} })`;
+  const newNote = (more = '') => `createNote(input: { text: "n" ${more} })`;
   const lists = ['boards', 'tasks', 'transfers', 'notes'];
   const allIds = `{ ${lists.map((name) => `${name} { nodes { id _meta { revision } } }`).join(' ')} }`;
 
-  // Olga owns "team" and "own". Max is a member of "team". Sam owns only "other".
+  // Olga owns "team" and "own". Max is a member of "team". Sam owns only "other". Only an administrator chooses IDs.
   beforeAll(async () => {
     for (const [sub, boards] of Object.entries({
       olga: ['team', 'own'],
@@ -86,12 +85,12 @@ describe('the rules', () => {
     })) {
       tokens[sub] = await userToken(gateways[0].url, { sub });
       await as(sub, write(`createUser(input: { id: "${sub}", name: "${sub}" })`));
-      await as(sub, write(newNote(sub, `id: "${sub}"`)));
+      await as('admin', write(newNote(`id: "${sub}", ownerId: "${sub}"`)));
       for (const id of boards) {
         const input = `{ id: "${id}", name: "b", ownerId: "${sub}", memberIds: ["${sub}"] }`;
-        await as(sub, write(`createBoard(input: ${input})`));
-        await as(sub, write(newTask(id, sub, `id: "${id}"`)));
-        await as(sub, write(newTransfer(id, sub)));
+        await as('admin', write(`createBoard(input: ${input})`));
+        await as('admin', write(newTask(id, sub, `id: "${id}"`)));
+        await as(sub, write(newTransfer(id)));
       }
     }
     await as('olga', write('updateBoard(id: "team", input: { memberIds: { add: ["max"] } })'));
@@ -128,24 +127,21 @@ describe('the rules', () => {
       ['sam', 'deleteTask(id: "team")', 'NOT_FOUND'],
       ['sam', 'deleteNote(id: "olga")', 'NOT_FOUND'],
       ['sam', 'updateTask(id: "other", input: { boardId: "team", assigneeId: "olga" })'],
-      [
-        'sam',
-        'createBoard(input: { id: "team", name: "b", ownerId: "sam", memberIds: ["sam"] })',
-        'CONFLICT',
-      ],
+      ['sam', 'createBoard(input: { id: "team", name: "b", memberIds: ["sam"] })'],
       ['sam', 'createBoard(input: { name: "b", ownerId: "olga", memberIds: ["sam"] })'],
       ['sam', newTask('team', 'olga')],
-      ['sam', newTransfer('team', 'sam')],
-      ['sam', newNote('olga')],
+      ['sam', newTransfer('team')],
+      ['sam', newNote('ownerId: "olga"')],
+      ['sam', newNote(`createdAt: ${day}`)],
       ['sam', 'updateUser(id: "olga", input: { name: "nobody" })'],
-      ['sam', 'updateUser(id: "sam", input: { name: "Olga" })'],
+      ['sam', 'updateUser(id: "sam", input: { name: "Olga" })', 'BAD_USER_INPUT'],
       ['sam', 'updateUser(id: "sam", input: { name: "olga" })', 'UNIQUE_VIOLATION'],
       ['max', 'updateBoard(id: "team", input: { memberIds: { add: ["sam"] } })'],
-      ['max', 'updateBoard(id: "team", input: { ownerId: "max" })'],
+      ['max', 'updateBoard(id: "team", input: { ownerId: "max" })', 'BAD_USER_INPUT'],
       ['max', 'updateTask(id: "team", input: { assigneeId: "sam" })'],
       ['max', 'updateTask(id: "team", input: { status: DONE })'],
       ['max', newTask('team', 'sam')],
-      ['max', newTransfer('team', 'olga')],
+      ['max', newTransfer('team', 'userId: "olga"')],
       ['olga', 'deleteBoard(id: "team")'],
       ['olga', 'updateBoard(id: "team", input: { memberIds: { remove: ["olga"] } })'],
     ];
@@ -159,8 +155,8 @@ describe('the rules', () => {
   test('let a move happen completely or not at all', async () => {
     const move = (logTo) => `mutation @transaction {
       updateTask(id: "team", input: { boardId: "own" }) { id }
-      out: ${newTransfer('team', 'olga')} { id }
-      in: ${newTransfer(logTo, 'olga')} { id }
+      out: ${newTransfer('team')} { id }
+      in: ${newTransfer(logTo)} { id }
     }`;
     const state = async () => {
       const { task, transfers } = await as(

@@ -5,25 +5,25 @@ export type Incremental<T> = T | { [P in keyof T]?: P extends ' $fragmentName' |
 import type { TypedDocumentNode as DocumentNode } from '@apollo/client';
 /** The fields of a new Board record. */
 export type CreateBoardInput = {
-  /** The ID of the new record. Default: a generated ID. */
+  /** The ID of the new record. Default: a generated ID. A USER must leave it out. Other roles may give it. */
   id?: string | number | null | undefined;
   /** The `memberIds` set. Default: `[]`. */
   memberIds?: Array<string | number> | null | undefined;
-  /** The `name` field. */
+  /** The `name` field. It must have from 1 to 200 characters. */
   name: string;
-  /** The `ownerId` field. */
-  ownerId: string | number;
+  /** The `ownerId` field. The gateway sets it to the `sub` of the user who creates the record. It never changes. A USER must leave it out. Other roles must give it. */
+  ownerId?: string | number | null | undefined;
 };
 
 /** The fields of a new Note record. */
 export type CreateNoteInput = {
-  /** The `createdAt` field. */
-  createdAt: string;
-  /** The ID of the new record. Default: a generated ID. */
+  /** The `createdAt` field. The gateway sets it to the time at which the record is created. It never changes. A USER must leave it out. Other roles may give it. */
+  createdAt?: string | null | undefined;
+  /** The ID of the new record. Default: a generated ID. A USER must leave it out. Other roles may give it. */
   id?: string | number | null | undefined;
-  /** The `ownerId` field. */
-  ownerId: string | number;
-  /** The `text` field. */
+  /** The `ownerId` field. The gateway sets it to the `sub` of the user who creates the record. It never changes. A USER must leave it out. Other roles must give it. */
+  ownerId?: string | number | null | undefined;
+  /** The `text` field. It must have from 1 to 200 characters. */
   text: string;
 };
 
@@ -35,37 +35,37 @@ export type CreateTaskInput = {
   boardId: string | number;
   /** The `due` field. */
   due: string;
-  /** The ID of the new record. Default: a generated ID. */
+  /** The ID of the new record. Default: a generated ID. A USER must leave it out. Other roles may give it. */
   id?: string | number | null | undefined;
   /** True unless the status is DONE, so that one index range holds all open tasks. Default: `true`. */
   isOpen?: boolean | null | undefined;
   /** The `status` field. Default: `"TODO"`. */
   status?: Status | null | undefined;
-  /** The `title` field. */
+  /** The `title` field. It must have from 1 to 200 characters. */
   title: string;
 };
 
 /** The fields of a new Transfer record. */
 export type CreateTransferInput = {
-  /** The `at` field. */
-  at: string;
-  /** The `boardId` field. */
+  /** The `at` field. The gateway sets it to the time at which the record is created. It never changes. A USER must leave it out. Other roles may give it. */
+  at?: string | null | undefined;
+  /** The `boardId` field. It never changes. */
   boardId: string | number;
   /** The `direction` field. */
   direction: Direction;
-  /** The ID of the new record. Default: a generated ID. */
+  /** The ID of the new record. Default: a generated ID. A USER must leave it out. Other roles may give it. */
   id?: string | number | null | undefined;
   /** The `title` field. */
   title: string;
-  /** The `userId` field. */
-  userId: string | number;
+  /** The `userId` field. The gateway sets it to the `sub` of the user who creates the record. It never changes. A USER must leave it out. Other roles must give it. */
+  userId?: string | number | null | undefined;
 };
 
 /** The fields of a new User record. */
 export type CreateUserInput = {
   /** The ID of the new record. Default: a generated ID. */
   id?: string | number | null | undefined;
-  /** The `name` field. */
+  /** The `name` field. It must match `^[a-z0-9-]{2,24}$`. */
   name: string;
 };
 
@@ -97,10 +97,8 @@ export type Status =
 export type UpdateBoardInput = {
   /** The `memberIds` set. */
   memberIds?: IdSetInput | null | undefined;
-  /** The `name` field. */
+  /** The `name` field. It must have from 1 to 200 characters. */
   name?: string | null | undefined;
-  /** The `ownerId` field. */
-  ownerId?: string | number | null | undefined;
 };
 
 /** The fields to change. A field that is left out keeps its value, and null clears an optional field. */
@@ -115,7 +113,7 @@ export type UpdateTaskInput = {
   isOpen?: boolean | null | undefined;
   /** The `status` field. */
   status?: Status | null | undefined;
-  /** The `title` field. */
+  /** The `title` field. It must have from 1 to 200 characters. */
   title?: string | null | undefined;
 };
 

@@ -45,8 +45,7 @@ export function Notes({ me }: { me: string }) {
   const [deleteNote] = useMutation(DeleteNoteDocument);
 
   function add(text: string) {
-    const input = { text, ownerId: me, createdAt: new Date().toISOString() };
-    createNote({ variables: { input } }).catch(report);
+    createNote({ variables: { input: { text } } }).catch(report);
   }
 
   return (

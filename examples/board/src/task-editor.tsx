@@ -48,7 +48,7 @@ export function TaskEditor({ task, boards, me, onClose }: Props) {
 
   function save(form: FormData) {
     const input = changesTo(task, form);
-    const log = { title: input.title ?? task.title, userId: me, at: new Date().toISOString() };
+    const log = { title: input.title ?? task.title };
     if (isMove)
       moveTask({
         variables: {

@@ -26,9 +26,9 @@ export function Workspace({ me, onSignOut }: { me: PersonFragment; onSignOut: ()
   if (board && boardId === undefined) setBoardId(board.id);
 
   function addBoard(name: string) {
-    const input = { id: crypto.randomUUID(), name, ownerId: me.id, memberIds: [me.id] };
-    createBoard({ variables: { input } }).catch(report);
-    setBoardId(input.id);
+    const input = { name, memberIds: [me.id] };
+    // The client knows the new ID immediately, so the board also opens offline.
+    createBoard({ variables: { input }, context: { onRecordId: setBoardId } }).catch(report);
   }
 
   return (

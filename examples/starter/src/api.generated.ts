@@ -5,27 +5,23 @@ export type Incremental<T> = T | { [P in keyof T]?: P extends ' $fragmentName' |
 import type { TypedDocumentNode as DocumentNode } from '@apollo/client';
 /** The fields of a new Todo record. */
 export type CreateTodoInput = {
-  /** The `createdAt` field. */
-  createdAt: string;
-  /** The ID of the new record. Default: a generated ID. */
+  /** The `createdAt` field. The gateway sets it to the time at which the record is created. It never changes. A USER must leave it out. Other roles may give it. */
+  createdAt?: string | null | undefined;
+  /** The ID of the new record. Default: a generated ID. A USER must leave it out. Other roles may give it. */
   id?: string | number | null | undefined;
   /** The `isDone` field. Default: `false`. */
   isDone?: boolean | null | undefined;
-  /** The `ownerId` field. */
-  ownerId: string | number;
-  /** The `title` field. */
+  /** The `ownerId` field. The gateway sets it to the `sub` of the user who creates the record. It never changes. A USER must leave it out. Other roles must give it. */
+  ownerId?: string | number | null | undefined;
+  /** The `title` field. It must have from 1 to 200 characters. */
   title: string;
 };
 
 /** The fields to change. A field that is left out keeps its value, and null clears an optional field. */
 export type UpdateTodoInput = {
-  /** The `createdAt` field. */
-  createdAt?: string | null | undefined;
   /** The `isDone` field. */
   isDone?: boolean | null | undefined;
-  /** The `ownerId` field. */
-  ownerId?: string | number | null | undefined;
-  /** The `title` field. */
+  /** The `title` field. It must have from 1 to 200 characters. */
   title?: string | null | undefined;
 };
 

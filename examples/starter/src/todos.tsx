@@ -20,8 +20,7 @@ export function Todos({ ownerId }: { ownerId: string }) {
 
   function add(form: FormData) {
     const title = String(form.get('title'));
-    const createdAt = new Date().toISOString();
-    void createTodo({ variables: { input: { title, ownerId, createdAt } } });
+    void createTodo({ variables: { input: { title } } });
   }
 
   return (
