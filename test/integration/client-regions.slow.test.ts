@@ -161,7 +161,7 @@ test('hooks and typed lists work at LOCAL_QUORUM while their region is cut off',
   const { entry, counter } = page.now;
   const writes = [entry.set((old = 0) => old + 1, local), counter.increment(2, local)];
   expect(await Promise.all(writes)).toEqual([true, true]);
-  // The client chooses a new record's ID, which needs every region. Here the gateway chooses it.
+  // Without @generated, the client chooses a new record's ID, which needs every region. Here the gateway chooses it.
   await ask('eu', 'mutation { createTask(input: {}) { id } }');
   await until(() => expect(list.now.entries).toMatchObject([{ key: 'cut/a', value: 1 }]));
   await until(() => expect(tasks()).toHaveLength(1));
