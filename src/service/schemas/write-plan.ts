@@ -104,7 +104,9 @@ function planWrite(subject: Subject): WritePlan {
     model: model.name,
     operation,
     level,
-    summary: isForUsers ? summary : `${summary} (no rule lets users ${operation.toLowerCase()})`,
+    summary: isForUsers
+      ? summary
+      : `${summary} (for API keys; no rule lets users ${operation.toLowerCase()})`,
     fix: [...new Set(causes.flatMap(({ fix }) => fix ?? []))].join(' ') || null,
   });
   const total = limits.find(({ except }) => !except);
@@ -229,7 +231,8 @@ function fixFor({ shape }: Model, names: readonly string[]): string {
   const candidates = shape.fields.flatMap(({ name, setTo, merge }) =>
     names.includes(name) && !setTo && !merge ? name : [],
   );
-  if (candidates.length === 0) return 'Let the rule read only @immutable and @createdBy fields.';
+  if (candidates.length === 0)
+    return 'Let the rule read only @immutable and @createdBy fields. Times that the gateway sets do not count.';
   return `Make ${nameFields(candidates)} @immutable if ${candidates.length > 1 ? 'they never change' : 'it never changes'}.`;
 }
 
@@ -324,7 +327,7 @@ function findCutOffLookups(
       },
     ].filter((problem) => problem !== false);
     if (problems.length === 0) return [];
-    const summary = `looking up ${keyspace} fails in a cut-off region, because ${list(problems.map(({ cause }) => cause))}`;
+    const summary = `looking up ${keyspace} waits for other regions, and fails in one that is cut off, because ${list(problems.map(({ cause }) => cause))}`;
     return { model, keyspace, summary, fix: problems.map(({ fix }) => fix).join(' ') };
   });
 }

@@ -4,7 +4,7 @@ import { describeMisfit, findObjectMisfit, isMembers } from '../../../models/val
 import type { RecordCheck } from '../../../service/schemas/push-api.ts';
 
 const hint =
-  'Update or delete these records first. To add a required field, give it a @default, or add it as optional and fill it in.';
+  'Update or delete these records first. To add a required field, give it a @default, or add it as optional and fill it in. Add @immutable, @createdBy or @createdAt only after it is filled in.';
 
 /** Checks a stored value. Members that are not fields are accepted, because removing a field leaves its data. */
 export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType<RecordCheck> {
