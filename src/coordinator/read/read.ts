@@ -176,7 +176,10 @@ async function waitForRound(
   }: { plan: Plan; roundWaits: number; unresolved: readonly string[] },
 ): Promise<void> {
   const { clock } = deps;
-  if (roundWaits < maxRoundWaits) return clock.sleep(roundWaitMs);
+  // Across regions, that many reads could take all the time, and no request would ever finish the round.
+  const isLate =
+    key.regions !== undefined && clock.monotonicMs() > (plan.startMs + plan.deadlineMs) / 2;
+  if (roundWaits < maxRoundWaits && !isLate) return clock.sleep(roundWaitMs);
   // On failure, the next read reports the error.
   const finished =
     unresolved.length === 0
