@@ -56,6 +56,12 @@ export interface MergingDocument {
 export const emptyDocument: MergingDocument = { parts: [], seen: new Map() };
 
 /**
+ * The dot of the parts that create a document under a key that no other creation can have. All attempts of that write
+ * share it, so a write that has seen one attempt has seen them all, on any route and however late they arrive.
+ */
+export const creationDot: Dot = { actor: 'first', counter: 1 };
+
+/**
  * Merges two documents by the same rule as `join` in causality/cell: a part survives unless the other side has seen it
  * and no longer holds it.
  *
@@ -65,10 +71,19 @@ export function joinDocuments(a: MergingDocument, b: MergingDocument): MergingDo
   if (b.seen.size === 0) return a;
   if (a.seen.size === 0) return b;
   const inA = new Set(a.parts.map(partId));
-  const inB = new Set(b.parts.map(partId));
-  const fromA = a.parts.filter((part) => inB.has(partId(part)) || !covers(b.seen, part.dot));
+  const inB = new Map(b.parts.map((part) => [partId(part), part]));
+  const fromA = a.parts.flatMap((part) => {
+    const twin = inB.get(partId(part));
+    if (twin) return earlierOf(part, twin);
+    return covers(b.seen, part.dot) ? [] : part;
+  });
   const fromB = b.parts.filter((part) => !inA.has(partId(part)) && !covers(a.seen, part.dot));
   return { parts: [...fromA, ...fromB], seen: merge(a.seen, b.seen) };
+}
+
+/** Two attempts of a creation differ only in the times that their gateways set, whose texts sort by time. */
+function earlierOf(a: Part, b: Part): Part {
+  return a.kind === 'leaf' && b.kind === 'leaf' && b.text < a.text ? b : a;
 }
 
 /** Unique, because a write creates at most one part per kind and path, or per list element. */

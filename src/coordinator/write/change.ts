@@ -14,7 +14,8 @@ import type { Basis } from '../../merging/put.ts';
  * and throws a `StoreError` to refuse the write.
  */
 export interface DocumentSchema {
-  checkBefore(before: string | null): void;
+  /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */
+  checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];
   checkResult(before: string | null, after: string): void;
 }
@@ -26,6 +27,8 @@ export interface MergingChange {
   readonly basis: Basis | undefined;
   /** If true, a put replaces the whole document, including parts that its writer has not seen. */
   readonly isWhole?: boolean;
+  /** If true, the write is an attempt of the only creation that the key can have. See `creationDot`. */
+  readonly isOnlyCreation?: boolean;
   /** If true, an expired document is cleared only after a quorum read. */
   readonly verifiesExpiry?: boolean;
   /** The result of a quorum read, if the minting replica's own state was not enough. */

@@ -5,17 +5,19 @@ import {
   registerOf,
   seenOf,
   unreplacedVersions,
+  visibleVersions,
   write,
   type Cell,
+  type Seen,
   type Sibling,
 } from '../../causality/cell.ts';
 import type { Dot } from '../../causality/dot.ts';
 import { nextCounter } from '../../causality/minting.ts';
-import { includes } from '../../causality/version-vector.ts';
+import { includes, withDot } from '../../causality/version-vector.ts';
 import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import type { EditContext } from '../../merging/editor.ts';
-import type { MergingDocument } from '../../merging/document.ts';
+import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
 import { applyEdits, type Edit } from '../../merging/edit.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
@@ -56,7 +58,10 @@ export function documentOrError(
   const joined = found ? join(stored, found) : stored;
   if (!hasSufficientState(joined, change) || mustVerifyExpiry(joined, change, mint.nowMs))
     return new QuorumReadRequiredError();
-  const seen = seenOf(joined);
+  // The look-up for an earlier attempt has missed this state. That of a retry finds it.
+  if (change.merging.isOnlyCreation && visibleVersions(joined).length > 0)
+    return changedDuringWriteError();
+  const seen = withCreation(seenOf(joined), change.merging);
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
   const version = versionOrError(joined, change, { dot, ...mint });
   if (version instanceof Error) return version;
@@ -65,6 +70,15 @@ export function documentOrError(
     .flatMap((sibling) => [...(sibling.overtook ?? []), sibling.writeId]);
   const next = overtook.length > 0 ? { ...version, overtook } : version;
   return write(found ? join(stored, ordinaryPart(found)) : stored, seen, next);
+}
+
+export function changedDuringWriteError(): StoreError {
+  return new StoreError('CONTENDED', 'The record changed during the write. Retry it.');
+}
+
+/** Returns the context to store with a version, which must cover the dots of its parts. */
+export function withCreation(seen: Seen, { isOnlyCreation }: MergingChange): Seen {
+  return isOnlyCreation ? { ...seen, context: withDot(seen.context, creationDot) } : seen;
 }
 
 function versionOrError(...request: Parameters<typeof documentVersion>): Sibling | Error {
@@ -104,7 +118,7 @@ export function documentVersion(
 ): Sibling {
   const { merging, retryable, value } = change;
   const by: EditContext = {
-    dot: mint.dot,
+    dot: merging.isOnlyCreation ? creationDot : mint.dot,
     // Two regions can acknowledge one idempotency key with different arguments. Both increments must then count.
     once: change.isRegional ? change.writeId : retryable?.id,
     hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
@@ -153,8 +167,7 @@ function applyToRecord(
   { schema, previous }: { schema: DocumentSchema; previous: string | null },
 ): MergingDocument {
   const { by } = step;
-  // Another attempt of this write may be what created or deleted the record.
-  if (by.once === undefined || !by.hasRecord(by.once)) schema.checkBefore(previous);
+  schema.checkBefore(previous, by.once !== undefined && by.hasRecord(by.once));
   const edits = step.edits === 'PUT' ? step.edits : schema.completeEdits(previous, step.edits);
   const basis = previous === null ? undefined : step.basis;
   const after = applyChange(before, { ...step, edits, basis });

@@ -32,7 +32,9 @@ interface RecordChange {
 export function recordSchema(change: RecordChange): DocumentSchema {
   const { ref, shape, action } = change;
   return {
-    checkBefore(before) {
+    checkBefore(before, isRetry) {
+      // Another attempt of this write may be what created or deleted the record.
+      if (isRetry && action !== 'update') return;
       const exists = before !== null;
       if (action === 'create' && exists) throw existsError(ref);
       if (action !== undefined && action !== 'create' && !exists) throw notFoundError(ref);

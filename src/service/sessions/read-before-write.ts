@@ -1,6 +1,8 @@
+import { PI } from '../../causality/dot.ts';
+import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Level } from '../levels.ts';
-import { floorOf, recordDots, type Session } from './session.ts';
+import { floorOf, isPartialOn, recordDots, type Session } from './session.ts';
 
 interface WriteScope {
   readonly keyspace: Keyspace;
@@ -24,4 +26,17 @@ export function readBeforeWrite(
     level: { ...level, floor: 'written' },
     session: floor ? recordDots(session, floor, { written: floor.read }) : session,
   };
+}
+
+/** Returns whether the write's level must reflect a version of the key that consensus did not write. */
+export function mayKnowOrdinaryWrite(
+  { keyspace: { storageName }, resolved: { level }, session }: WriteScope,
+  key: string,
+): boolean {
+  if (level.floor === 'none') return false;
+  const { written = [], read = [] } = floorOf(session, { storageName, key }) ?? {};
+  return (
+    isPartialOn(session, { storageName, key }) ||
+    [...written, ...read].some(([actor]) => actor !== PI && actor !== CONSENSUS_ACTOR)
+  );
 }

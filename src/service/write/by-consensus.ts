@@ -1,10 +1,17 @@
-import { emptyCell, pastOf, visibleVersions, type Cell } from '../../causality/cell.ts';
+import {
+  emptyCell,
+  ordinaryPart,
+  pastOf,
+  visibleVersions,
+  type Cell,
+} from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
 import { includes } from '../../causality/version-vector.ts';
 import type { ChosenMarker } from '../../coordinator/consensus/chosen-marker.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { checkEnoughReplicas } from '../../coordinator/errors.ts';
 import { planForKey, type PlacedKey, type Plan } from '../../coordinator/plan.ts';
+import { replicateCell } from '../../coordinator/read/read-covering.ts';
 import { read } from '../../coordinator/read/read.ts';
 import { satisfiesGroups } from '../../coordinator/region-quorum.ts';
 import { isDisputed } from '../../coordinator/write/change.ts';
@@ -25,6 +32,7 @@ import {
   missedVersions,
   outcomeOf,
   requiresCurrentContext,
+  type Refusal,
   type Result,
   type Step,
 } from './evaluate.ts';
@@ -64,6 +72,7 @@ export async function writeByConsensus(
       verb: 'write',
       keyspace: key.keyspace,
     });
+  if (readFirst === 'session') await gatherSessionWrites(deps, write, roundPlan);
   const written = await runRounds(deps, write, roundPlan);
   if ('kind' in written) {
     const sibling = { ...write, plan, change: limitToState(write.change, written.state) };
@@ -90,7 +99,7 @@ async function runRounds(
   prepared: PreparedWrite,
   plan: Plan,
 ): Promise<AppliedWrite | Extract<Step, { kind: 'sibling' }>> {
-  const { key, change, retryable, guard } = prepared;
+  const { key, change, retryable } = prepared;
   const { intents } = deps.unique;
   let write = prepared;
   // An earlier attempt may be accepted by a minority. Only a round that a majority accepts rules it out.
@@ -105,12 +114,12 @@ async function runRounds(
     switch (outcome.kind) {
       case 'write':
       case 'answer':
-        return complete(deps, write, { ...round, result: outcome.result });
+        return complete(write, { ...round, result: outcome.result });
       case 'wait':
         await waitForLock(intents, key, { ...outcome, plan });
         break;
       case 'everywhere':
-        write = { ...write, onAllReplicas: await readEverywhere(deps, write) };
+        write = { ...withoutContext(write), onAllReplicas: await readEverywhere(deps, write) };
         break;
       case 'claims': {
         const written = await writeWithClaims(deps, write, plan);
@@ -122,19 +131,37 @@ async function runRounds(
         alwaysAccepts = true;
         break;
       case 'refuse':
-        if (mayChangeWithLookups(outcome.error) && (await guard?.refresh())) alwaysAccepts = false;
-        else if (outcome.isFinal || !retryable || alwaysAccepts) throw outcome.error;
-        else alwaysAccepts = true;
+        alwaysAccepts = await retryRefused(write, outcome, alwaysAccepts);
     }
   }
 }
 
-/** A round stores only a `write`, and the idempotency record of an `answer`. A refused writer leaves no trace. */
+/** Returns whether the next round must be accepted. Throws the refusal if no other round can change it. */
+async function retryRefused(
+  { guard, retryable }: PreparedWrite,
+  { error, isFinal }: Refusal,
+  wasAccepted: boolean,
+): Promise<boolean> {
+  if (mayChangeWithLookups(error) && (await guard?.refresh())) return false;
+  if (isFinal || !retryable || wasAccepted) throw error;
+  return true;
+}
+
+/** The absent key has met the write's conditions. A context would not cover the deletion that the write has stored. */
+function withoutContext(write: PreparedWrite): PreparedWrite {
+  return { ...write, hasContext: false, expect: write.expect && { absent: true } };
+}
+
+/** A round stores only a draft, and the idempotency record of an `answer`. A refused writer leaves no trace. */
 function operationOf(deps: WriterDeps, write: PreparedWrite): Operation<Outcome> {
   const catalog = new KnownCatalog(write.keyspace, write.key);
+  const { targets } = write.key;
   return {
     decide(state, ballot) {
       const step = findLock(state, ballot) ?? evaluateNow(deps, write, state);
+      // If a replica is known to be down, the write is about to fail, and should leave no deletion.
+      if (step.kind === 'everywhere' && step.draft && targets.every(({ replica }) => replica.votes))
+        return { kind: 'write', draft: step.draft, result: step };
       if (step.kind !== 'write') return { kind: 'answer', result: step };
       const { draft } = step;
       const decision = catalog.mark<Outcome>({ kind: 'write', draft, result: step });
@@ -177,39 +204,32 @@ async function writeWithClaims(
   const { applied, keys } = await runTransaction(deps.unique.intents, request);
   const [written] = keys;
   return applied && written
-    ? complete(deps, write, { ...written, result: written.result as Result })
+    ? complete(write, { ...written, result: written.result as Result })
     : undefined;
 }
 
-async function complete(
-  deps: Deps,
+function complete(
   write: PreparedWrite,
   { cell, receipt, result }: Pick<AppliedWrite, 'cell' | 'receipt'> & { result: Result },
-): Promise<AppliedWrite> {
+): AppliedWrite {
   if (isDisputed(cell, write.change)) throw idempotencyMismatchError('UNKNOWN');
   const { applied, overwritten, isRepeated } = result;
-  const written = { cell, receipt, applied, overwritten, isRepeated };
-  // A late repeat of the ID's first creation must find this record in any region.
-  if (write.onAllReplicas && applied)
-    await replicate(deps, { ...write, plan: everyReplica(write) }, written, 'every replica');
-  return written;
-}
-
-function everyReplica({ key, plan: { startMs, deadlineMs } }: PreparedWrite): Plan {
-  return { startMs, deadlineMs, need: key.replicationFactor, writeBack: true };
+  return { cell, receipt, applied, overwritten, isRepeated };
 }
 
 /** Returns a state that every replica held before the last read began, so that none can still build on an older one. */
-async function readEverywhere(deps: Deps, write: PreparedWrite): Promise<Cell> {
+async function readEverywhere(deps: Deps, { keyspace, key, plan }: PreparedWrite): Promise<Cell> {
+  const { startMs, deadlineMs } = plan;
+  const everyReplica = { startMs, deadlineMs, need: key.replicationFactor, writeBack: true };
   try {
     for (let known = emptyCell; ;) {
-      const { cell } = await read(deps, write.key, everyReplica(write));
+      const { cell } = await read(deps, key, everyReplica);
       if (includes(pastOf(known), pastOf(cell))) return cell;
       known = cell;
     }
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    const advice = `Model ${write.keyspace.name} has @generated IDs, so a new record whose ID was generated or used before needs every replica. Retry when all are reachable, or omit the ID.`;
+    const advice = `A new ${keyspace.name} whose ID was @generated or used before needs every replica. Retry when all are reachable, or omit the ID.`;
     throw new StoreError(error.code, `${error.message} ${advice}`, error.details);
   }
 }
@@ -218,33 +238,31 @@ async function readEverywhere(deps: Deps, write: PreparedWrite): Promise<Cell> {
 async function gatherRegionalWrites(deps: Deps, key: PlacedKey, plan: Plan): Promise<void> {
   if (plan.scope === 'local') {
     const { cell } = await read(deps, key, { ...localMajority(plan), writeBack: false });
-    if (visibleVersions(cell).every(({ dot }) => dot.actor === PI)) return;
+    if (!hasOrdinaryVersion(cell)) return;
   }
   await read(deps, key, plan);
 }
 
-/** Brings a chosen write to the regional majorities, unless its round has reached them. */
+async function gatherSessionWrites(deps: Deps, write: PreparedWrite, plan: Plan): Promise<void> {
+  const cell = await write.readCurrent();
+  if (hasOrdinaryVersion(cell))
+    await replicateCell(deps, write.key, { plan, cell: ordinaryPart(cell) });
+}
+
+function hasOrdinaryVersion(cell: Cell): boolean {
+  return visibleVersions(cell).some(({ dot }) => dot.actor !== PI);
+}
+
+/** Brings a chosen write to the regional majorities, unless its round has reached them. Throws WRITE_UNCERTAIN. */
 async function confirmInRegions(
   deps: Deps,
-  write: PreparedWrite,
-  written: AppliedWrite,
+  { key, plan, change }: PreparedWrite,
+  { receipt, isRepeated }: AppliedWrite,
 ): Promise<void> {
-  const { key, plan } = write;
-  const { receipt, isRepeated } = written;
   const hasAccepted = (id: string): boolean =>
     receipt.replicas.some(({ replica, status }) => replica === id && status === 'OK');
   const isCurrent = !isRepeated && receipt.epoch === key.epoch;
   if (isCurrent && satisfiesGroups(planForKey(key, plan).groups, hasAccepted)) return;
-  await replicate(deps, write, written, 'the regional majorities of its level');
-}
-
-/** Brings a chosen write to the replicas of its plan. Throws WRITE_UNCERTAIN if it cannot. */
-async function replicate(
-  deps: Deps,
-  { key, plan, change }: PreparedWrite,
-  { receipt }: AppliedWrite,
-  replicas: string,
-): Promise<void> {
   try {
     await read(deps, key, plan);
   } catch (error) {
@@ -252,7 +270,7 @@ async function replicate(
     const { required = receipt.required, received = 0, perReplica = [], region } = error.details;
     throw new StoreError(
       'WRITE_UNCERTAIN',
-      `The write to keyspace "${key.keyspace}" is stored on a majority, but did not reach ${replicas} in time.`,
+      `The write to keyspace "${key.keyspace}" is stored on a majority, but did not reach the regional majorities of its level in time.`,
       { required, acknowledged: received, perReplica, region, writeId: change.writeId },
     );
   }

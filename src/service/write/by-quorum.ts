@@ -20,7 +20,10 @@ import { read } from '../../coordinator/read/read.ts';
 import { callAll } from '../../coordinator/unknown-outcome/resolve.ts';
 import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer.ts';
 import type { Change, MergingChange } from '../../coordinator/write/change.ts';
-import { QuorumReadRequiredError } from '../../coordinator/write/compose-document.ts';
+import {
+  changedDuringWriteError,
+  QuorumReadRequiredError,
+} from '../../coordinator/write/compose-document.ts';
 import { writeLww } from '../../coordinator/write/write-lww.ts';
 import { write as mintAndForward, type WriteResult } from '../../coordinator/write/write.ts';
 import { StoreError } from '../../errors.ts';
@@ -30,9 +33,10 @@ import type { Verdict } from '../../rules/decide.ts';
 import { toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
 import { findChanged } from '../records/protected-write.ts';
-import { notFoundError } from '../records/record-errors.ts';
+import { existsError, notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
-import { checkExistence, wasCreated, withKeptExpiry } from './evaluate.ts';
+import { checkExistence, withKeptExpiry } from './evaluate.ts';
+import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import {
@@ -91,7 +95,9 @@ async function readAndStore(
   const isLookUp = route.readFirst !== undefined && route.readFirst !== 'level';
   const found = isLookUp ? await lookUp(deps, write, route) : undefined;
   if (found?.repeated) return { ...found.repeated, isRepeated: true };
-  if (found && wasCreated(write, found.cell))
+  const earlier = found && findEarlierCreation(write, found.cell);
+  if (earlier === 'taken') throw existsError({ keyspace: write.keyspace.name, key: key.ref.key });
+  if (earlier)
     return { ...(await read(deps, key, { ...route.plan, writeBack: true })), isRepeated: true };
   if (found && key.regions) checkCapacity(deps, write, found.cell);
   checkNotRaised(write, route);
@@ -105,11 +111,7 @@ async function readAndStore(
 /** Such a write comes here only to repeat an earlier attempt, whose idempotency record has just expired. */
 function checkNotRaised({ keyspace }: PreparedWrite, { raisedBy }: Route): void {
   if (raisedBy && raisedBy !== 'rules' && policies[keyspace.conflicts].consensus)
-    throw changedDuringWrite();
-}
-
-function changedDuringWrite(): StoreError {
-  return new StoreError('CONTENDED', 'The record changed during the write. Retry it.');
+    throw changedDuringWriteError();
 }
 
 async function checkAndStore(
@@ -169,9 +171,10 @@ function withSameFixedFields(write: PreparedWrite, checked: Entry): PreparedWrit
   const { change, keyspace } = write;
   const [schema, value] = [change.merging?.schema, checked.live[0]?.value];
   if (!schema || !value) return write;
-  const checkBefore = (before: string | null): void => {
-    schema.checkBefore(before);
-    if (findChanged(keyspace.fixedFields ?? [], value, before ?? value)) throw changedDuringWrite();
+  const checkBefore = (before: string | null, isRetry: boolean): void => {
+    schema.checkBefore(before, isRetry);
+    if (findChanged(keyspace.fixedFields ?? [], value, before ?? value))
+      throw changedDuringWriteError();
   };
   const merging = extendMerging(change, { schema: { ...schema, checkBefore } });
   return { ...write, change: { ...change, ...merging } };
@@ -207,6 +210,17 @@ async function store(
   if (current && change.keepExpiry)
     change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));
   if (via === 'quorum') return mintAndForward(deps, key, { plan, change });
+  return storeLww(deps, { ...write, change }, plan, found);
+}
+
+async function storeLww(
+  deps: Deps,
+  write: PreparedWrite,
+  plan: Plan,
+  found: Cell | undefined,
+): Promise<AppliedWrite> {
+  const { key } = write;
+  let { change } = write;
   // Only a global majority's look-up is certain to find an attempt that a read has returned.
   if (change.isRegional && (plan.scope || !isGlobal(key, write.plan)))
     change = { ...change, isProvisional: true };
@@ -254,6 +268,7 @@ async function lookUpLocally(deps: Deps, write: PreparedWrite): Promise<Found | 
   const first = retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
   // Only a global majority knows whether a fence, or an attempt made by consensus, was chosen.
   if (first?.ballot !== undefined || isBeingResolved(cell, change.writeId)) return undefined;
+  if (!first && unmarkedVersion(cell) && findEarlierCreation(write, cell)) return undefined;
   return { cell, repeated: first && found };
 }
 
@@ -283,8 +298,9 @@ async function lookUpBeforeForward(deps: Deps, write: PreparedWrite): Promise<Fo
 }
 
 /** Reports whether the cell shows no earlier attempt and no pending fence. Throws like `firstOutcome`. */
-function isNewWrite({ clock }: Deps, { retryable }: PreparedWrite, cell: Cell): boolean {
-  if (hasPendingResolution(cell)) return false;
+function isNewWrite({ clock }: Deps, write: PreparedWrite, cell: Cell): boolean {
+  const { retryable } = write;
+  if (hasPendingResolution(cell) || findEarlierCreation(write, cell)) return false;
   return !retryable || firstOutcome(cell, retryable, clock.nowMs()) === undefined;
 }
 

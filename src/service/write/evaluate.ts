@@ -6,6 +6,7 @@ import {
   isTombstone,
   pastOf,
   registerOf,
+  seenNothing,
   seenOf,
   visibleVersions,
   type Cell,
@@ -13,11 +14,12 @@ import {
   type Sibling,
 } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
-import { includes, intersect, merge } from '../../causality/version-vector.ts';
+import { intersect, merge } from '../../causality/version-vector.ts';
 import { contentOf, type Change } from '../../coordinator/write/change.ts';
 import {
   documentVersion,
   mergesDocuments,
+  withCreation,
   type DocumentChange,
 } from '../../coordinator/write/compose-document.ts';
 import { StoreError } from '../../errors.ts';
@@ -25,7 +27,6 @@ import { sameJson } from '../../json/equal.ts';
 import { comparesElements } from '../../merging/edit.ts';
 import { latestExpiry } from '../../merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
-import { hasGeneratedForm } from '../../models/protected-fields.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Draft } from '../../paxos/proposer.ts';
 import { isInConflict, toEntry } from '../entry.ts';
@@ -39,8 +40,8 @@ import {
   notFoundError,
   type RecordRef,
 } from '../records/record-errors.ts';
-import { createsGenerated } from '../records/record-write.ts';
 import type { Entry, WriteGuard } from '../store.ts';
+import { findEarlierCreation, stepBeforeReuse } from './generated-ids.ts';
 import { firstOutcome } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
 import { isProtectedPut } from './route.ts';
@@ -55,8 +56,8 @@ export type Step =
    * `state` that its writer has not seen.
    */
   | { readonly kind: 'sibling'; readonly state: Cell }
-  /** The write would give a `@generated` model's ID to a record, and must first learn what every replica holds. */
-  | { readonly kind: 'everywhere' };
+  /** The write would reuse an ID. It must first store the deletion `draft`, if any, and read every replica. */
+  | { readonly kind: 'everywhere'; readonly draft?: Draft };
 
 export interface Refusal {
   readonly kind: 'refuse';
@@ -97,7 +98,7 @@ interface Encounter {
 
 export function evaluate(write: PreparedWrite, state: Cell, time: Time): Step {
   try {
-    return decide(write, state, time);
+    return decide(write, write.change.merging ? withVisibleRegister(state) : state, time);
   } catch (error) {
     // Validation throws, as it does everywhere else.
     if (error instanceof StoreError) return refuse(error);
@@ -114,8 +115,9 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
   if (first) return { kind: 'answer', result: { overwritten: 0, ...first, isRepeated: true } };
   const before = toEntry(keyspace, key.ref.key, { cell: state, nowMs: time.nowMs });
   // A transaction of several keys has no `retryable`, and must fail so that its other writes are not applied twice.
-  if (wasCreated(write, state))
-    return retryable
+  const earlier = findEarlierCreation(write, state);
+  if (earlier)
+    return retryable && earlier === 'repeated'
       ? { kind: 'answer', result: { applied: true, overwritten: 0, isRepeated: true } }
       : refuse(existsError(refOf(before)), { isHidden: true });
   const refusal = checkExistence(write, before);
@@ -124,9 +126,16 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
   return decideChange({ write, change, before, unseen: unseenVersions(state, change.seen), time });
 }
 
-/** Only this creation can have written its `@generated` ID, so any version, even a deletion, shows that it was applied. */
-export function wasCreated({ record }: PreparedWrite, state: Cell): boolean {
-  return createsGenerated(record) && visibleVersions(state).length > 0;
+/**
+ * An ordinary version hides the consensus versions below the ballot that its writer saw, which may be on a minority.
+ * The round keeps such a version's idempotency record, so a document must keep its changes too.
+ */
+function withVisibleRegister(state: Cell): Cell {
+  const register = registerOf(state);
+  const seenBallot = register ? (pastOf(state).get(PI) ?? 0) : 0;
+  if (!register || seenBallot <= register.dot.counter) return state;
+  const moved = { ...register, dot: { actor: PI, counter: seenBallot + 1 } };
+  return { ...state, siblings: state.siblings.map((each) => (each === register ? moved : each)) };
 }
 
 /** Returns the change with the value that depends on the stored record, if there is one. */
@@ -257,20 +266,23 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
   return undefined;
 }
 
-/**
- * All versions of a record must have the same immutable fields, but a majority can miss a creation at a weaker level.
- * A replica that has missed a deletion could also accept the former owner's edit, which would merge into the new record.
- */
-function checkReusedId({ write, change, before }: Encounter): Step | undefined {
-  const { keyspace, protection, record, onAllReplicas } = write;
-  const { key, cell, live } = before;
-  if (change.value === null || live.length > 0 || createsGenerated(record)) return undefined;
-  if (!protection?.shape.isGenerated || keyspace.minimumWriteLevel === 'LINEARIZABLE')
-    return undefined;
-  if (!protection.shape.fields.some(({ isImmutable }) => isImmutable)) return undefined;
-  if (!hasGeneratedForm(key) && visibleVersions(cell).length === 0) return undefined;
-  const isKnown = onAllReplicas !== undefined && includes(pastOf(onAllReplicas), pastOf(cell));
-  return isKnown ? undefined : { kind: 'everywhere' };
+function checkReusedId({ write, change, before, time }: Encounter): Step | undefined {
+  const step = change.value === null ? undefined : stepBeforeReuse(write, before);
+  if (step !== 'delete') return step && { kind: 'everywhere' };
+  const { merging, maxSiblings } = change;
+  // Versions replace each other by write ID, so each such deletion needs its own.
+  const deletion = {
+    writeId: `${change.writeId}-${time.stamp()}`,
+    value: null,
+    seen: seenNothing,
+    maxSiblings,
+  };
+  if (!merging)
+    return { kind: 'everywhere', draft: { version: contentOf(deletion, time.stamp()) } };
+  const { keyspace, maxValueBytes } = merging;
+  const whole = { edits: 'PUT', basis: undefined, keyspace, maxValueBytes } as const;
+  const request = { change: { ...deletion, merging: whole }, isWhole: true };
+  return { kind: 'everywhere', draft: createDocumentDraft(before.cell, request, time) };
 }
 
 /** Returns whether the write must not replace versions that its context has not seen. */
@@ -383,7 +395,7 @@ export function createDocumentDraft(
   const mint = { dot, nowUs, nowMs };
   const { dot: _dot, ...version } = documentVersion(state, { ...change, merging }, mint);
   const context = merge(change.seen.context, new Map([[dot.actor, dot.counter]]));
-  return { version, seen: { ...change.seen, context } };
+  return { version, seen: withCreation({ ...change.seen, context }, merging) };
 }
 
 /** Limits the change to replacing versions of `state`. A guard has not checked any others. */

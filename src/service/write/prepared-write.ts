@@ -21,6 +21,7 @@ import { policies } from '../policies.ts';
 import { recordSchema } from '../records/record-document.ts';
 import type { PlainEdits } from '../records/record-edits.ts';
 import {
+  createsGenerated,
   keepsExpiry,
   prepareContent,
   shapeOf,
@@ -31,7 +32,7 @@ import type { Reader } from '../read/reader.ts';
 import { levelNamesWhere, type ResolvedLevel } from '../request/request-plan.ts';
 import type { Signer } from '../signing/signer.ts';
 import { dependenciesOf, floorOf, quorumOf, type Session } from '../sessions/session.ts';
-import { readBeforeWrite } from '../sessions/read-before-write.ts';
+import { mayKnowOrdinaryWrite, readBeforeWrite } from '../sessions/read-before-write.ts';
 import type {
   CompareAndSetArguments,
   Expectation,
@@ -67,6 +68,8 @@ export interface PreparedWrite {
   readonly isUndecided?: true;
   /** A state of the key that every replica is known to have reached. */
   readonly onAllReplicas?: Cell;
+  /** True if the write must reflect a version that its session has seen, and that a majority may lack. */
+  readonly followsSession: boolean;
   /** Reads the key at the write's level, with its session's guarantees. */
   readonly readCurrent: () => Promise<Cell>;
 }
@@ -162,6 +165,7 @@ export function prepareWrite(
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
     protection,
+    followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
@@ -259,6 +263,7 @@ function mergingChangeOf(
   return {
     ...(shape && { schema: recordSchema({ ref, shape, action, edits }) }),
     edits: edits ?? 'PUT',
+    isOnlyCreation: createsGenerated(args.record) && args.idempotencyKey !== undefined,
     basis: fingerprints && { seen: context, ...fingerprints },
     maxValueBytes: sizeLimitOf(keyspace, args),
     keyspace: keyspace.name,

@@ -48,7 +48,9 @@ export type FirstRead =
   /** Reads as many local replicas as overlap with every global majority. */
   | 'overlap'
   /** Brings the ordinary writes of the level's regions to the majority that a round reads. */
-  | 'regions';
+  | 'regions'
+  /** Brings the ordinary writes that the session has seen to the majority that a round reads. */
+  | 'session';
 
 type RoutedWrite = Pick<
   PreparedWrite,
@@ -64,6 +66,7 @@ type RoutedWrite = Pick<
   | 'record'
   | 'protection'
   | 'isUndecided'
+  | 'followsSession'
 >;
 
 export function routeOf(write: RoutedWrite): Route {
@@ -85,7 +88,8 @@ export function routeOf(write: RoutedWrite): Route {
     };
   const reachesRegions = key.regions !== undefined && hasRegionalMinimum(keyspace);
   const after = reachesRegions ? (['regions', ...indexes] as const) : indexes;
-  return { via: 'consensus', raisedBy, readFirst: undefined, plan, after };
+  const readFirst = write.followsSession ? 'session' : undefined;
+  return { via: 'consensus', raisedBy, readFirst, plan, after };
 }
 
 /** The route without consensus. A raised write takes it too if its round finds that it must become a sibling. */

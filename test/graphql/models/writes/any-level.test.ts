@@ -204,6 +204,8 @@ describe('a @generated ID', () => {
       expect((await load(risky)).message).toContain('needs every replica');
     expect((await load('new')).post).toMatchObject({ authorId: 'bob' });
     bench.replica('us-3').all(undefined);
+    // A probe is due only after a pause.
+    await bench.clock.advance(5_000);
     for (const { cluster } of bench.gateways.values())
       for (let probe = 0; probe < 5; probe += 1)
         await bench.run(Promise.all(cluster.replicas.map((replica) => replica.probe(1_000))));
