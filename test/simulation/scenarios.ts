@@ -46,6 +46,7 @@ import { bank } from './workloads/transactions/bank.ts';
 import { listAppend } from './workloads/transactions/list-append.ts';
 import { uniqueBuild } from './workloads/transactions/unique-build.ts';
 import { uniqueNames } from './workloads/transactions/unique-names.ts';
+import { userWrites } from './workloads/user-writes/user-writes.ts';
 
 export const scenarios: readonly Scenario[] = [
   oneSiblings,
@@ -121,4 +122,5 @@ export const scenarios: readonly Scenario[] = [
   uniqueNames,
   uniqueBuild,
   pushes,
+  userWrites,
 ];

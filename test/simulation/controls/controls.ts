@@ -73,6 +73,7 @@ import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 import { stalenessControls } from './staleness.ts';
 import { transactionControls } from './transactions.ts';
 import { uniqueControls } from './unique.ts';
+import { userWriteControls } from './user-writes.ts';
 
 /** A deliberate defect and the scenario whose checker must catch it. */
 export interface Control {
@@ -525,6 +526,7 @@ export const controls: readonly Control[] = [
   ...regionControls,
   ...stalenessControls,
   ...pushControls,
+  ...userWriteControls,
 ];
 
 function ruleAOff(): Defects {

@@ -28,6 +28,8 @@ export interface Defects {
   readonly store?: (assembled: AssembledStore, world: World) => Store;
   /** Builds the store that users call. `guard` wraps a store in the policy layer. */
   readonly access?: (guard: (store: Store) => Store, store: Store) => Store;
+  /** Replaces some of the values that a `@generated` ID is computed from. */
+  readonly idInputs?: { readonly user?: string; readonly input?: object };
   /** Wraps each change log. */
   readonly log?: (source: ChangeSource) => ChangeSource;
   /** Wraps the feed. */
