@@ -252,15 +252,30 @@ export function isTombstone(sibling: Sibling, nowMs: number): boolean {
   );
 }
 
-/** Returns the cell without its consensus state. It is safe to join into a replica regardless of its promise. */
+/**
+ * Returns the cell without its consensus state. It is safe to join into a replica regardless of its promise.
+ *
+ * Its context omits the versions that only the register has replaced. A replica without the register would otherwise
+ * count them as seen, and its next version of a document would remove their changes.
+ */
 export function ordinaryPart({ siblings, context, outcomes }: Cell): Cell {
+  const versions = siblings.filter(({ dot }) => dot.actor !== PI);
+  const seen = registerOf({ siblings })?.past ? contextOf(versions) : context;
   // A record with a ballot is valid only if that ballot is chosen.
   const ordinary = [...(outcomes ?? [])].filter(([, { ballot }]) => ballot === undefined);
   return {
-    siblings: siblings.filter(({ dot }) => dot.actor !== PI),
-    context: withoutActor(context, PI),
+    siblings: versions,
+    context: withoutActor(seen, PI),
     ...(ordinary.length > 0 ? { outcomes: new Map(ordinary) } : {}),
   };
+}
+
+function contextOf(versions: readonly Sibling[]): VersionVector {
+  return versions.reduce(
+    (context, { dot, earlier = [], past = emptyVector }) =>
+      [dot, ...earlier].reduce(withDot, merge(context, past)),
+    emptyVector,
+  );
 }
 
 /** Returns the state that an ordinary write may build on, however few replicas it was read from. */

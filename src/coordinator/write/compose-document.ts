@@ -61,7 +61,7 @@ export function documentOrError(
   // The look-up for an earlier attempt has missed this state. That of a retry finds it.
   if (change.merging.isOnlyCreation && visibleVersions(joined).length > 0)
     return changedDuringWriteError();
-  const seen = withCreation(seenOf(joined), change.merging);
+  const seen = withCreation(seenOf(withoutHiddenRegister(joined)), change.merging);
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
   const version = versionOrError(joined, change, { dot, ...mint });
   if (version instanceof Error) return version;
@@ -70,6 +70,13 @@ export function documentOrError(
     .flatMap((sibling) => [...(sibling.overtook ?? []), sibling.writeId]);
   const next = overtook.length > 0 ? { ...version, overtook } : version;
   return write(found ? join(stored, ordinaryPart(found)) : stored, seen, next);
+}
+
+/** The new version does not contain a hidden consensus version, which a round may still adopt. */
+function withoutHiddenRegister(cell: Cell): Cell {
+  const register = registerOf(cell);
+  if (!register || unreplacedVersions(cell).includes(register)) return cell;
+  return { ...cell, siblings: cell.siblings.filter((version) => version !== register) };
 }
 
 export function changedDuringWriteError(): StoreError {

@@ -151,27 +151,50 @@ test('a write that needs consensus finds the record that its session has created
   expect(JSON.parse(entry.live[0].value)).toMatchObject({ seats: 1 });
 });
 
-test('a round keeps a proposal that it adopts, although a local write has seen a higher ballot', async () => {
+test.each([0, 1])(
+  'a round keeps a proposal that a local write hides, after %i more local writes',
+  async (count) => {
+    const { bench, placed, send, cellAt, heal, read } = await open();
+    await send('eu', creation, 'ALL');
+    await send('eu', takeSeat, 'QUORUM');
+    await bench.clock.advance(1_000);
+    bench.isolated.add('us');
+    await send('us', edit(retitle), 'LOCAL_QUORUM');
+    await send('eu', takeSeat, 'QUORUM');
+    await bench.clock.advance(1_000);
+    // The mark of the first increment got the higher ballot, and reached only the region that then built on it.
+    const local = ordinaryPart(cellAt('us-1'));
+    const raise = (version) => ({
+      ...version,
+      past: new Map(version.past).set(PI, ballotOf(cellAt('eu-1')) + 1),
+    });
+    const cell = { ...local, siblings: local.siblings.map(raise) };
+    for (const id of ['eu-1', 'eu-2', 'eu-3'])
+      await joinInto(bench.replica(id).inner, { ...placed, cell }, { deadlineMs: Infinity });
+    if (count > 0) await send('eu', edit(retitle), 'LOCAL_QUORUM');
+    await send('eu', takeSeat, 'QUORUM');
+    await heal();
+    expect(await read()).toMatchObject({ title: 'second', seats: 3 });
+  },
+);
+
+test('a replica that refuses a consensus version does not count the edits in it as seen', async () => {
   const { bench, placed, send, cellAt, heal, read } = await open();
+  const addTag = (tag) => edit({ kind: 'add', path: '/tags', value: `"${tag}"` });
   await send('eu', creation, 'ALL');
-  await send('eu', takeSeat, 'QUORUM');
-  await bench.clock.advance(1_000);
   bench.isolated.add('us');
-  await send('us', edit(retitle), 'LOCAL_QUORUM');
-  await send('eu', takeSeat, 'QUORUM');
-  await bench.clock.advance(1_000);
-  // The mark of the first increment got the higher ballot, and reached only the region that then built on it.
-  const local = ordinaryPart(cellAt('us-1'));
-  const raise = (version) => ({
-    ...version,
-    past: new Map(version.past).set(PI, ballotOf(cellAt('eu-1')) + 1),
-  });
-  const cell = { ...local, siblings: local.siblings.map(raise) };
-  for (const id of ['eu-1', 'eu-2', 'eu-3'])
-    await joinInto(bench.replica(id).inner, { ...placed, cell }, { deadlineMs: Infinity });
-  await send('eu', takeSeat, 'QUORUM');
+  await send('us', addTag('a'), 'LOCAL_QUORUM');
+  await send('eu', edit(retitle), 'QUORUM');
+  // The second round removes the version of the edit, which only the consensus version then contains.
+  for (let round = 0; round < 2; round += 1) await send('eu', takeSeat, 'QUORUM');
+  const ballot = nextBallot(ballotOf(cellAt('eu-1')), { number: 1, nowMs: bench.clock.nowMs() });
+  for (const { inner } of ['us-1', 'us-2'].map((id) => bench.replica(id))) {
+    await inner.prepare(placed.ref, ballot, { deadlineMs: Infinity });
+    await joinInto(inner, { ...placed, cell: cellAt('eu-1') }, { deadlineMs: Infinity });
+  }
+  await send('us', addTag('b'), 'LOCAL_QUORUM');
   await heal();
-  expect(await read()).toMatchObject({ title: 'second', seats: 3 });
+  expect(await read()).toMatchObject({ title: 'second', seats: 2, tags: ['old', 'a', 'b'] });
 });
 
 test('a read of every replica finishes a round that a far region has abandoned', async () => {
