@@ -78,7 +78,7 @@ withRegistry('a project that "quorate init" creates from a checkout', () => {
 
   test('regenerates the types when the schema is saved', async () => {
     expect(shippedTypes).not.toContain('priority');
-    change('schema.graphql', 'title: String!', 'title: String!\n  priority: Int');
+    change('schema.graphql', 'isDone:', 'priority: Int\n  isDone:');
     await eventually(
       async () => expect(read('src/api.generated.ts')).toContain('priority'),
       waitMs,
