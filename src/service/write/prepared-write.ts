@@ -228,7 +228,8 @@ function retryIdentity(
 ): Retryable | undefined {
   if (args.idempotencyKey === undefined) return undefined;
   return retryable(target, args.idempotencyKey, [
-    value,
+    // A generated key already covers the input. The value also has defaults, which a push may change before a retry.
+    createsGenerated(args.record) ? null : value,
     args.context,
     args.ttlSeconds,
     level,

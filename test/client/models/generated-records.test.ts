@@ -96,6 +96,20 @@ describe('a @generated model', () => {
     expect(page.task(made[0].id).createdAt > editedAt).toBe(true);
   });
 
+  test('answers the retry of a creation after a push has added a default', async () => {
+    const page = await open();
+    world.network.fate = () => ({ isLost: true });
+    const { ids, outcome } = await page.create({});
+    await pass();
+    const schema = generatedSdl.replace(
+      'title: String',
+      'title: String  rank: Int @default(value: 1)',
+    );
+    await finish(world.gateway.push('ann', schema));
+    await reconnect();
+    expect([await outcome, ids.length, page.tasks().length]).toEqual(['OK', 1, 7]);
+  });
+
   test('keeps every digit of a JSON field across a reload', async () => {
     const page = await open();
     world.network.cut();
