@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gql } from '@apollo/client';
 import { expect, test } from '@jest/globals';
@@ -6,7 +5,6 @@ import fc from 'fast-check';
 import { parseExact } from '../../../packages/client/src/exact-json.ts';
 import { subjectOf } from '../../../packages/client/src/identity/credential-owner.ts';
 import { generatedId } from '../../../packages/client/src/models/writes/generated-id.ts';
-import { sha256 } from '../../../packages/client/src/models/writes/sha256.ts';
 import { compile } from '../../graphql/models/support.ts';
 import { tokenOf } from '../fake-network.ts';
 import { memoryStorage } from '../typed-world.ts';
@@ -16,12 +14,6 @@ import { createWorld, finish, pass } from '../world.ts';
 const { sdl, vectors } = JSON.parse(
   readFileSync(new URL('../../fixtures/generated-ids.json', import.meta.url), 'utf8'),
 );
-
-test("sha256 equals Node's at every length around a block, and for any text", () => {
-  const check = (text) => expect(sha256(text)).toBe(hash('sha256', text));
-  for (let length = 0; length < 200; length++) check('x'.repeat(length));
-  fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 500, size: 'max' }), check));
-});
 
 test.each(vectors)('the vector of $name gives its ID', (vector) => {
   const { claims, idempotencyKey, alias, input, id } = vector;

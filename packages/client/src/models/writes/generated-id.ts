@@ -1,8 +1,9 @@
 /** Computes a `@generated` ID as a gateway does. Both sides are tested against test/fixtures/generated-ids.json. */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isExactNumber } from '../../exact-json.ts';
 import { membersOf, type Field, type FieldType, type Model } from '../schema/catalog.ts';
 import { coerce } from '../schema/values.ts';
-import { sha256 } from './sha256.ts';
 
 export interface Creation {
   /** The JSON text of `[iss, sub]` for a signed-in USER, and otherwise empty. */
@@ -20,7 +21,9 @@ export function generatedId(model: Model, creation: Creation): string {
   const { user, idempotencyKey, alias, input } = creation;
   const { id: _id, ...fields } = membersOf(input);
   const text = recordText(model, model.shape.fields, fields);
-  const digest = sha256(JSON.stringify([user, model.name, idempotencyKey, alias, text]));
+  const hashed = JSON.stringify([user, model.name, idempotencyKey, alias, text]);
+  // `crypto.subtle` is asynchronous, and is missing on pages without TLS.
+  const digest = bytesToHex(sha256(utf8ToBytes(hashed)));
   const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
   return `${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
 }
