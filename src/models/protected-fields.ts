@@ -1,7 +1,7 @@
 import { memoize } from '../runtime/memoize.ts';
 import type { RecordShape } from './model.ts';
 
-/** Returns whether a model has a directive that a whole record can only be checked for against the stored one. */
+/** Returns whether a put to the model must be checked against the stored record, because of one of its directives. */
 export const isProtected = memoize(
   ({ isGenerated, fields }: RecordShape): boolean =>
     isGenerated === true ||

@@ -56,17 +56,21 @@ export function completeRecord(
   const fields = shape.fields.filter(({ setTo }) => setTo);
   if (fields.length === 0 || !record.trimStart().startsWith('{')) return record;
   const members = membersOf(record);
-  const stored = before === undefined ? undefined : membersOf(before);
-  for (const { name, setTo } of fields) {
-    if (isSet(members.get(name)) && !(stored && setTo === 'updatedAt')) continue;
-    const initial = setTo === 'createdBy' ? JSON.stringify(sub ?? null) : timeText(nowMs);
-    const text = stored ? stored.get(name) : initial;
+  const missing = fields.filter(({ name }) => !isSet(members.get(name)));
+  if (before === undefined) {
+    for (const { name, setTo } of missing)
+      members.set(name, setTo === 'createdBy' ? JSON.stringify(sub ?? null) : timeText(nowMs));
+    return objectText(members);
+  }
+  const stored = membersOf(before);
+  const stamps = fields.filter(({ setTo }) => setTo === 'updatedAt');
+  for (const { name } of [...missing, ...stamps]) {
+    const text = stored.get(name);
     if (text === undefined) members.delete(name);
     else members.set(name, text);
   }
-  if (before !== undefined && !sameJson(before, objectText(members)))
-    for (const { name, setTo } of fields)
-      if (setTo === 'updatedAt') members.set(name, timeText(nowMs));
+  if (!sameJson(before, objectText(members)))
+    for (const { name } of stamps) members.set(name, timeText(nowMs));
   return objectText(members);
 }
 

@@ -65,17 +65,8 @@ export function prepareContent(
   const { value, edits } = given;
   const author = authorOf(caller);
   // While a push is published, either shape can be the newer one.
-  for (const each of new Set([shape, keyspace.model ?? shape])) {
-    if (!isProtected(each)) continue;
-    if (edits) checkProtectedEdits(each, edits, key);
-    if (record?.action !== 'create' || value === null) continue;
-    const refusal = checkCreation(
-      each,
-      { key, value, isKeyChosen: !record.isKeyGenerated },
-      author,
-    );
-    if (refusal) throw refusal;
-  }
+  for (const each of new Set([shape, keyspace.model ?? shape]))
+    checkProtection({ shape: each, author }, args, given);
   const sub = record ? author.sub : (author.sub ?? 'any author');
   const whole = value && completeRecord(shape, value, { before: undefined, sub, nowMs });
   if (edits) checkEdits(shape, edits, key);
@@ -90,6 +81,18 @@ export function prepareContent(
     edits: edits && completeEdits(shape, edits, nowMs),
     protection: { shape, author },
   };
+}
+
+function checkProtection(
+  { shape, author }: Protection,
+  { key, record }: RecordArguments,
+  { value, edits }: Content,
+): void {
+  if (!isProtected(shape)) return;
+  if (edits) checkProtectedEdits(shape, edits, key);
+  if (record?.action !== 'create' || value === null) return;
+  const refusal = checkCreation(shape, { key, value, isKeyChosen: !record.isKeyGenerated }, author);
+  if (refusal) throw refusal;
 }
 
 /** Returns whether the write creates a record whose `@generated` ID no other creation can have. */

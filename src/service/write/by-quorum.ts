@@ -429,7 +429,7 @@ async function writeDocument(
       hasReadMajority = true;
       const { cell } = await read(deps, key, readPlan);
       if (isLocal(key, readPlan)) {
-        // One region cannot tell whether a consensus version was chosen, or whether the context is lost.
+        // One region cannot know whether a consensus version was chosen, or whether the context is lost.
         next = withKnownState(next, certainPart(cell));
         continue;
       }

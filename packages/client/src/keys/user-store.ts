@@ -30,7 +30,7 @@ const refetchSignal = gql`
 /** The number of unmounted queries that are kept for remounts. */
 const maxIdleQueries = 1_000;
 
-/** Holds all hook state for one user of one client, and tells the engine what the mounted hooks show. */
+/** Holds all hook state for one user of one client, and reports to the engine what the mounted hooks show. */
 export class UserStore implements QueryHost {
   readonly transport: Transport;
   readonly keys: KeyStore;

@@ -10,7 +10,7 @@ export interface AuthorDeps {
 }
 
 /**
- * Predicts who a gateway takes one user to be, for `@generated` IDs and `@createdBy`. The token usually tells. It does
+ * Predicts who a gateway takes one user to be, for `@generated` IDs and `@createdBy`. The token usually shows that. It does
  * not if a proxy replaces the credential, or if the token has another role, so a gateway's correction overrides it.
  */
 export class Author {

@@ -122,7 +122,7 @@ export class ListState<Value> {
     return edge.position !== undefined && this.compare(position, edge.position) <= 0;
   }
 
-  /** Returns whether only a gateway can tell if a position is in the list, because the list's cursors are opaque. */
+  /** Returns whether only a gateway can decide whether a position is in the list, because the list's cursors are opaque. */
   isUndecided(position: Position): boolean {
     if (this.#precedesStart(position)) return true;
     return this.edge?.hasMore === false && !this.contains(position);
