@@ -2,7 +2,7 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { childrenOf, nodesOf, stringOf } from './syntax.ts';
 
-/** What is known of `value` or `newValue`. A list names the known fields of a record that exists. */
+/** The known part of `value` or `newValue`. A list names the known fields of a record that exists. */
 export type Known = 'null' | 'everything' | 'nothing' | readonly string[];
 
 export type KnownRecords = Readonly<Record<'value' | 'newValue', Known>>;

@@ -417,7 +417,7 @@ export interface Tokens {
   readonly contextOf: (entry: Entry, caller: Caller) => string;
 }
 
-/** What each layer implements. It is a plain object whose methods do not use `this`, so a layer can spread another. */
+/** The interface of each layer: a plain object whose methods do not use `this`, so that a layer can spread another. */
 export interface StoreLayer extends Data, Catalog, Tokens {}
 
 /** One method for each kind of request. `store.get(caller, args, options)` sends a `get` to `store.read`. */

@@ -29,7 +29,7 @@ import { snapshotKeys } from './snapshot-keys.ts';
 import { transactKeys } from './transact-keys.ts';
 import { writeKey, writeKeys } from './write-keys.ts';
 
-/** What a USER may do. No method passes a request through without a decision, and all other methods are refused. */
+/** The methods that a USER may call. None passes a request through without a decision, and all others are refused. */
 export type UserStore = Data & Pick<StoreLayer, 'keyspace' | 'joinSessions' | 'contextOf'>;
 
 export function createUserStore(deps: AccessDeps): UserStore {

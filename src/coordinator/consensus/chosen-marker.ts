@@ -17,7 +17,7 @@ export function unmarkedVersion(cell: Cell): Sibling | undefined {
 }
 
 /**
- * Records in a version that it was chosen, so that a cut-off region can build on it. The mark takes a round of its own,
+ * Records in a version that it was chosen, so that a cut-off region can build on it. The mark takes a separate round,
  * because a dot identifies its content. Does nothing if the key has changed. Rejects like `Consensus.run`.
  */
 export async function markChosen(

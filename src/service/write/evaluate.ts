@@ -237,7 +237,7 @@ function findDenial(
   const newValue = mergesDocuments(change) ? mergedValue(guard, before, draft) : change.value;
   if (!guard.canWrite(before, newValue)) return isDeletion ? 'stale' : 'forbidden';
   // A deletion in a MERGE keyspace leaves the parts that its writer has not seen. If those lack the owner, for example,
-  // nobody could ever use the key again.
+  // no user could ever use the key again.
   return isDeletion && newValue !== null && !guard.canReplace(newValue) ? 'stale' : undefined;
 }
 

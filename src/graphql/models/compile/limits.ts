@@ -15,7 +15,7 @@ export const schemaLimits = {
   defaultBytes: 1_024,
   /** In the whole schema. */
   rules: 1_000,
-  /** Of `@check`, in the whole schema. */
+  /** The number of `@check` patterns in one schema. */
   patterns: 100,
   /** The `message` of a `@check`, in characters. */
   messageLength: 200,
