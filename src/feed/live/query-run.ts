@@ -140,7 +140,9 @@ export class QueryRun {
       return;
     }
     progress.state = 'live';
-    if (this.#progress.replicasIn('catching').length === 0) this.#missedKeys.clear();
+    // A replica that has not joined yet will report the same keys.
+    const live = this.#progress.replicasIn('live');
+    if (hub.replicas.every((id) => live.includes(id))) this.#missedKeys.clear();
   }
 
   #reportPast(replica: string, change: Change): Update | undefined {

@@ -304,6 +304,38 @@ describe('resuming', () => {
       expect(take()).toEqual(['-same']);
     }));
 
+  test.each([
+    ['joins late', (filter) => filter.until === undefined],
+    ['catches up late', (filter) => filter.until !== undefined],
+  ])('does not report a key again when a replica %s', (_name, isSlow) => {
+    let sleep;
+    const log = (source) => ({
+      ...source,
+      async open(events) {
+        const session = await source.open(events);
+        const read = session.read.bind(session);
+        session.read = async (position, filter) => {
+          if (source.id === 'r2' && isSlow(filter)) await sleep?.(200);
+          return read(position, filter);
+        };
+        return session;
+      },
+    });
+    return withIndex(
+      async (cluster) => {
+        const { world, here } = cluster;
+        const { take } = await resumeAfter(cluster, async () => {
+          await put(here, 'left', bob);
+          await put(here, 'changed', { ...ada, due: 1 });
+          await remove(here, 'same');
+          sleep = (ms) => world.sleep(ms);
+        });
+        expect(take().sort()).toEqual(['+changed', '-left', '-same']);
+      },
+      { defects: { log } },
+    );
+  });
+
   test('ends with a gap if too many keys changed', () =>
     withIndex(
       async (cluster) => {
