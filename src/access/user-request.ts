@@ -18,21 +18,25 @@ import { policies } from '../service/policies.ts';
 
 const visitorClaims: Claims = {};
 
-/**
- * Throws KEYSPACE_NOT_FOUND, or the directory's error if the rules cannot be read. Without a `limit`, each read has the
- * default timeout.
- */
+interface RequestOptions {
+  /** Without a limit, each read has the default timeout. */
+  readonly limit?: TimeLimit;
+  /** If true, no decision rests on a cached lookup. */
+  readonly bypassesCache?: boolean | undefined;
+}
+
+/** Throws KEYSPACE_NOT_FOUND, or the directory's error if the rules cannot be read. */
 export function startUserRequest(
   deps: AccessDeps,
   caller: Caller,
   name: string,
-  limit?: TimeLimit,
+  options: RequestOptions = {},
 ): UserRequest | Promise<UserRequest> {
   const found = deps.directory.findRecent(caller.tenant, name);
-  if (!(found instanceof Promise)) return new UserRequest(deps, caller, found, limit);
-  return (limit?.wait(found) ?? found).then((keyspace) => {
+  if (!(found instanceof Promise)) return new UserRequest(deps, caller, found, options);
+  return (options.limit?.wait(found) ?? found).then((keyspace) => {
     if (!keyspace) throw keyspaceNotFound(name.slice(0, 64));
-    return new UserRequest(deps, caller, keyspace, limit);
+    return new UserRequest(deps, caller, keyspace, options);
   });
 }
 
@@ -45,11 +49,11 @@ export class UserRequest implements Requester {
   readonly recordType: Type | undefined;
   readonly claims: Claims;
   readonly lookups: Lookups;
-  readonly #limit: TimeLimit | undefined;
+  readonly #options: RequestOptions;
   #lastInput: JsonInput | undefined;
 
-  constructor(deps: AccessDeps, caller: Caller, keyspace: Keyspace, limit?: TimeLimit) {
-    this.#limit = limit;
+  constructor(deps: AccessDeps, caller: Caller, keyspace: Keyspace, options: RequestOptions = {}) {
+    this.#options = options;
     this.deps = deps;
     this.caller = caller;
     this.keyspace = keyspace;
@@ -65,12 +69,12 @@ export class UserRequest implements Requester {
 
   /** Returns a request with the same rules and deadline, and its own lookups. */
   fork(): UserRequest {
-    return new UserRequest(this.deps, this.caller, this.keyspace, this.#limit);
+    return new UserRequest(this.deps, this.caller, this.keyspace, this.#options);
   }
 
   /** Returns the options for a store call, which gets the time that the rules have left. */
   remaining(options: ConsistencyOptions): ConsistencyOptions {
-    return this.#limit?.apply(options) ?? options;
+    return this.#options.limit?.apply(options) ?? options;
   }
 
   /** Like `remaining`, as the user's call. */
@@ -80,7 +84,7 @@ export class UserRequest implements Requester {
 
   loadLookups(): Promise<void> {
     const loading = this.lookups.load();
-    return this.#limit?.wait(loading) ?? loading;
+    return this.#options.limit?.wait(loading) ?? loading;
   }
 
   lookup(keyspace: string, key: string): LookupResult | undefined {
@@ -125,7 +129,9 @@ export class UserRequest implements Requester {
   settle<T>(evaluate: () => T, isDenial: (result: T) => boolean): T | Promise<T> {
     const result = evaluate();
     const { lookups } = this;
-    if (!lookups.hasMissing && !(lookups.hasCached && isDenial(result))) return result;
+    const needsReread =
+      lookups.hasCached && (this.#options.bypassesCache === true || isDenial(result));
+    if (!lookups.hasMissing && !needsReread) return result;
     return this.loadLookups().then(() => this.settle(evaluate, isDenial));
   }
 

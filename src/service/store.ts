@@ -50,7 +50,10 @@ export interface ConsistencyOptions {
   readonly maxStalenessMs?: number | undefined;
   /** Set for a client's own read. The keyspace's default bound then applies, unless a level, count or bound is given. */
   readonly allowsDefaultBound?: boolean | undefined;
-  /** If true, a read with a bound goes to the replicas, so that its receipt says nothing about earlier requests. */
+  /**
+   * If true, a read with a bound goes to the replicas, so that its receipt says nothing about earlier requests. For a
+   * USER, the keys that rules look up are read again too.
+   */
   readonly bypassesCache?: boolean | undefined;
   /** Counts the values that are read toward the operation's response size limit. */
   readonly responseSize?: ResponseSizeMeter | undefined;

@@ -45,3 +45,38 @@ test('a range that comes partly from memory does not claim to overlap with write
     { rules },
   );
 });
+
+const reads = {
+  get: (key) => ({ key }),
+  getMany: (key) => ({ keys: [key] }),
+  snapshot: (key) => ({ keys: [{ keyspace: 'app', key }] }),
+  range: (key) => ({ prefix: key }),
+  find: () => ({ index: 'byBoard', equal: ['"1"'] }),
+};
+
+const cases = Object.keys(reads).flatMap((read) => [
+  [read, 'boards/1/a'],
+  [read, 'tasks/a'],
+]);
+
+// A subscription that starts after the removal has no change to report, so the client's reread must see it.
+test.each(cases)('a %s of %s that bypasses the cache sees a removed membership', (read, key) =>
+  withAccess(
+    async ({ here, there }) => {
+      await here.index('byBoard', ['/board']);
+      await there.join('1/bob');
+      await there.put(admin, key, { board: '1' }, { level: 'LINEARIZABLE' });
+      const isVisible = async (options) => {
+        const reading = here.call(read)(bob, reads[read](key), options);
+        if ((await codeOf(reading)) === 'FORBIDDEN') return false;
+        const { entry, entries = [entry], edges } = await reading;
+        return edges ? edges.length > 0 : entries[0].live.length > 0;
+      };
+      expect(await isVisible({})).toBe(true);
+      await there.leave('1/bob');
+      expect(await isVisible({})).toBe(true);
+      expect(await isVisible({ bypassesCache: true })).toBe(false);
+    },
+    { minimumWriteLevel: 'LINEARIZABLE' },
+  ),
+);

@@ -23,6 +23,7 @@ const drop = () => world.run('ann', `mutation { dropKeyspace(name: "${ks}") }`);
 
 test.each([
   ['a default bound', {}, ['new']],
+  ['a bound of 0', { maxStalenessMs: 0 }, ['new']],
   ['their own bound', { maxStalenessMs: 60_000 }, ['old', 'new']],
 ])('with %s, hooks end up current', async (_, options, expected) => {
   const input = '{ defaultMaxStalenessMs: 60000 }';

@@ -20,8 +20,9 @@ export class KeyspaceRequests {
     const { clock } = deps.coordinator;
     const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, keys.length));
     const names = [...new Set(keys.map(({ keyspace }) => keyspace))];
+    const shared = { limit, bypassesCache: options.bypassesCache };
     const starting = names.map(
-      async (name) => [name, await startUserRequest(deps, caller, name, limit)] as const,
+      async (name) => [name, await startUserRequest(deps, caller, name, shared)] as const,
     );
     return new KeyspaceRequests(new Map(await allInOrder(starting)), limit);
   }

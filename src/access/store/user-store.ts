@@ -151,7 +151,8 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
       const { clock } = deps.coordinator;
       const items = args.kind === 'putMany' ? args.items.length : 0;
       const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, items));
-      const request = startUserRequest(deps, caller, args.keyspace, limit);
+      const { bypassesCache } = options;
+      const request = startUserRequest(deps, caller, args.keyspace, { limit, bypassesCache });
       const run = (started: UserRequest) => handle(started, args, options, responses);
       return request instanceof Promise ? request.then(run) : run(request);
     });

@@ -18,7 +18,7 @@ type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
  * Sends one user's operations through the client's links. It bypasses `client.query`, which would merge a new read into
  * an older one in flight, and would write late responses to the next user's cache.
  *
- * Its reads decide what is current, so a gateway may serve them from memory only if they name a bound.
+ * Its reads decide what is current, so a gateway may serve them from memory only if they name a bound above 0.
  */
 export class Transport {
   readonly #client: ApolloClient;
@@ -94,7 +94,7 @@ export class Transport {
         quorateBypassesCache: true,
       },
     };
-    const sent = maxStalenessMs === undefined ? bypassingGatewayCache(request) : request;
+    const sent = maxStalenessMs ? request : bypassingGatewayCache(request);
     return ApolloLink.execute(client.link, sent, { client });
   }
 }
