@@ -51,7 +51,21 @@ test('only a later read at QUORUM removes a record that a replica lacks', () => 
   report('read', '1');
   expect([report('read', null), report('quorum', null, { startedAt })]).toEqual(['1', '1']);
   expect(data.doubted()).toHaveLength(1);
+  expect(report('quorum', null)).toBeNull();
+  jest.advanceTimersByTime(2_000);
   expect([report('quorum', null), data.doubted()]).toEqual([null, []]);
+});
+
+test('a read that hides or reveals a record is repeated, because a feed can miss a brief change of access', () => {
+  const dueInMs = () => data.doubted().map(({ verifyAfterMs }) => verifyAfterMs - Date.now());
+  report('read', '1');
+  for (const revision of [null, '1', null]) {
+    expect([report('quorum', revision), dueInMs()]).toEqual([revision, [2_000]]);
+    jest.advanceTimersByTime(500);
+    expect([report('quorum', revision), dueInMs()]).toEqual([revision, [1_500]]);
+    jest.advanceTimersByTime(1_500);
+  }
+  expect([report('quorum', null), dueInMs()]).toEqual([null, []]);
 });
 
 test('a hidden record returns only after a majority has had time to see what hid it', () => {
@@ -63,6 +77,8 @@ test('a hidden record returns only after a majority has had time to see what hid
     null,
   ]);
   expect(data.doubted()).toHaveLength(1);
+  jest.advanceTimersByTime(2_000);
+  expect(report('quorum', '1')).toBe('1');
   jest.advanceTimersByTime(2_000);
   expect([report('quorum', '1'), data.doubted()]).toEqual(['1', []]);
 });

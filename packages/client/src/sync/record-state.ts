@@ -52,6 +52,8 @@ export class RecordState<Value> {
   #writtenAtMs = -Infinity;
   #reportedAtMs = -Infinity;
   #leftAtMs = -Infinity;
+  /** When a read last hid or revealed the record. Access can change back before a feed notices, so the read is repeated. */
+  #accessChangedAtMs = -Infinity;
 
   constructor(collection: string, id: string) {
     this.collection = collection;
@@ -88,6 +90,8 @@ export class RecordState<Value> {
     const isNewer = revision > this.revision;
     this.#noteReport(revision, evidence);
     const verdict = this.#judge(revision, evidence);
+    const isRevealed = verdict === 'accept' && this.value === null && revision === this.revision;
+    if (isRevealed) this.#accessChangedAtMs = Date.now();
     if (verdict === 'accept') this.#set(value, revision, evidence);
     if (verdict === 'doubt') this.doubt(evidence.receivedAt);
     else if (evidence.kind === 'quorum')
@@ -111,6 +115,8 @@ export class RecordState<Value> {
   #removeUndated(evidence: Evidence, tombstone: Value | undefined): void {
     const { kind, receivedAt } = evidence;
     if (this.value && !this.#provesAbsence(evidence)) return this.doubt(receivedAt);
+    if (this.value && kind === 'quorum' && !isUnsettled(this.#leftAtMs))
+      this.#accessChangedAtMs = Date.now();
     const isSuspect = kind === 'quorum' && this.#mayBeReplaced(evidence);
     if (this.value !== null || !this.#isAbsenceDated || isSuspect)
       this.#clear(undefined, evidence, tombstone);
@@ -203,9 +209,11 @@ export class RecordState<Value> {
   }
 
   /** `contradictedAtMs` is when a feed or a write said otherwise. If that was recent, the read is repeated later. */
-  #verified({ startedAt }: Evidence, contradictedAtMs: number): void {
-    if (isUnsettled(contradictedAtMs)) this.doubt(startedAt, contradictedAtMs + settleMs);
-    else this.verifiedAt = Math.max(this.verifiedAt, startedAt);
+  #verified({ startedAt, receivedAt }: Evidence, contradictedAtMs: number): void {
+    if (isUnsettled(contradictedAtMs)) return this.doubt(startedAt, contradictedAtMs + settleMs);
+    this.verifiedAt = Math.max(this.verifiedAt, startedAt);
+    if (isUnsettled(this.#accessChangedAtMs))
+      this.doubt(receivedAt, this.#accessChangedAtMs + settleMs);
   }
 
   #set(value: Value, revision: string, evidence: Evidence): void {
