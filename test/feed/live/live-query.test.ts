@@ -2,7 +2,16 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { StoreError } from '../../../src/errors.ts';
 import { LiveQuery } from '../../../src/feed/live/live-query.ts';
 import { caller } from '../simulated.ts';
-import { byOwner, isolate, ofAda, put, remove, watch, withIndex } from './support.ts';
+import {
+  byOwner,
+  interceptReads,
+  isolate,
+  ofAda,
+  put,
+  remove,
+  watch,
+  withIndex,
+} from './support.ts';
 
 const [ada, bob] = [{ owner: 'ada' }, { owner: 'bob' }];
 /** Virtual time in which a change reaches a subscriber, even if it has to be read. */
@@ -225,17 +234,9 @@ describe('when the gateway gets reports from only some logs', () => {
   /** Hides the changes of the replicas in `muted` from the tails. */
   function withMutedLogs(body) {
     const muted = new Set();
-    const log = (source) => ({
-      ...source,
-      async open(events) {
-        const session = await source.open(events);
-        const read = session.read.bind(session);
-        session.read = async (position, filter) => {
-          const page = await read(position, filter);
-          return muted.has(source.id) ? { ...page, changes: [] } : page;
-        };
-        return session;
-      },
+    const log = interceptReads(async (read, { replica }) => {
+      const page = await read();
+      return muted.has(replica) ? { ...page, changes: [] } : page;
     });
     return withIndex((cluster) => body({ ...cluster, muted }), { defects: { log } });
   }
@@ -309,17 +310,9 @@ describe('resuming', () => {
     ['catches up late', (filter) => filter.until !== undefined],
   ])('does not report a key again when a replica %s', (_name, isSlow) => {
     let sleep;
-    const log = (source) => ({
-      ...source,
-      async open(events) {
-        const session = await source.open(events);
-        const read = session.read.bind(session);
-        session.read = async (position, filter) => {
-          if (source.id === 'r2' && isSlow(filter)) await sleep?.(200);
-          return read(position, filter);
-        };
-        return session;
-      },
+    const log = interceptReads(async (read, { replica, filter }) => {
+      if (replica === 'r2' && isSlow(filter)) await sleep?.(200);
+      return read();
     });
     return withIndex(
       async (cluster) => {

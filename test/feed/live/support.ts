@@ -34,6 +34,18 @@ export function isolate(world, gateway, ...replicas) {
   for (const replica of replicas) world.network.cut(gateway.name, replica);
 }
 
+/** Returns a `log` defect that passes each read of a change log through `intercept`. */
+export const interceptReads = (intercept) => (source) => ({
+  ...source,
+  async open(events) {
+    const session = await source.open(events);
+    const read = session.read.bind(session);
+    session.read = (position, filter) =>
+      intercept(() => read(position, filter), { replica: source.id, filter });
+    return session;
+  },
+});
+
 /** Subscribes and logs `+key` for EntryChanged, `-key` for EntryLeft, `gap`, and the code of an error. */
 export async function watch(gateway, args) {
   const events = await gateway.feed.subscribe(caller, { ...ofAda, ...args });
