@@ -5,7 +5,7 @@ import type { SessionManager } from '../service/sessions/session-manager.ts';
 import type { Signer } from '../service/signing/signer.ts';
 import type { Store, StoreLayer } from '../service/store.ts';
 import type { TransactionRecords } from '../service/transactions/transaction-records.ts';
-import type { LookupCache } from './lookups/lookup-cache.ts';
+import type { LookupReader } from './lookups/lookup-reader.ts';
 
 export interface AccessDeps {
   /** Serves the requests that the rules allow, within the tenant's quotas. */
@@ -14,7 +14,7 @@ export interface AccessDeps {
   readonly unlimitedStore: Pick<Store, 'get' | 'getMany' | 'range' | 'find'>;
   readonly directory: Pick<Directory, 'findRecent'>;
   readonly transactionRecords: Pick<TransactionRecords, 'read'>;
-  readonly lookupCache: LookupCache;
+  readonly lookupReader: LookupReader;
   readonly sessions: SessionManager;
   readonly signer: Signer;
   readonly coordinator: Pick<Deps, 'clock' | 'hybridClock' | 'log' | 'pageBytes' | 'random'>;

@@ -7,7 +7,7 @@ import { policies } from '../service/policies.ts';
 import type { Caller, KeyRef } from '../service/store.ts';
 import { canAccessKeyspace } from '../tenancy/keyspace-patterns.ts';
 import type { AccessDeps } from './access-deps.ts';
-import { quorumLevelOf } from './lookups/lookup-cache.ts';
+import { quorumLevelOf } from './lookups/lookup-reader.ts';
 import { startUserRequest, UserRequest } from './user-request.ts';
 
 export interface AccessQuestion extends KeyRef {

@@ -17,9 +17,9 @@ export function redactKeyspace(keyspace: Keyspace): Keyspace {
   return { ...keyspace, rules: undefined, splitKeys: [], ...(indexes && { indexes }) };
 }
 
-/** Removes the names of replicas. */
+/** Removes the names of replicas, and whether the result came from memory, which would show other users' activity. */
 export function redactReceipt(receipt: ClientReceipt): ClientReceipt {
-  return { ...receipt, replicas: [], leader: undefined };
+  return { ...receipt, replicas: [], leader: undefined, validated: undefined };
 }
 
 /** For a read that may have filtered out keys. A stale copy would show that a hidden key exists. */

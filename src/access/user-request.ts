@@ -22,7 +22,7 @@ interface RequestOptions {
   /** Without a limit, each read has the default timeout. */
   readonly limit?: TimeLimit;
   /** If true, no decision rests on a cached lookup. */
-  readonly bypassesCache?: boolean | undefined;
+  readonly refusesStale?: boolean | undefined;
 }
 
 /** Throws KEYSPACE_NOT_FOUND, or the directory's error if the rules cannot be read. */
@@ -60,7 +60,7 @@ export class UserRequest implements Requester {
     this.rules = ruleSetOf(keyspace);
     this.recordType = keyspace.model && recordTypeOf(keyspace.model);
     this.claims = caller.claims ?? visitorClaims;
-    this.lookups = new Lookups(deps.lookupCache, caller.tenant);
+    this.lookups = new Lookups(deps.lookupReader, caller.tenant);
   }
 
   get nowMs(): number {
@@ -130,7 +130,7 @@ export class UserRequest implements Requester {
     const result = evaluate();
     const { lookups } = this;
     const needsReread =
-      lookups.hasCached && (this.#options.bypassesCache === true || isDenial(result));
+      lookups.hasCached && (this.#options.refusesStale === true || isDenial(result));
     if (!lookups.hasMissing && !needsReread) return result;
     return this.loadLookups().then(() => this.settle(evaluate, isDenial));
   }

@@ -1,7 +1,7 @@
 import type { AccessDeps } from '../access/access-deps.ts';
 import { createRuleAdministration, type RuleAdministration } from '../access/administration.ts';
 import { protectFeed } from '../access/feed/protected-feed.ts';
-import { LookupCache } from '../access/lookups/lookup-cache.ts';
+import { LookupReader } from '../access/lookups/lookup-reader.ts';
 import { protectStore } from '../access/store/protected-store.ts';
 import type { Feed } from '../feed/change-event.ts';
 import { SessionManager } from '../service/sessions/session-manager.ts';
@@ -29,7 +29,7 @@ export function assembleAccess(options: {
     ...{ store, directory, signer, coordinator, timeouts, explainsDenials },
     unlimitedStore: options.unlimitedStore ?? assembled.store,
     transactionRecords: assembled.intents.records,
-    lookupCache: new LookupCache(assembled.store, coordinator.clock, (keyspace) =>
+    lookupReader: new LookupReader(assembled.store, coordinator.clock, (keyspace) =>
       sessions.quorums.hasLocalCopies(keyspace),
     ),
     sessions,

@@ -200,7 +200,7 @@ function openStore(deps: {
     timeouts: config.timeouts,
     pageBytes: config.limits.pageBytes,
     readCache: {
-      maxBytes: config.limits.readCacheBytes,
+      maxBytes: Math.min(config.limits.readCacheBytes, Math.floor(heapLimitBytes() / 4)),
       maxTenantBytes: config.limits.readCacheTenantBytes,
     },
     inFlightLimits: inFlightLimitsFor(heapLimitBytes()),

@@ -189,7 +189,7 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const passive = options.topology?.isPassive && { sweepEveryMs: 0 };
   const indexing = assembleIndexes(deps, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
-  const cache = new ReadCache(coordinator, options.readCache);
+  const cache = new ReadCache(core, options.readCache);
   const store = createDataStore({ ...deps, ...indexing, cache, onIndexBuilding });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
   return { store, directory, signer, timeouts, ...indexing, sweeper, intents, cache };

@@ -26,10 +26,10 @@ export const limitsSchema = z
       .max(64 * 1_073_741_824)
       .default(64 * 1_048_576)
       .describe(
-        'Memory per process for results that reads with a staleness bound can reuse. 0 turns the cache off.',
+        'Memory per process for the results of reads, up to a quarter of the heap. 0 turns off validated reads and the cache.',
       ),
     readCacheTenantBytes: count(64 * 1_073_741_824)
-      .default(16 * 1_048_576)
+      .default(48 * 1_048_576)
       .describe('The part of `readCacheBytes` that one tenant can use.'),
     socketsMax: count(1_000_000)
       .default(10_000)

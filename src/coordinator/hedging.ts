@@ -56,13 +56,14 @@ export class Hedging {
   forCall(kind: CallType): Hedge {
     this.#tokens = Math.min(this.#budget.burst, this.#tokens + this.#budget.ratio);
     return {
-      delayMs: (target) => this.#delayMs(target, kind),
+      delayMs: (target) => this.delayMs(target, kind),
       allows: (target, sentMs, forceAfterMs = Infinity) =>
         this.#allows(target, kind, { sentMs, forceAfterMs }),
     };
   }
 
-  #delayMs({ replica, isRemote }: Target, kind: CallType): number {
+  /** Returns how long a call may take before it counts as slow. */
+  delayMs({ replica, isRemote }: Target, kind: CallType): number {
     const { minDelayMs, maxDelayMs, minSamples, silenceMs } = hedgeLimits;
     const p95 = replica.statsFor(kind).p95(this.#clock.monotonicMs(), minSamples);
     if (isRemote) {

@@ -44,6 +44,8 @@ export interface Receipt {
    * started. Absent if unknown.
    */
   readonly stalenessMs?: number | undefined;
+  /** Set if the result came from memory, after the replicas that `answered` counts reported no change to it. */
+  readonly validated?: true | undefined;
   readonly elapsedMs: number;
 }
 
@@ -102,6 +104,7 @@ export function combineReceipts(receipts: readonly Receipt[]): Receipt {
     isLocal: receipts.find(({ isLocal }) => isLocal)?.isLocal,
     leader: rest.every(({ leader }) => leader === first.leader) ? first.leader : undefined,
     stalenessMs: maxStalenessMs === Infinity ? undefined : maxStalenessMs,
+    validated: rest.every(({ validated }) => validated) ? first.validated : undefined,
     required: Math.min(...receipts.map(({ required }) => required)),
     answered: Math.min(...receipts.map(({ answered }) => answered)),
     stale: sum(({ stale }) => stale),

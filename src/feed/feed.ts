@@ -107,7 +107,11 @@ async function requireIndexedKeyspace(
   const known = findIndex(cached, index);
   if (known && !known.failure) return cached;
   const level = readLevelOf(feedLevelOf(cached, args));
-  await deps.store.find(caller, { keyspace: cached.name, index, first: 0 }, { level });
+  await deps.store.find(
+    caller,
+    { keyspace: cached.name, index, first: 0 },
+    { level, bypassesCache: true },
+  );
   return requireKeyspace(deps, caller, args.keyspace);
 }
 

@@ -32,6 +32,7 @@ export function resolveConsistency(
     timeoutMs: directive.timeoutMs,
     waitedMs: context.progress.waitedMs,
     isAbandoned: context.progress.isAbandoned,
+    horizon: context.progress.horizon,
     responseSize: context.responseSize,
     ...(side === 'read' && inheritedBound(directive, context.preferences)),
   });
@@ -40,15 +41,15 @@ export function resolveConsistency(
 
 type InheritedBound = Pick<
   ConsistencyOptions,
-  'maxStalenessMs' | 'allowsDefaultBound' | 'bypassesCache'
+  'maxStalenessMs' | 'allowsDefaultBound' | 'refusesStale' | 'bypassesCache'
 >;
 
 /** Returns the staleness options that a read inherits from its operation. */
 export function inheritedBound(
   { maxStalenessMs }: Directive,
-  { isNoCache, bypassesCache }: Preferences,
+  { isNoCache, refusesStale, bypassesCache }: Preferences,
 ): InheritedBound {
-  return { maxStalenessMs, allowsDefaultBound: !isNoCache, bypassesCache };
+  return { maxStalenessMs, allowsDefaultBound: !isNoCache, refusesStale, bypassesCache };
 }
 
 /** Combines the arguments of a field or a store call with the options that it inherits. */
@@ -56,7 +57,7 @@ export function applyDefaults(
   args: FieldArguments,
   defaults: Pick<
     ConsistencyOptions,
-    'level' | 'session' | 'timeoutMs' | 'waitedMs' | 'isAbandoned' | 'responseSize'
+    'level' | 'session' | 'timeoutMs' | 'waitedMs' | 'isAbandoned' | 'horizon' | 'responseSize'
   > &
     InheritedBound,
 ): ConsistencyOptions {
@@ -76,7 +77,9 @@ export function applyDefaults(
     isAbandoned: defaults.isAbandoned,
     maxStalenessMs,
     allowsDefaultBound: defaults.allowsDefaultBound,
+    refusesStale: defaults.refusesStale,
     bypassesCache: defaults.bypassesCache,
+    horizon: defaults.horizon,
     responseSize: defaults.responseSize,
   };
 }

@@ -23,8 +23,8 @@ export function parsePreferences(
   const preferences = {
     ...parseLevels(header(consistencyHeader)),
     ...parseTraceContext(header, extensions),
-    ...(header('cache-control')?.includes('no-cache') && { isNoCache: true }),
-    ...(noCache === true && { isNoCache: true, bypassesCache: true }),
+    ...(header('cache-control')?.includes('no-cache') && { isNoCache: true, bypassesCache: true }),
+    ...(noCache === true && { isNoCache: true, refusesStale: true }),
   };
   if (session === undefined) return { ...preferences, session: header(sessionHeader) || undefined };
   if (typeof session !== 'string')

@@ -123,8 +123,10 @@ function takeTurn(operation: Operation, releaseCharge: Release): Release | Promi
     releaseCharge();
   };
   const start = (): Release => {
-    progress.waitedMs = Math.floor(clock.monotonicMs() - arrivedMs);
+    const startMs = clock.monotonicMs();
+    progress.waitedMs = Math.floor(startMs - arrivedMs);
     progress.isAbandoned = isAbandoned;
+    progress.horizon = isQuery ? { startMs, sinceMs: startMs } : undefined;
     return () => {
       queue.finish(account);
       release();

@@ -1,4 +1,4 @@
-import type { ResponseSizeMeter, Store } from '../service/store.ts';
+import type { ReadHorizon, ResponseSizeMeter, Store } from '../service/store.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
 import type { LevelName } from '../service/levels.ts';
 import type { Feed } from '../feed/feed.ts';
@@ -41,10 +41,12 @@ export interface Services {
 
 /** Request options from outside the document: headers, `connection_init` parameters or `extensions`. */
 export interface Preferences {
-  /** Set by `Cache-Control: no-cache`. The default staleness bounds of keyspaces then do not apply. */
-  readonly isNoCache?: boolean;
-  /** Set by `extensions.noCache`. Reads that name a staleness bound then go to the replicas too. */
+  /** Set by `Cache-Control: no-cache`. Reads are then not validated. */
   readonly bypassesCache?: boolean;
+  /** Set by that header and by `extensions.noCache`. The default staleness bounds of keyspaces then do not apply. */
+  readonly isNoCache?: boolean;
+  /** Set by `extensions.noCache`. Reads that name a staleness bound then accept nothing stale either. */
+  readonly refusesStale?: boolean;
   readonly read?: LevelName | undefined;
   readonly write?: LevelName | undefined;
   readonly session?: string | undefined;
@@ -77,7 +79,11 @@ export interface RequestContext extends Services {
   readonly responseReservation: Reservation | undefined;
   readonly arrival: Arrival | undefined;
   /** Set when a query or mutation starts to execute. See `ConsistencyOptions`. */
-  readonly progress: { waitedMs: number; isAbandoned: (() => boolean) | undefined };
+  readonly progress: {
+    waitedMs: number;
+    isAbandoned: (() => boolean) | undefined;
+    horizon: ReadHorizon | undefined;
+  };
   /** Session tokens to return with the response. */
   readonly outgoing: { sessions: readonly string[] };
 }
@@ -127,7 +133,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     responseSize: admission.budget.createResponseMeter(activeReservation),
     reservation: activeReservation,
     arrival: request.arrival,
-    progress: { waitedMs: 0, isAbandoned: undefined },
+    progress: { waitedMs: 0, isAbandoned: undefined, horizon: undefined },
     responseReservation: reservation ? undefined : activeReservation,
     reads: new ReadLoader(services.store, principal),
     outgoing: { sessions: [] },

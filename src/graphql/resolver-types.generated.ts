@@ -1235,6 +1235,7 @@ export type Receipt = {
   readonly stale: Scalars['Int']['output'];
   readonly stalenessMs?: Maybe<Scalars['Float']['output']>;
   readonly term?: Maybe<Scalars['Int']['output']>;
+  readonly validated: Scalars['Boolean']['output'];
 };
 
 export type RegionCopies = {
@@ -2536,6 +2537,7 @@ export type ReceiptResolvers<ContextType = RequestContext, ParentType extends Re
   stale?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   stalenessMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   term?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
+  validated?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
 };
 
 export type RegionCopiesResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['RegionCopies'] = ResolversParentTypes['RegionCopies']> = {

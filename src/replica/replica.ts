@@ -1,5 +1,6 @@
 import { emptyCell, type Cell } from '../causality/cell.ts';
 import type { CallOptions, CellRef } from './cell-ref.ts';
+import type { ChangePoller } from './change-poller.ts';
 import type { HintStore } from './hint-store.ts';
 import type { DigestSource, RepairLeaseStore, TombstoneStore } from './digest-source.ts';
 import type { IdentityStore, ReplicaIdentity } from './identity.ts';
@@ -25,6 +26,7 @@ export interface Replica
   extends
     CellStore,
     Acceptor,
+    ChangePoller,
     HintStore,
     IndexStore,
     IntentSource,

@@ -102,7 +102,7 @@ function readCacheMetrics(counter: Instruments['counter'], registry: Registry) {
     { registry },
     {
       name: 'quorate_read_cache_bytes',
-      help: 'Estimated size of the results that are kept for reads with a staleness bound',
+      help: 'Estimated size of the results that the read cache holds',
       read: () => [...readCacheSizes].reduce((sum, { bytes }) => sum + bytes, 0),
     },
   );
@@ -110,7 +110,7 @@ function readCacheMetrics(counter: Instruments['counter'], registry: Registry) {
     readCacheSizes,
     readCacheLookups: counter(
       'quorate_read_cache_lookups_total',
-      'Keys and pages that were looked up in the read cache, by result: hit, shared or miss',
+      'Keys and pages that were looked up in the read cache, by result: validated, hit (within a staleness bound), shared, miss or paused',
       ['kind', 'result'],
     ),
   };

@@ -6,11 +6,12 @@ import type { ReadCache } from './cache/read-cache.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import { HealthCheck } from './health/health-check.ts';
 import type { Directory } from './keyspaces/directory.ts';
+import type { Keyspace } from './keyspaces/keyspace.ts';
 import { listKeyspaces } from './keyspaces/mirrored-keyspaces.ts';
 import { findConflicts } from './read/conflicts.ts';
 import { readCopies } from './read/copies.ts';
 import { find, listSkippedKeys, type FindDeps } from './read/find.ts';
-import { get, getEach, getMany } from './read/get.ts';
+import { get, getEach, getMany, recentEntry, type RecentEntry } from './read/get.ts';
 import { range } from './read/range.ts';
 import { Reader } from './read/reader.ts';
 import { RequestLifecycle } from './request/request-lifecycle.ts';
@@ -19,7 +20,7 @@ import { SessionManager } from './sessions/session-manager.ts';
 import { signContext } from './signing/signed-values.ts';
 import type { Signer } from './signing/signer.ts';
 import { toData, toStore } from './store-layer.ts';
-import type { Catalog, IndexAdministration, Store } from './store.ts';
+import type { Catalog, ConsistencyOptions, IndexAdministration, KeyRef, Store } from './store.ts';
 import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
 import { transact } from './transactions/transact.ts';
@@ -43,6 +44,12 @@ export interface DataStoreDeps {
 
 export interface DataStore extends Store {
   readonly health: HealthCheck;
+  /** Returns the key from the cache, if it meets the staleness bound of the options for its keyspace. */
+  readonly recentEntry: (
+    tenant: string,
+    ref: KeyRef,
+    optionsFor: (keyspace: Keyspace) => ConsistencyOptions,
+  ) => RecentEntry | undefined;
 }
 
 /**
@@ -97,7 +104,11 @@ export function createDataStore(base: DataStoreDeps): DataStore {
       sessions.join(tenant, tokens, timeouts.requestMs, options),
     contextOf: (entry) => signContext(signer, entry),
   });
-  return Object.assign(store, { health });
+  const recent: DataStore['recentEntry'] = (tenant, { keyspace: name, key }, optionsFor) => {
+    const keyspace = base.directory.getFresh(tenant, name);
+    return keyspace && recentEntry(base, { keyspace, key }, optionsFor(keyspace));
+  };
+  return Object.assign(store, { health, recentEntry: recent });
 }
 
 function createCatalog(deps: DataStoreDeps & FindDeps, health: HealthCheck): Catalog {

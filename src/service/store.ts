@@ -50,11 +50,14 @@ export interface ConsistencyOptions {
   readonly maxStalenessMs?: number | undefined;
   /** Set for a client's own read. The keyspace's default bound then applies, unless a level, count or bound is given. */
   readonly allowsDefaultBound?: boolean | undefined;
-  /**
-   * If true, a read with a bound goes to the replicas, so that its receipt says nothing about earlier requests. For a
-   * USER, the keys that rules look up are read again too.
-   */
+  /** If true, a staleness bound counts as 0. For a USER, so does that of the keys that rules look up. */
+  readonly refusesStale?: boolean | undefined;
+  /** If true, the read is not validated: it reads its rows from the replicas, unless it has a staleness bound. */
   readonly bypassesCache?: boolean | undefined;
+  /** Set for the fields of a query, which then share their polls. */
+  readonly horizon?: ReadHorizon | undefined;
+  /** Set for a rule's lookup. Its bound may exceed the keyspace's, and its result is kept even if the bound is 0. */
+  readonly isLookup?: boolean | undefined;
   /** Counts the values that are read toward the operation's response size limit. */
   readonly responseSize?: ResponseSizeMeter | undefined;
   /** True if the client selected no values. They are then discarded early and do not count toward the response size. */
@@ -63,6 +66,15 @@ export interface ConsistencyOptions {
   readonly isUnlisted?: boolean | undefined;
   /** For the change feed, at QUORUM or ALL. The read finishes committed transactions, so its results are all logged. */
   readonly finishesIntents?: boolean | undefined;
+}
+
+/**
+ * The time that the reads of one query must reflect, on the monotonic clock. They see everything that was acknowledged
+ * before it. Each result that may be newer advances it, so that a relation is never older than its parent.
+ */
+export interface ReadHorizon {
+  readonly startMs: number;
+  sinceMs: number;
 }
 
 /** Who sends a request, and with which options. */

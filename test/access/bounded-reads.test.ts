@@ -29,7 +29,7 @@ test("a user's own range stays in memory when a hidden key is written", () =>
     await here.put(bob, 'users/bob/note', 1);
     const page = await here.range(ada, { prefix: 'users/ada/' }, bounded);
     expect([keysOf(page), page.receipt.answered]).toEqual([['users/ada/note'], 0]);
-    const uncached = { ...bounded, bypassesCache: true };
+    const uncached = { ...bounded, refusesStale: true };
     expect((await here.range(ada, { prefix: 'users/ada/' }, uncached)).receipt.answered).toBe(2);
   }));
 
@@ -75,7 +75,7 @@ test.each(cases)('a %s of %s that bypasses the cache sees a removed membership',
       expect(await isVisible({})).toBe(true);
       await there.leave('1/bob');
       expect(await isVisible({})).toBe(true);
-      expect(await isVisible({ bypassesCache: true })).toBe(false);
+      expect(await isVisible({ refusesStale: true })).toBe(false);
     },
     { minimumWriteLevel: 'LINEARIZABLE' },
   ),

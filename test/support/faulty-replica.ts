@@ -45,6 +45,7 @@ export type CallName =
   | 'prepare'
   | 'scan'
   | 'sum'
+  | 'poll'
   | 'delete'
   | 'claim'
   | 'hint'
@@ -78,7 +79,7 @@ export type CallFault =
   'down' | 'refuse' | 'frozen' | 'lost-reply' | 'cut' | { readonly afterMs: number } | undefined;
 
 const readCalls: readonly CallName[] = [
-  ...(['read', 'scan', 'sum', 'ping', 'digests', 'gone', 'intents'] as const),
+  ...(['read', 'scan', 'sum', 'poll', 'ping', 'digests', 'gone', 'intents'] as const),
   ...(['readIndexes', 'readTerms', 'countEntries'] as const),
 ];
 
@@ -180,6 +181,8 @@ export class FaultyReplica implements Replica {
   pageDigest(request: ScanRequest, options: CallOptions): Promise<PageDigest> {
     return this.#act('sum', undefined, options, () => this.inner.pageDigest(request));
   }
+  pollChanges: Replica['pollChanges'] = (request, options) =>
+    this.#act('poll', undefined, options, () => this.inner.pollChanges(request));
   deleteKeyspace(
     args: { tenant: string; storageName: string },
     options: CallOptions,

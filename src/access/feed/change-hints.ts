@@ -1,6 +1,6 @@
 import type { ChangeEvent, Feed } from '../../feed/change-event.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { Lookup } from '../lookups/lookup-cache.ts';
+import type { Lookup } from '../lookups/lookup-reader.ts';
 
 /** How often a lookup is reread if the keyspace's feed is unavailable, and as a backstop if it is live. */
 const rereadMs = { withoutFeed: 750, withFeed: 60_000 };

@@ -3,7 +3,7 @@ import type { Feed } from '../../feed/change-event.ts';
 import type { Cancel } from '../../runtime/clock.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
 import type { AccessDeps } from '../access-deps.ts';
-import type { Lookup } from '../lookups/lookup-cache.ts';
+import type { Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ChangeHints } from './change-hints.ts';
 import type { View } from './view.ts';
@@ -65,12 +65,12 @@ class KeyspacePoll {
   }
 
   async #poll(): Promise<void> {
-    const { directory, lookupCache, coordinator } = this.#deps;
+    const { directory, lookupReader, coordinator } = this.#deps;
     const { tenant, name } = this.#keyspace;
     // A failed read changes no view. Events are not delivered on old lookups in any case.
     const [keyspace, reads = []] = await Promise.all([
       Promise.resolve(directory.findRecent(tenant, name)).catch(ignoreUnavailable),
-      lookupCache.read(tenant, this.#dueLookups()).catch(ignoreUnavailable),
+      lookupReader.read(tenant, this.#dueLookups()).catch(ignoreUnavailable),
     ]);
     const sinceMs = this.#lastPollMs;
     this.#lastPollMs = coordinator.clock.monotonicMs();

@@ -5,7 +5,7 @@ import { VisibleKeys } from '../../feed/live/visible-keys.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Entry } from '../../service/store.ts';
-import type { Lookup } from '../lookups/lookup-cache.ts';
+import type { Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
 import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
@@ -170,7 +170,7 @@ export class View {
     if (lookups.size > 2 * maxLookups) this.#isOutdated = true;
     const nowMs = deps.coordinator.clock.monotonicMs();
     const old = [...lookups.values()].filter(({ readMs }) => nowMs - readMs > maxLookupAgeMs);
-    const reads = old.length === 0 ? [] : await deps.lookupCache.getOrRead(caller.tenant, old);
+    const reads = old.length === 0 ? [] : await deps.lookupReader.getOrRead(caller.tenant, old);
     this.compare(keyspace, byId(reads));
   }
 

@@ -78,5 +78,5 @@ async function* readKeys(request: UserRequest, candidates: readonly Candidate[])
 }
 
 function ruleReadOptions({ deps, keyspace }: UserRequest) {
-  return { level: deps.lookupCache.levelFor(keyspace) };
+  return { level: deps.lookupReader.levelFor(keyspace) };
 }

@@ -1,20 +1,20 @@
 import type { LookupResult } from '../../rules/scope.ts';
 import type { KeyRef } from '../../service/store.ts';
-import { lookupId, type Lookup, type LookupCache } from './lookup-cache.ts';
+import { lookupId, type Lookup, type LookupReader } from './lookup-reader.ts';
 
 /**
  * The lookups of one request or subscription. Each key keeps its first result, so that all decisions agree. Evaluation
  * is synchronous: a key that has not been read is recorded as missing, and the caller evaluates again after `load`.
  */
 export class Lookups {
-  readonly #cache: LookupCache;
+  readonly #reader: LookupReader;
   readonly #tenant: string;
   readonly #results = new Map<string, Lookup>();
   #missing: KeyRef[] = [];
   #fromCache: KeyRef[] = [];
 
-  constructor(cache: LookupCache, tenant: string) {
-    this.#cache = cache;
+  constructor(reader: LookupReader, tenant: string) {
+    this.#reader = reader;
     this.#tenant = tenant;
   }
 
@@ -39,7 +39,7 @@ export class Lookups {
     const ref = { keyspace, key };
     const known = this.#results.get(lookupId(ref));
     if (known) return known.result;
-    const cached = this.#cache.get(this.#tenant, ref);
+    const cached = this.#reader.get(this.#tenant, ref);
     (cached ? this.#fromCache : this.#missing).push(ref);
     if (cached) this.#results.set(lookupId(ref), cached);
     return cached?.result;
@@ -48,10 +48,10 @@ export class Lookups {
   /** Reads the missing keys or, if there are none, the keys that came from the cache. */
   async load(): Promise<void> {
     const isReread = !this.hasMissing;
-    const startMs = this.#cache.nowMs();
+    const startMs = this.#reader.nowMs();
     const lookups = isReread
-      ? await this.#cache.read(this.#tenant, this.#fromCache.splice(0))
-      : await this.#cache.getOrRead(this.#tenant, this.#missing.splice(0));
+      ? await this.#reader.read(this.#tenant, this.#fromCache.splice(0))
+      : await this.#reader.getOrRead(this.#tenant, this.#missing.splice(0));
     for (const lookup of lookups) {
       this.#results.set(lookupId(lookup), lookup);
       if (lookup.readMs < startMs) this.#fromCache.push(lookup);

@@ -214,7 +214,7 @@ export async function wasApplied(
   if (idempotencyKey === undefined) return false;
   const { deps, caller, keyspace } = request;
   const options = request.remaining({
-    level: deps.lookupCache.levelFor(keyspace),
+    level: deps.lookupReader.levelFor(keyspace),
     omitValues: true,
   });
   const { entry } = await deps.unlimitedStore.get(

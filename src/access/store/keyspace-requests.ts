@@ -20,7 +20,7 @@ export class KeyspaceRequests {
     const { clock } = deps.coordinator;
     const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, keys.length));
     const names = [...new Set(keys.map(({ keyspace }) => keyspace))];
-    const shared = { limit, bypassesCache: options.bypassesCache };
+    const shared = { limit, refusesStale: options.refusesStale };
     const starting = names.map(
       async (name) => [name, await startUserRequest(deps, caller, name, shared)] as const,
     );

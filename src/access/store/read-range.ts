@@ -53,7 +53,7 @@ export async function readVisibleRange(
     reverse,
     firstBatchSize: Math.max(limit + 1, isDecided ? 0 : minFilteredBatchSize),
     async readPage(page) {
-      const call = reads.call(!isDecided || options.bypassesCache === true);
+      const call = reads.call(!isDecided || options.refusesStale === true);
       return reads.record(
         await deps.store.scan(call, { ...page, keyspace: keyspace.name, kind: 'range' }),
       );

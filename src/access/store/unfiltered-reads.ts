@@ -49,9 +49,9 @@ export class UnfilteredReads {
   }
 
   /** Returns the call for the next read. */
-  call(bypassesCache = true): Call {
+  call(refusesStale = true): Call {
     const leftMs = Math.floor(this.#deadlineMs - this.#nowMs());
-    const options = withTimeLeft(unfilteredOptions(this.#options, bypassesCache), leftMs);
+    const options = withTimeLeft(unfilteredOptions(this.#options, refusesStale), leftMs);
     return { caller: this.#request.caller, options };
   }
 
@@ -71,18 +71,18 @@ export class UnfilteredReads {
 
 /**
  * Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. A
- * cache hit or miss would show who else had read or written a hidden key.
+ * result's age would show who else had read or written a hidden key.
  */
 export function unfilteredOptions(
   options: ConsistencyOptions,
-  bypassesCache = true,
+  refusesStale = true,
 ): ConsistencyOptions {
   return {
     ...options,
     omitValues: false,
     responseSize: undefined,
     isUnlisted: true,
-    bypassesCache,
+    refusesStale,
   };
 }
 

@@ -16,7 +16,7 @@ import type {
   StoreLayer,
 } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
-import { quorumLevelOf } from '../lookups/lookup-cache.ts';
+import { quorumLevelOf } from '../lookups/lookup-reader.ts';
 import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
@@ -151,8 +151,8 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
       const { clock } = deps.coordinator;
       const items = args.kind === 'putMany' ? args.items.length : 0;
       const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, items));
-      const { bypassesCache } = options;
-      const request = startUserRequest(deps, caller, args.keyspace, { limit, bypassesCache });
+      const { refusesStale } = options;
+      const request = startUserRequest(deps, caller, args.keyspace, { limit, refusesStale });
       const run = (started: UserRequest) => handle(started, args, options, responses);
       return request instanceof Promise ? request.then(run) : run(request);
     });

@@ -3,6 +3,7 @@ import type { StoreError } from '../../errors.ts';
 import { contains } from '../../indexing/selection.ts';
 import { keyAt } from '../../indexing/terms.ts';
 import type { Deps } from '../deps.ts';
+import { respondersOf, type PageBasis } from '../range/page-basis.ts';
 import { PageFill, rowsThatFit, valueBytes } from '../range/page-fill.ts';
 import { RangeFetcher, type ScanPosition } from '../range/range-fetcher.ts';
 import { frontierOf } from '../range/range-frontier.ts';
@@ -28,7 +29,7 @@ export interface FindOptions extends RangeOptions, OverflowQuery {
   /** Returns the one position at which a key with this cell belongs, or undefined if it does not match. */
   readonly positionOf: (key: string, cell: Cell) => string | undefined;
   /** Cells that the caller has read already. They are considered even if no replica lists them. */
-  readonly known?: ReadonlyMap<string, Cell>;
+  readonly known?: ReadonlyMap<string, Cell> | undefined;
 }
 
 export interface FoundRow {
@@ -44,6 +45,8 @@ export interface FoundPage {
   /** The last position scanned, if the page ended early after many candidates did not match. */
   readonly upTo?: string;
   readonly receipt: Receipt;
+  /** Undefined if the page ended early, or used more than the replicas' listings. */
+  readonly basis?: PageBasis | undefined;
 }
 
 /**
@@ -87,7 +90,7 @@ class IndexMerge {
   readonly #fill: PageFill;
   readonly #rows: FoundRow[] = [];
   /** The keys that have been read. Each is evaluated once, however many positions list it. */
-  readonly #evaluated = new Set<string>();
+  readonly #evaluated = new Map<string, Cell>();
   /** Matches whose position the scan has not reached yet. */
   #ahead: FoundRow[] = [];
   #decidedUpTo: string | undefined;
@@ -167,7 +170,7 @@ class IndexMerge {
 
   /** Keeps a match even if the scan has passed its position, where a stale replica may not have listed it. */
   #evaluate(key: string, cell: Cell): void {
-    this.#evaluated.add(key);
+    this.#evaluated.set(key, cell);
     const position = this.#options.positionOf(key, cell);
     if (position !== undefined && contains(this.#options.bounds, position))
       this.#ahead.push({ position, key, cell });
@@ -198,8 +201,15 @@ class IndexMerge {
       rows,
       more: rows.length < sorted.length || upTo !== undefined,
       receipt: rangeReceipt(this.#quorum, plan, state),
-      ...(upTo === undefined ? {} : { upTo }),
+      ...(upTo === undefined ? { basis: this.#basis(rows, sorted[rows.length]) } : { upTo }),
     };
+  }
+
+  #basis(rows: readonly FoundRow[], next: FoundRow | undefined): PageBasis | undefined {
+    if (this.#candidates.hasReadMore || this.#options.known?.size) return undefined;
+    for (const { key } of rows) this.#evaluated.delete(key);
+    const others = Array.from(this.#evaluated, ([key, cell]) => ({ key, cell }));
+    return { replicas: respondersOf(this.#fetcher.sources), others, next: next?.position };
   }
 
   #error(verdict: 'late' | 'unreachable'): StoreError {

@@ -4,6 +4,7 @@ import { absentCell, type ScanPage } from '../../replica/replica.ts';
 import { converge } from '../../repair/read-repair.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
+import { respondersOf, type PageBasis } from './page-basis.ts';
 import { isLive, PageFill } from './page-fill.ts';
 import type { Plan } from '../plan.ts';
 import { repairKey, type KeyRepair } from './range-repair.ts';
@@ -32,6 +33,8 @@ export interface RangePage {
   /** The last key scanned, if the page ended early after skipping many deleted or expired keys. */
   readonly upTo?: string;
   readonly receipt: Receipt;
+  /** Undefined if the page ended early, its replicas differed, or it met a transaction's write. */
+  readonly basis?: PageBasis | undefined;
 }
 
 type Row = RangePage['rows'][number];
@@ -73,6 +76,7 @@ class RangeMerge {
   #decidedUpTo: string | undefined;
   /** The number of deleted or expired keys passed so far. */
   #skipped = 0;
+  #hasResolved = false;
   /** Keys that only some replicas listed. */
   readonly #unlisted: string[] = [];
   /** The first page and the replicas that hold it, if it was accepted without a per-key merge. */
@@ -120,8 +124,15 @@ class RangeMerge {
       rows,
       more: this.#fill.hasOverflowed || isTruncated,
       receipt,
+      basis: isTruncated ? undefined : this.#basis(),
       ...(upTo ? { upTo } : {}),
     };
+  }
+
+  #basis(): PageBasis | undefined {
+    if (this.#hasResolved || this.#stale.size > 0 || this.#repaired.size > 0) return undefined;
+    const others = this.#rows.slice(this.#fill.count, this.#fill.count + 1);
+    return { replicas: respondersOf(this.#sources), others, next: others[0]?.key };
   }
 
   get #merge(): MergeState {
@@ -205,8 +216,10 @@ class RangeMerge {
     if (isCaughtUp) this.#advanceTo(frontier);
     // Concurrent repairs are batched into one statement per replica.
     await Promise.all(repairs);
-    if (decided.some(({ cell }) => hasPreparedWrite(cell)))
+    if (decided.some(({ cell }) => hasPreparedWrite(cell))) {
+      this.#hasResolved = true;
       await resolveRows(decided, this.#resolve);
+    }
     for (const row of decided) this.#addRow(row, nowMs);
     return isCaughtUp;
   }

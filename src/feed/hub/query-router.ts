@@ -9,7 +9,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import { Limiter } from '../../runtime/limiter.ts';
 import { withoutIntent } from '../../transactions/lock-changes.ts';
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
-import { RangeIndex } from './range-index.ts';
+import { RangeIndex } from '../../placement/range-index.ts';
 import { RecentReports, type Reports } from './recent-reports.ts';
 
 export interface RoutedQuery extends Omit<ChangedKey, 'key'> {

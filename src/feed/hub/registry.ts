@@ -2,7 +2,7 @@ import type { ChangedKey, ChangeFilter, KeyRange } from '../../replica/change-so
 import { refName } from '../../replica/cell-ref.ts';
 import { KeyBloomFilter } from '../../replica/key-bloom-filter.ts';
 import { listedKeys, type Selector } from '../selector.ts';
-import { RangeIndex } from './range-index.ts';
+import { RangeIndex } from '../../placement/range-index.ts';
 
 interface KeyspaceEntry<T> {
   readonly range: KeyRange;

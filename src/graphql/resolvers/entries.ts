@@ -50,6 +50,7 @@ export const entryResolvers: Pick<
     region: sourceOnly(({ region }) => region ?? null),
     leader: sourceOnly(({ leader }) => leader ?? null),
     term: sourceOnly(({ term }) => term ?? null),
+    validated: sourceOnly(({ validated }) => validated ?? false),
     stalenessMs: sourceOnly(({ stalenessMs }) => stalenessMs ?? null),
   },
   ReplicaOutcome: {

@@ -208,6 +208,11 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
     const load: Load = { type: 'sum', tenant: request.tenant };
     return this.#requireVote(options, () => this.#measure('sum_up', load, send));
   };
+  pollChanges: Replica['pollChanges'] = (request, options) => {
+    const send = () => this.inner.pollChanges(request, options);
+    const load: Load = { type: 'read', tenant: request.tenant };
+    return this.#requireVote(options, () => this.#measure('poll_changes', load, send));
+  };
   putHint(hint: NewHint, options: CallOptions): Promise<void> {
     const send = () => this.inner.putHint(hint, options);
     return this.#measure('put_hint', writeLoad(hint.ref, hint.cell), send);

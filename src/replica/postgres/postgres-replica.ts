@@ -42,6 +42,7 @@ import * as indexCalls from './calls/index-calls.ts';
 import * as digestCalls from './calls/digest-calls.ts';
 import { intentsKind } from './calls/intent-calls.ts';
 import { historyKind } from './calls/history-calls.ts';
+import { pollKind } from './calls/poll-calls.ts';
 import { deadCellsKind, retireKind } from './calls/retirement-calls.ts';
 import { MigrationGate } from './migration-gate.ts';
 import { PostgresIdentity } from './postgres-identity.ts';
@@ -189,6 +190,9 @@ export class PostgresReplica implements Replica {
   pageDigest(request: ScanRequest, { deadlineMs }: CallOptions): Promise<PageDigest> {
     return this.#reads.call(pageDigestKind(request), request, deadlineMs);
   }
+
+  pollChanges: Replica['pollChanges'] = (request, { deadlineMs }) =>
+    this.#reads.call(pollKind, request, deadlineMs);
 
   bucketDigests(
     request: BucketRequest,

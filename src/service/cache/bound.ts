@@ -1,5 +1,7 @@
 import type { Plan } from '../../coordinator/plan.ts';
+import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput, StoreError } from '../../errors.ts';
+import { memoize } from '../../runtime/memoize.ts';
 import type { Keyspace, KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { describeMinimum, levels, type LevelName } from '../levels.ts';
 import { checkInteger } from '../request/validation.ts';
@@ -21,8 +23,8 @@ export interface Bound {
   readonly ms: number;
   /** The plan of the fill level, with the request's own start and deadline. */
   readonly fillPlan: Plan;
-  /** False if the read must go to the replicas, and must leave no trace in the cache. */
-  readonly usesCache: boolean;
+  /** See `Reuse.maxAgeMs`. Undefined if the read accepts nothing stale. */
+  readonly maxAgeMs: number | undefined;
   /**
    * True for a session level with a token. A token omits the versions that all replicas hold, so only a replica can
    * show that a result is recent enough for it.
@@ -46,7 +48,7 @@ export function requestedBound(
     if (named !== undefined)
       throw badInput(`A ${level} read cannot be stale. Remove "consistency" or "${field}".`, field);
   }
-  checkMinimum(keyspace, ms);
+  if (!options.isLookup) checkMinimum(keyspace, ms);
   return { ms, level, fillLevel: fillLevelOf(keyspace, level) };
 }
 
@@ -120,7 +122,11 @@ export function freshPlan(plan: Plan, { fillPlan }: Bound): Plan {
   };
 }
 
-/** Names the quorum that a plan reads. A cached result serves only requests that would read the same quorum. */
-export function quorumName({ need, scope, staysLocal }: Plan): string {
-  return `${need}${scope ?? ''}${staysLocal ? '' : '+'}`;
+/** Marks a result that its quorum gave or confirmed after the request began. One from memory keeps its age. */
+export function asFresh<T extends { readonly receipt: Receipt }>(result: T): T {
+  const { receipt } = result;
+  return receipt.answered === 0 ? result : { ...result, receipt: freshReceipt(receipt) };
 }
+
+/** Keys that shared a receipt still share one. */
+const freshReceipt = memoize((receipt: Receipt): Receipt => ({ ...receipt, stalenessMs: 0 }));

@@ -6,7 +6,7 @@ export interface CacheLimits {
   readonly maxTenantBytes: number;
 }
 
-export const defaultCacheLimits: CacheLimits = { maxBytes: 67_108_864, maxTenantBytes: 16_777_216 };
+export const defaultCacheLimits: CacheLimits = { maxBytes: 67_108_864, maxTenantBytes: 50_331_648 };
 
 export interface Charged {
   readonly tenant: string;
@@ -37,6 +37,7 @@ export class ByteBudget {
     if (bytes > this.maxItemBytes) return this.release(item);
     let own = this.#tenants.get(item.tenant);
     if (!own) this.#tenants.set(item.tenant, (own = this.#createSizes(this.maxItemBytes)));
+    else if (own.peek(item) === bytes) return this.touch(item);
     own.set(item, bytes);
     if (own.has(item)) this.#all.set(item, bytes);
   }

@@ -1,38 +1,79 @@
-import type { Cell } from '../../causality/cell.ts';
-import type { KeyBounds } from '../../placement/key-bounds.ts';
+import { intentOf, type Cell } from '../../causality/cell.ts';
+import type { Deps } from '../../coordinator/deps.ts';
+import type { PlacedKey, Target } from '../../coordinator/plan.ts';
+import type { PageBasis } from '../../coordinator/range/page-basis.ts';
+import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { readMany } from '../../coordinator/read/read-many.ts';
+import type { Receipt } from '../../coordinator/receipt.ts';
+import type { IndexDefinition } from '../../indexing/definition.ts';
+import { keyAfter, type KeyBounds } from '../../placement/key-bounds.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { ReadOptions } from '../read/reader.ts';
-import { freshPlan, quorumName } from './bound.ts';
-import { asFresh, type ReadCache, type WithReceipt } from './read-cache.ts';
+import { asFresh, freshPlan } from './bound.ts';
+import type { CacheEntry, Dependencies, Witnesses } from './cache-entry.ts';
+import type { CacheLookup } from './cache-lookup.ts';
+import { agreeingReplicas } from './cached-keys.ts';
+import type { Filled } from './keyspace-cache.ts';
+import type { CachedRead, ReadCache } from './read-cache.ts';
 import { cellBytes, nextExpiryMs } from './sizes.ts';
 
-interface Page extends WithReceipt {
-  readonly rows: readonly { readonly key: string; readonly cell: Cell; position?: string }[];
+interface Row {
+  readonly key: string;
+  readonly cell: Cell;
+  readonly position?: string;
 }
 
-interface PageRequest {
+interface Page {
+  readonly rows: readonly Row[];
+  readonly more: boolean;
+  readonly receipt: Receipt;
+  readonly basis?: PageBasis | undefined;
+}
+
+export interface PageDeps {
+  readonly coordinator: Deps;
+  readonly cluster: Cluster;
+  readonly cache: ReadCache;
+}
+
+export interface PageRequest<P extends Page> {
   readonly keyspace: Keyspace;
   readonly readOptions: ReadOptions;
-  /** The keys that the page can contain. */
-  readonly keys: KeyBounds;
+  /** The keys that the page can contain or, with `index`, their positions. */
+  readonly bounds: KeyBounds;
+  readonly index?: IndexDefinition;
+  readonly limit: number;
+  readonly reverse: boolean;
   /** Everything else that determines the page. */
-  readonly identity: readonly (string | number | boolean | undefined)[];
+  readonly variant: string;
+  /** Reports whether a row with this cell would keep its place on the page. */
+  readonly keepsPlace: (row: Row, cell: Cell) => boolean;
+  readonly read: (readOptions: ReadOptions) => Promise<P>;
 }
 
-/** Calls `read` for a page of a range or an index, unless the request has a bound that a cached page meets. */
-export function readPageWithin<P extends Page>(
-  cache: ReadCache,
-  { keyspace, readOptions, keys, identity }: PageRequest,
-  read: (readOptions: ReadOptions) => Promise<P>,
+/** Reads a page of a range or an index, or takes it from the cache as far as the request allows. */
+export function readCachedPage<P extends Page>(
+  deps: PageDeps,
+  request: PageRequest<P>,
 ): Promise<P> {
-  const { bound, level } = readOptions;
-  if (!bound) return read(readOptions);
+  const { keyspace, readOptions } = request;
+  const { bound, reuse } = readOptions;
+  if (!bound) return readWith(deps, request, { keyspace, plan: readOptions.plan, reuse });
   const plan = freshPlan(readOptions.plan, bound);
-  const readFresh = (): Promise<P> => read({ ...readOptions, plan });
-  if (!bound.usesCache || bound.needsReplica || !cache.isEnabled) return readFresh().then(asFresh);
-  const name = JSON.stringify([quorumName(plan), level.floor, keys.from, keys.to, identity]);
-  const slot = cache.slots.page<P>(keyspace, name, keys);
-  return cache.through(slot, cache.lookup<P>(bound, 'page', measurePage), readFresh);
+  const maxAgeMs = bound.needsReplica ? undefined : bound.maxAgeMs;
+  const bounded = { validates: false, ...reuse, maxAgeMs };
+  const fresh = { ...request, readOptions: { ...readOptions, plan } };
+  return readWith(deps, fresh, { keyspace, plan, reuse: bounded }).then(asFresh);
+}
+
+function readWith<P extends Page>(
+  deps: PageDeps,
+  request: PageRequest<P>,
+  read: CachedRead,
+): Promise<P> {
+  const lookup = deps.cache.lookup<P, P>('page', read);
+  return lookup ? new PageRead(deps, lookup, request).page() : request.read(request.readOptions);
 }
 
 /** Returns the options for the keys that a session adds to a page, which must meet the bound as well. */
@@ -42,12 +83,166 @@ export function withBoundForSession(readOptions: ReadOptions): ReadOptions {
   return { ...readOptions, plan: freshPlan(plan, bound) };
 }
 
-/** A page is read again when a row expires, because the rows after it may then belong on the page. */
-function measurePage({ rows }: Page, nowMs: number): { bytes: number; expiresAtMs: number } {
-  let [bytes, expiresAtMs] = [1_000, Infinity];
-  for (const { key, cell, position = '' } of rows) {
-    bytes += 100 + 2 * (key.length + position.length) + cellBytes(cell);
-    expiresAtMs = Math.min(expiresAtMs, nextExpiryMs(cell, nowMs));
+/** Returns the part of the bounds in which a new key would change the page. */
+export function scannedRange(
+  { from = '', to }: KeyBounds,
+  { reverse, next }: { readonly reverse: boolean; readonly next: string | undefined },
+): NonNullable<Dependencies['range']> {
+  if (next === undefined) return { from, to };
+  return reverse ? { from: next, to } : { from, to: keyAfter(next) };
+}
+
+class PageRead<P extends Page> {
+  readonly #deps: PageDeps;
+  readonly #lookup: CacheLookup<P, P>;
+  readonly #request: PageRequest<P>;
+  readonly #name: string;
+
+  constructor(deps: PageDeps, lookup: CacheLookup<P, P>, request: PageRequest<P>) {
+    const { bounds, index, limit, reverse, variant, readOptions } = request;
+    this.#deps = deps;
+    this.#lookup = lookup;
+    this.#request = request;
+    // Neither keys nor terms contain NUL. An upper bound may be empty, which differs from none.
+    const range = `${bounds.from ?? ''}\0${bounds.to ?? '\0'}`;
+    this.#name = `${readOptions.level.floor} ${index?.id} ${limit} ${reverse} ${range}\0${variant}`;
   }
-  return { bytes, expiresAtMs };
+
+  async page(): Promise<P> {
+    const lookup = this.#lookup;
+    let entry = lookup.table.entries.get(this.#name);
+    if (entry && lookup.isWithinBound(entry) && !this.#mayBeWritten(entry)) {
+      lookup.count('hit');
+      const receipt = lookup.serveBounded(entry, entry.value.receipt);
+      lookup.finish();
+      return { ...entry.value, receipt };
+    }
+    if (entry && lookup.canValidate(entry)) {
+      const polling = lookup.poll([entry]);
+      if (polling) await polling;
+      entry = lookup.table.entries.get(this.#name);
+      const witnesses = entry && lookup.confirmed(entry);
+      if (entry && witnesses && !entry.changedRows) {
+        const { writes } = lookup.cache;
+        if (writes.latestMs < entry.currentAt.monotonicMs) entry.logPosition = writes.position;
+        lookup.count('validated');
+        const receipt = lookup.serveValidated(entry, witnesses);
+        lookup.finish(false);
+        return { ...entry.value, receipt };
+      }
+    }
+    // Without a read to share, do not wait, so that the next request finds this one's read.
+    const joining = this.#join();
+    return (joining && (await joining)) ?? this.#fill();
+  }
+
+  #mayBeWritten({ logPosition }: { readonly logPosition: number }): boolean {
+    const { index, bounds } = this.#request;
+    return this.#lookup.cache.writes.mayHaveChanged(logPosition, index ? {} : bounds);
+  }
+
+  #join(): Promise<P | undefined> | undefined {
+    const lookup = this.#lookup;
+    const flight = lookup.flight(this.#name);
+    if (!flight || (lookup.isBounded && this.#mayBeWritten(flight))) return undefined;
+    return lookup.join(flight).then((page) => {
+      if (!page || this.#deps.coordinator.clock.nowMs() >= expiryOf(page, flight.start.wallMs))
+        return undefined;
+      lookup.count('shared');
+      return { ...page, receipt: lookup.sharedReceipt(flight, page.receipt) };
+    });
+  }
+
+  #fill(): Promise<P> {
+    const lookup = this.#lookup;
+    const entry = lookup.table.entries.get(this.#name);
+    const witnesses = entry?.changedRows && lookup.canValidate(entry) && lookup.confirmed(entry);
+    const nowMs = this.#deps.coordinator.clock.nowMs();
+    return lookup.fill({
+      sharedAs: [this.#name],
+      completes: witnesses ? entry : undefined,
+      read: () => (witnesses ? this.#complete(entry, witnesses) : this.#readPage()),
+      resultsOf: (page) => [this.#toFilled(page, nowMs)],
+    });
+  }
+
+  #readPage(): Promise<P> {
+    const { read, readOptions } = this.#request;
+    this.#lookup.count('miss');
+    return read(readOptions);
+  }
+
+  /** Reads the changed rows again, and the whole page only if one of them has moved. */
+  async #complete(entry: CacheEntry<P>, witnesses: Witnesses): Promise<P> {
+    const keys = [...(entry.changedRows ?? [])];
+    const rows = await this.#readRows(entry.value, { keys, witnesses });
+    if (!rows) return this.#readPage();
+    this.#lookup.count('validated');
+    return { ...entry.value, rows, receipt: this.#lookup.serveValidated(entry, witnesses) };
+  }
+
+  /** Returns the page's rows with new cells for `keys`, or undefined if the witnesses would now give another page. */
+  async #readRows(
+    page: P,
+    { keys, witnesses }: { keys: readonly string[]; witnesses: Witnesses },
+  ): Promise<readonly Row[] | undefined> {
+    const { coordinator, cluster } = this.#deps;
+    const { keyspace, readOptions, keepsPlace, limit } = this.#request;
+    // The byte limit has ended this page, so smaller rows would make room for more.
+    if (page.more && page.rows.length < limit) return undefined;
+    const ids = witnesses.spans.map(({ tail }) => tail.replica.id);
+    const placed = keys.map((key) => preferring(ids, cluster.placeKey(keyspace, key)));
+    const { plan } = readOptions;
+    const results = await readMany(coordinator, placed, { plan });
+    const rows = [...page.rows];
+    for (const [at, key] of keys.entries()) {
+      const [result, index] = [results[at], rows.findIndex((row) => row.key === key)];
+      const row = rows[index];
+      if (!result || !row || intentOf(result.cell) || !keepsPlace(row, result.cell))
+        return undefined;
+      if (!agreeingReplicas(result.receipt)?.every((id) => ids.includes(id))) return undefined;
+      rows[index] = { ...row, cell: result.cell };
+    }
+    const bytes = rows.reduce((sum, { cell }) => sum + valueBytes(cell), 0);
+    return rows.length === 1 || bytes <= coordinator.pageBytes ? rows : undefined;
+  }
+
+  #toFilled(page: P, sentWallMs: number): Filled<P> {
+    const { keyspace, index, bounds, reverse } = this.#request;
+    const { rows, basis, receipt } = page;
+    const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
+    let bytes = 1_000;
+    for (const { key, cell, position = '' } of all)
+      bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
+    const isSettled = basis && !all.some(({ cell }) => intentOf(cell));
+    const dependencies = {
+      keys: index ? all.map(({ key }) => key) : [],
+      range: scannedRange(bounds, { reverse, next: basis?.next }),
+      index,
+      rows,
+    };
+    return {
+      name: this.#name,
+      value: page,
+      bytes,
+      expiresAtMs: expiryOf(page, sentWallMs),
+      basis: isSettled ? { replicas: basis.replicas, receipt, dependencies } : undefined,
+    };
+  }
+}
+
+/** A page is read again when a version expires, because other rows may then belong on it. */
+function expiryOf({ rows, basis }: Page, sentWallMs: number): number {
+  let expiresAtMs = Infinity;
+  for (const list of [rows, basis?.others ?? []])
+    for (const { cell } of list)
+      expiresAtMs = Math.min(expiresAtMs, nextExpiryMs(cell, sentWallMs));
+  return expiresAtMs;
+}
+
+/** Returns the key with these replicas first, so that a read asks them unless they are slow. */
+function preferring(replicas: readonly string[], key: PlacedKey): PlacedKey {
+  const rankOf = ({ replica }: Target): number => Number(!replicas.includes(replica.id));
+  const targets = key.targets.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return { ...key, targets, lead: undefined };
 }

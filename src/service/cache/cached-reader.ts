@@ -10,10 +10,8 @@ import { batchSizeOf } from '../read/batch-size.ts';
 import type { EntryRead, KeyInKeyspace } from '../read/entry-read.ts';
 import type { Reader, ReadManyOptions, ReadOptions } from '../read/reader.ts';
 import { emptySession } from '../sessions/session.ts';
-import { freshPlan, quorumName, type Bound } from './bound.ts';
-import { asFresh, type Lookup, type ReadCache } from './read-cache.ts';
-import { cellBytes, nextExpiryMs } from './sizes.ts';
-import type { Slot, Stored } from './slot.ts';
+import { asFresh, freshPlan, type Bound } from './bound.ts';
+import type { ReadCache } from './read-cache.ts';
 
 interface CachedReaderDeps {
   readonly coordinator: Pick<Deps, 'pageBytes'>;
@@ -21,22 +19,16 @@ interface CachedReaderDeps {
   readonly cache: ReadCache;
 }
 
-type CachedReadManyOptions = ReadManyOptions & {
-  /** If true, the keys that are found in the cache share the receipt of the oldest one. */
-  readonly sharesReceipt?: boolean;
-};
-
 interface Batch {
   readonly keyspace: Keyspace;
   readonly keys: readonly string[];
   readonly readOptions: ReadOptions;
   readonly bound: Bound;
-  readonly sharesReceipt?: boolean;
 }
 
 type Reads = Map<string, EntryRead>;
 
-/** Reads keys like `Reader`, and serves those with a staleness bound from the cache. */
+/** Reads keys like `Reader`, and applies a staleness bound. */
 export class CachedReader {
   readonly #deps: CachedReaderDeps;
 
@@ -48,13 +40,20 @@ export class CachedReader {
     const { bound } = readOptions;
     if (!bound) return this.#deps.reader.read(target, readOptions);
     const { keyspace, key } = target;
-    const reading = this.#readBatch({ keyspace, keys: [key], readOptions, bound });
+    // A poll would cost as much as reading the key.
+    const batch = {
+      keyspace,
+      keys: [key],
+      readOptions: { ...readOptions, reuse: undefined },
+      bound,
+    };
+    const reading = this.#readBatch(batch);
     return reading.then((reads) => resultFor(key, reads));
   }
 
   readMany(
     target: { keyspace: Keyspace; keys: readonly string[] },
-    options: CachedReadManyOptions,
+    options: ReadManyOptions,
   ): Promise<ReadonlyMap<string, EntryRead>> {
     const { bound } = options.readOptions;
     if (!bound) return this.#deps.reader.readMany(target, options);
@@ -84,7 +83,7 @@ export class CachedReader {
 
   #readBatch(batch: Batch): Promise<Reads> {
     const { keyspace, bound, readOptions } = batch;
-    if (!bound.usesCache) return this.#readFresh(batch);
+    if (bound.maxAgeMs === undefined) return this.#readFresh(batch);
     const { isEnabled } = this.#deps.cache;
     if (readOptions.level.floor !== 'none')
       return isEnabled ? this.#readForSession(batch) : this.#readFresh(batch);
@@ -119,55 +118,11 @@ export class CachedReader {
     return new Map([[key, await reader.read({ keyspace, key }, readOptions)]]);
   }
 
-  async #readCached(batch: Batch): Promise<Reads> {
-    const { cache } = this.#deps;
-    const { keyspace, bound, sharesReceipt } = batch;
-    const plan = freshPlan(batch.readOptions.plan, bound);
-    const quorum = quorumName(plan);
-    const lookup = cache.lookup(bound, 'key', measureRead);
-    const hits: Stored<EntryRead>[] = [];
-    const missing: Slot<EntryRead>[] = [];
-    for (const key of batch.keys) {
-      const slot = cache.slots.key<EntryRead>(keyspace, quorum, key);
-      const stored = cache.stored(slot, lookup);
-      if (stored) hits.push(stored);
-      else missing.push(slot);
-    }
-    cache.count(lookup, 'hit', hits.length);
-    const reads: Reads = new Map();
-    const shared = sharesReceipt && hits[0] && cache.hitReceipt(hits.reduce(older), lookup);
-    for (const stored of hits) {
-      const { entry } = stored.value;
-      reads.set(entry.key, { entry, receipt: shared || cache.hitReceipt(stored, lookup) });
-    }
-    if (missing.length === 0) return reads;
-    const fill = { level: levels.QUORUM, plan, session: emptySession };
-    for (const read of await this.#readMissing(missing, { keyspace, lookup, fill }))
-      reads.set(read.entry.key, read);
-    return reads;
-  }
-
-  /** Shares the reads in flight, and reads the other keys together. */
-  async #readMissing(
-    slots: readonly Slot<EntryRead>[],
-    request: { keyspace: Keyspace; lookup: Lookup<EntryRead>; fill: ReadOptions },
-  ): Promise<readonly EntryRead[]> {
-    const { cache, reader } = this.#deps;
-    const { keyspace, lookup, fill } = request;
-    const { own = [], shared = [] } = Object.groupBy(slots, (slot) =>
-      cache.flight(slot, lookup) ? 'shared' : 'own',
-    );
-    const sharing = shared.map((slot) =>
-      cache.through(slot, lookup, () => reader.read({ keyspace, key: slot.name }, fill)),
-    );
-    const reading = this.#readReplicas({ keyspace, keys: own.map(({ name }) => name) }, fill);
-    cache.count(lookup, 'miss', own.length);
-    for (const slot of own) {
-      const result = reading.then((reads) => resultFor(slot.name, reads));
-      cache.fill(slot, lookup, result);
-    }
-    const [read, ...joined] = await Promise.all([reading, ...sharing]);
-    return [...allAsFresh(read).values(), ...joined];
+  async #readCached({ keyspace, keys, bound, readOptions }: Batch): Promise<Reads> {
+    const plan = freshPlan(readOptions.plan, bound);
+    const reuse = { validates: false, ...readOptions.reuse, maxAgeMs: bound.maxAgeMs };
+    const fill = { level: levels.QUORUM, plan, session: emptySession, reuse };
+    return allAsFresh(await this.#deps.reader.readMany({ keyspace, keys }, { readOptions: fill }));
   }
 
   /**
@@ -177,7 +132,7 @@ export class CachedReader {
   async #readForSession(batch: Batch): Promise<Reads> {
     const { readOptions, bound } = batch;
     const [reads, seen] = await Promise.all([
-      this.#readCached({ ...batch, sharesReceipt: false }),
+      this.#readCached(batch),
       bound.needsReplica ? this.#readReplicas(batch, readOptions) : undefined,
     ]);
     const keys: string[] = [];
@@ -206,26 +161,9 @@ function hasDependencies({ siblings }: Cell): boolean {
   return siblings.some(({ dependencies, dependsOnQuorum }) => dependsOnQuorum ?? dependencies);
 }
 
-function measureRead({ entry }: EntryRead, nowMs: number): { bytes: number; expiresAtMs: number } {
-  const { keyspace, cell } = entry;
-  // A merged document is kept beside the versions that it was computed from.
-  const copies = policies[keyspace.conflicts].merges ? 2 : 1;
-  return { bytes: 500 + copies * cellBytes(cell), expiresAtMs: nextExpiryMs(cell, nowMs) };
-}
-
-function older<T>(a: Stored<T>, b: Stored<T>): Stored<T> {
-  return b.start.monotonicMs < a.start.monotonicMs ? b : a;
-}
-
-/** Keys that shared a receipt still share one. */
 function allAsFresh(reads: ReadonlyMap<string, EntryRead>): Reads {
-  const receipts = new Map<EntryRead['receipt'], EntryRead['receipt']>();
   const fresh: Reads = new Map();
-  for (const [key, read] of reads) {
-    const receipt = receipts.get(read.receipt) ?? asFresh(read).receipt;
-    receipts.set(read.receipt, receipt);
-    fresh.set(key, { entry: read.entry, receipt });
-  }
+  for (const [key, read] of reads) fresh.set(key, asFresh(read));
   return fresh;
 }
 

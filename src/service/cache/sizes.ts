@@ -1,9 +1,20 @@
 import type { Cell, Sibling } from '../../causality/cell.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { policies } from '../policies.ts';
 
-/** Estimates the heap that a cached cell takes. Strings count two bytes per character, which is their worst case. */
-export function cellBytes({ siblings, context, outcomes }: Cell): number {
+/**
+ * Estimates the heap that a cached cell takes, with the forms of its values that readers attach to it. Strings count
+ * two bytes per character, which is their worst case.
+ */
+export function cellBytes({ siblings, context, outcomes }: Cell, keyspace: Keyspace): number {
+  // A merged document is kept beside the versions that it was computed from.
+  const copies = policies[keyspace.conflicts].merges && siblings.length > 1 ? 2 : 1;
+  const decodings = Number(keyspace.model !== undefined) + Number(keyspace.rules !== undefined);
   let bytes = 300 + 100 * context.size + 400 * (outcomes?.size ?? 0);
-  for (const sibling of siblings) bytes += siblingBytes(sibling);
+  for (const sibling of siblings) {
+    bytes += copies * siblingBytes(sibling);
+    if (decodings > 0) bytes += decodings * decodedBytes(sibling.value ?? '');
+  }
   return bytes;
 }
 
@@ -11,6 +22,19 @@ function siblingBytes({ value, past, parts, dependencies, intent }: Sibling): nu
   const hasMetadata = parts !== undefined || dependencies !== undefined || intent !== undefined;
   const metadata = hasMetadata ? 4 * JSON.stringify([parts, dependencies, intent]).length : 0;
   return 300 + 2 * (value?.length ?? 0) + 100 * (past?.size ?? 0) + metadata;
+}
+
+const [comma, brace, bracket] = Array.from(',{[', (character) => character.charCodeAt(0));
+
+/** Counts members and containers too, because a list of empty objects takes many times the size of its text. */
+function decodedBytes(text: string): number {
+  let bytes = text.length;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === comma) bytes += 32;
+    else if (code === brace || code === bracket) bytes += 200;
+  }
+  return bytes;
 }
 
 /** Returns the first time after `nowMs` at which one of the cell's versions expires, or Infinity. */

@@ -1,15 +1,17 @@
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 
-const maxKeys = 512;
-const maxCharacters = 16_384;
+const maxKeys = 256;
+const maxCharacters = 8_192;
 export const writeLogBytes = 2 * maxCharacters + 32 * maxKeys;
 
 /**
  * The keys of one keyspace that this gateway wrote most recently. A write only appends its key, however many pages are
- * cached, and each page checks the log before it is served.
+ * cached, and a read with a staleness bound checks the log before it takes a page.
  */
 export class WriteLog {
+  /** When the latest write ended, in monotonic time. */
+  latestMs = -Infinity;
   #keys: string[] = [];
   #characters = 0;
   #forgotten = 0;
@@ -19,7 +21,8 @@ export class WriteLog {
     return this.#forgotten + this.#keys.length;
   }
 
-  add(key: string): void {
+  add(key: string, nowMs: number): void {
+    this.latestMs = nowMs;
     this.#keys.push(key);
     this.#characters += key.length;
     while (this.#keys.length > maxKeys || this.#characters > maxCharacters) this.#forgetOlderHalf();
@@ -36,6 +39,11 @@ export class WriteLog {
           (from === undefined || compareKeys(key, from) >= 0) &&
           (to === undefined || compareKeys(key, to) < 0),
       );
+  }
+
+  /** Like `mayHaveChanged`, for one key. */
+  mayInclude(position: number, key: string): boolean {
+    return position < this.#forgotten || this.#keys.includes(key, position - this.#forgotten);
   }
 
   #forgetOlderHalf(): void {

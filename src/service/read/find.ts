@@ -1,13 +1,15 @@
 import type { Cell } from '../../causality/cell.ts';
+import { digestOf } from '../../causality/cell-codec.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { find as findPage, type FoundPage } from '../../coordinator/find/find.ts';
+import { find as findPage, type FindOptions, type FoundPage } from '../../coordinator/find/find.ts';
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import type { ResolveIntent } from '../../coordinator/range/resolve-intents.ts';
 import { StoreError } from '../../errors.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
-import { select, selectSkipped, type Selection } from '../../indexing/selection.ts';
+import { contains, select, selectSkipped, type Selection } from '../../indexing/selection.ts';
 import { skippedTerm, termAt } from '../../indexing/terms.ts';
-import { readPageWithin } from '../cache/cached-pages.ts';
+import { asFresh } from '../cache/bound.ts';
+import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
@@ -139,39 +141,73 @@ async function resolveIndex(
   return checkUsable(requireIndex(current, name));
 }
 
-function readPage(
+async function readPage(
   deps: FindDeps,
-  { keyspace, selection }: { keyspace: Keyspace; selection: Selection },
+  { keyspace, selection }: IndexSelection,
   { args, readOptions }: { args: PageArguments; readOptions: ReadOptions },
 ): Promise<FoundPage> {
   const size = checkPage(args.first, args.last);
   const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
+  const { clock } = deps.coordinator;
+  const positionOf = (key: string, cell: Cell): string | undefined =>
+    entryPosition(selection, toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }));
+  const scan = { ...size, bounds, positionOf };
+  const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
+    readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
   const { from, to } = selection.exact ?? selection;
-  const identity = [selection.index.id, from, to, bounds.from, bounds.to, size.limit, size.reverse];
-  return readPageWithin(deps.cache, { keyspace, readOptions, keys: {}, identity }, (options) =>
-    readIndex(deps, { keyspace, selection }, { size, bounds, readOptions: options }),
-  );
+  const sessionOptions = withBoundForSession(readOptions);
+  const known =
+    readOptions.level.floor === 'none'
+      ? undefined
+      : await readSessionKeys(deps, keyspace, sessionOptions);
+  const page = await readCachedPage(deps, {
+    ...size,
+    keyspace,
+    readOptions,
+    bounds,
+    index: selection.index,
+    variant: `${from}\0${to}`,
+    keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
+    read,
+  });
+  if (!known || reflectsAll(page, { ...scan, known })) return page;
+  const covered = await read(sessionOptions, known);
+  return readOptions.bound ? asFresh(covered) : covered;
 }
 
-interface IndexRead {
-  readonly size: { readonly limit: number; readonly reverse: boolean };
-  readonly bounds: Pick<Selection, 'from' | 'to'>;
-  readonly readOptions: ReadOptions;
+interface IndexSelection {
+  readonly keyspace: Keyspace;
+  readonly selection: Selection;
+}
+
+type KnownCells = ReadonlyMap<string, Cell>;
+type IndexScan = Pick<FindOptions, 'limit' | 'reverse' | 'bounds' | 'positionOf' | 'known'>;
+
+/** Reports whether a page that was read without the session's keys would be the same with them. */
+function reflectsAll({ rows, basis }: FoundPage, scan: IndexScan): boolean {
+  const { known = [], bounds, reverse, positionOf } = scan;
+  const evaluated = new Map(
+    [...rows, ...(basis?.others ?? [])].map(({ key, cell }) => [key, cell]),
+  );
+  const { from, to = bounds.to } = scannedRange(bounds, { reverse, next: basis?.next });
+  return [...known].every(([key, cell]) => {
+    const own = evaluated.get(key);
+    if (own) return digestOf(own) === digestOf(cell);
+    const position = positionOf(key, cell);
+    return position === undefined || !contains({ from, to }, position);
+  });
 }
 
 async function readIndex(
   deps: FindDeps,
-  { keyspace, selection }: { keyspace: Keyspace; selection: Selection },
-  { size, bounds, readOptions }: IndexRead,
+  { keyspace, selection }: IndexSelection,
+  scan: IndexScan,
+  readOptions: ReadOptions,
 ): Promise<FoundPage> {
   const { coordinator, cluster, reader } = deps;
-  const { plan } = readOptions;
-  const known = await readSessionKeys(deps, keyspace, readOptions);
   const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
-  const positionOf = (key: string, cell: Cell): string | undefined =>
-    entryPosition(selection, toEntry(keyspace, key, { cell, nowMs: coordinator.clock.nowMs() }));
   const { merges } = policies[keyspace.conflicts];
-  const options = { ...size, plan, selection, merges, bounds, positionOf, known, resolve };
+  const options = { ...scan, plan: readOptions.plan, selection, merges, resolve };
   try {
     return await withPageErrors(
       readOptions,
@@ -192,9 +228,9 @@ async function readSessionKeys(
   { reader }: FindDeps,
   keyspace: Keyspace,
   readOptions: ReadOptions,
-): Promise<ReadonlyMap<string, Cell>> {
-  if (readOptions.level.floor === 'none') return new Map();
+): Promise<KnownCells | undefined> {
   const keys = floorsWithin(readOptions.session, { keyspace, bounds: {} }).map(({ key }) => key);
+  if (keys.length === 0) return undefined;
   const reads = await reader.readMany({ keyspace, keys }, { readOptions });
   return new Map([...reads].map(([key, { entry }]) => [key, entry.cell]));
 }

@@ -1,21 +1,34 @@
+import type { Deps } from '../../coordinator/deps.ts';
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { combineReceipts, emptyReceipt } from '../../coordinator/receipt.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { freshPlan } from '../cache/bound.ts';
+import { recentKey } from '../cache/cached-keys.ts';
 import type { CachedReader } from '../cache/cached-reader.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { toEntry } from '../entry.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
-import { timeLeftMs, withLevel, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
+import {
+  resolveBoundedLevel,
+  timeLeftMs,
+  withLevel,
+  withTimeLeft,
+  type TimeoutRules,
+} from '../request/request-plan.ts';
 import { afterUnlistedReads } from '../request/request-scope.ts';
 import { checkCount, checkKey } from '../request/validation.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type {
   Call,
   ConsistencyOptions,
+  Entry,
   EntryResult,
   GetManyResult,
   KeyRef,
   KeysArguments,
 } from '../store.ts';
+import type { KeyInKeyspace } from './entry-read.ts';
 
 interface GetDeps {
   readonly coordinator: { readonly clock: Clock };
@@ -59,10 +72,7 @@ export async function getMany(
   for (const key of keys) checkKey(key, 'keys');
   const { keyspace, resolved, session } = scope;
   const readOptions = { ...resolved, session };
-  const results = await cachedReader.readMany(
-    { keyspace, keys },
-    { ...options, readOptions, sharesReceipt: true },
-  );
+  const results = await cachedReader.readMany({ keyspace, keys }, { ...options, readOptions });
   const reads = [...results.values()];
   // Keys that were read in one batch share a receipt.
   const receipts = [...new Set(reads.map((read) => read.receipt))];
@@ -83,6 +93,30 @@ export async function getMany(
     entries,
     receipt: withLevel(keyspace, resolved, receipt),
   });
+}
+
+export interface RecentEntry {
+  readonly entry: Entry;
+  /** The entry includes everything that its quorum held at this time, on the monotonic clock. */
+  readonly currentAtMs: number;
+}
+
+/** Returns what a `get` with a staleness bound and no session would take from memory, without waiting for anything. */
+export function recentEntry(
+  deps: { readonly coordinator: Pick<Deps, 'clock' | 'region'>; readonly cache: ReadCache },
+  { keyspace, key }: KeyInKeyspace,
+  options: ConsistencyOptions,
+): RecentEntry | undefined {
+  const { clock, region } = deps.coordinator;
+  const startMs = clock.monotonicMs();
+  const context = { path: 'read', times: { startMs, deadlineMs: startMs }, region } as const;
+  const { bound, plan } = resolveBoundedLevel(keyspace, options, context);
+  if (!bound) return undefined;
+  const reuse = { validates: false, maxAgeMs: bound.maxAgeMs };
+  const found = recentKey(deps.cache, key, { keyspace, plan: freshPlan(plan, bound), reuse });
+  if (!found) return undefined;
+  const { cell, currentAtMs } = found;
+  return { entry: toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }), currentAtMs };
 }
 
 /** Below this timeout there is no time for two attempts, so the batch is skipped. */

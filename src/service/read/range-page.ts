@@ -2,14 +2,14 @@ import type { Sibling } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { keyAfter, prefixBounds, type KeyBounds } from '../../placement/key-bounds.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
-import { rowsThatFit } from '../../coordinator/range/page-fill.ts';
+import { isLive, rowsThatFit } from '../../coordinator/range/page-fill.ts';
 import { range, type RangePage } from '../../coordinator/range/range.ts';
 import type { ResolveIntent } from '../../coordinator/range/resolve-intents.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput } from '../../errors.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { checkBound, checkPage } from '../request/validation.ts';
-import { readPageWithin, withBoundForSession } from '../cache/cached-pages.ts';
+import { readCachedPage, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { toEntry, withoutValues } from '../entry.ts';
@@ -71,12 +71,22 @@ export async function readRange(
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = applyCursors(rangeBounds(args), signer, keyspace, args);
   const size = { limit, reverse };
-  const request = { keyspace, readOptions, keys: bounds, identity: [limit, reverse, omitValues] };
-  const reading = readPageWithin(cache, request, (options) => {
-    const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, options);
-    const placed = cluster.placeRange(keyspace, bounds);
-    return range(deps, placed, { ...size, plan: options.plan, resolve });
-  });
+  const reading = readCachedPage(
+    { coordinator: deps, cluster, cache },
+    {
+      ...size,
+      keyspace,
+      readOptions,
+      bounds,
+      variant: omitValues ? 'keys' : 'values',
+      keepsPlace: (_row, cell) => isLive(cell, deps.clock.nowMs()),
+      read: (options) => {
+        const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, options);
+        const placed = cluster.placeRange(keyspace, bounds);
+        return range(deps, placed, { ...size, plan: options.plan, resolve });
+      },
+    },
+  );
   const page = await withPageErrors(readOptions, reading);
   const covered = await coverRows(rangeDeps, keyspace, {
     ...size,

@@ -7,6 +7,9 @@ import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { agreeOnConsensus, noOperation } from '../../paxos/proposer.ts';
 import type { Bound } from '../cache/bound.ts';
+import type { Reuse } from '../cache/cache-lookup.ts';
+import { readKeys } from '../cache/cached-keys.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -32,6 +35,8 @@ export interface ReadOptions {
   readonly session: Session;
   /** Applied by `service/cache`. `Reader` ignores it. */
   readonly bound?: Bound | undefined;
+  /** Lets `readMany` take cells from the cache. `read` ignores it. */
+  readonly reuse?: Reuse | undefined;
   /** For follower reads at ONE in a LEADER keyspace. */
   readonly maxStalenessMs?: number | undefined;
   readonly finishesIntents?: true;
@@ -52,6 +57,7 @@ export type ReadManyOptions = Pick<ConsistencyOptions, 'responseSize' | 'omitVal
 interface ReaderDeps {
   readonly coordinator: Deps;
   readonly cluster: Cluster;
+  readonly cache: ReadCache;
   readonly sessions: SessionManager;
   readonly intents: Pick<Intents, 'resolve' | 'finish'>;
 }
@@ -100,7 +106,7 @@ export class Reader {
     const found = new Map<string, EntryRead>();
     while (remaining.length > 0) {
       const batch = remaining.splice(0, batchSize).map((key) => this.#locate(keyspace, key));
-      for (const result of await this.#readBatch(batch, readOptions)) {
+      for (const result of await this.#readBatch(keyspace, batch, readOptions)) {
         const { entry, receipt } = result;
         found.set(entry.key, omitValues ? { entry: withoutValues(entry), receipt } : result);
         if (!omitValues) responseSize?.add(valueBytes(entry.cell));
@@ -163,6 +169,7 @@ export class Reader {
 
   /** Like `read` for several keys. Keys with the same plan are read together. */
   async #readBatch(
+    keyspace: Keyspace,
     all: readonly LocatedKey[],
     readOptions: ReadOptions,
   ): Promise<readonly EntryRead[]> {
@@ -179,8 +186,9 @@ export class Reader {
     }
     const reading = [...planned.values()].map(async ({ plan, targets }) => {
       const keys = targets.map(({ placed }) => placed);
-      const usable = isConsensus ? { usable: agreeOnConsensus } : {};
-      const batchRead = readMany(coordinator, keys, { plan, ...usable });
+      const batchRead = isConsensus
+        ? readMany(coordinator, keys, { plan, usable: agreeOnConsensus })
+        : readKeys(this.#deps, keys, { keyspace, plan, reuse: readOptions.reuse });
       const results = await (isRaisedForSession(plan, readOptions)
         ? withSessionErrors(batchRead)
         : batchRead);
@@ -217,9 +225,14 @@ export class Reader {
     const { readOptions, plan } = attempt;
     const { ref, lead } = target.placed;
     const { entry, receipt } = await this.#enforceLevel(target, attempt);
+    const led = { ...receipt, leader: lead?.leader.replica.id, term: lead?.term };
+    // A result within a staleness bound already has its age.
+    if (receipt.answered === 0) return { entry, receipt: led };
     const quorum = majority(target.keyspace.replicationFactor);
     const isCurrent = isGlobal(target.placed, plan);
-    if (isCurrent) this.#staleness.confirm(ref, entry.cell, plan.startMs);
+    // The poll may have started before this read.
+    const sinceMs = (receipt.validated && readOptions.reuse?.horizon?.startMs) ?? plan.startMs;
+    if (isCurrent) this.#staleness.confirm(ref, entry.cell, sinceMs);
     // An intent may have committed at any time since it was prepared.
     const boundMs = (): number =>
       intentOf(entry.cell)?.write
@@ -232,10 +245,7 @@ export class Reader {
       return this.#withStaleness(target, { readOptions, plan: quorumPlan, result });
     }
     const stalenessMs = lagMs === Infinity ? undefined : lagMs;
-    return {
-      entry,
-      receipt: { ...receipt, leader: lead?.leader.replica.id, term: lead?.term, stalenessMs },
-    };
+    return { entry, receipt: { ...led, stalenessMs } };
   }
 
   #enforceLevel(target: LocatedKey, attempt: InitialRead): EntryRead | Promise<EntryRead> {

@@ -47,7 +47,7 @@ interface RequestStart {
   readonly keys?: readonly string[];
   /** Set if the request's timeout is already running. */
   readonly times?: RequestTimes;
-  /** Set for the reads that accept a staleness bound. All other requests ignore one. */
+  /** Set for the reads that may use the cache. All other requests ignore a staleness bound. */
   readonly mayBeStale?: true;
 }
 
@@ -195,14 +195,18 @@ export class RequestLifecycle {
     return Object.assign(this.#sessions.lazyToken(scope.caller.tenant, session), result);
   }
 
-  /** Adds a successful request to the level statistics. */
+  /** Adds a successful request to the level statistics, and advances its query's horizon. */
   record({ keyspace, resolved }: RequestScope, receipt: ClientReceipt): void {
     const { metrics, clock } = this.#deps.coordinator;
     const boundedOperation = receipt.answered === 0 ? 'CACHED_READ' : 'BOUNDED_READ';
     const readOperation = resolved.bound ? boundedOperation : 'READ';
     const operation = resolved.side === 'write' ? 'WRITE' : readOperation;
     const kind = { operation, level: receipt.level } as const;
-    metrics.levels.addRequest(keyspace, kind, resolved.plan.startMs, clock.monotonicMs());
+    const { horizon, reuse, plan } = resolved;
+    const nowMs = clock.monotonicMs();
+    metrics.levels.addRequest(keyspace, kind, plan.startMs, nowMs);
+    // The cache has advanced it for a validated result, but a session may have read more since.
+    if (horizon && !(receipt.validated && reuse?.horizon)) horizon.sinceMs = nowMs;
   }
 }
 

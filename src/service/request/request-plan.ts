@@ -5,6 +5,7 @@ import { badInput, StoreError } from '../../errors.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { checkInteger } from './validation.ts';
 import { requestedBound, type Bound } from '../cache/bound.ts';
+import type { Reuse } from '../cache/cache-lookup.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import {
   describeMinimum,
@@ -15,7 +16,7 @@ import {
 } from '../levels.ts';
 import { copiesForEachRegion, isOverlapping, localQuorumSize } from './overlap.ts';
 import { policies } from '../policies.ts';
-import type { ConsistencyOptions, ClientReceipt } from '../store.ts';
+import type { ConsistencyOptions, ClientReceipt, ReadHorizon } from '../store.ts';
 
 export type Side = 'read' | 'write';
 
@@ -30,6 +31,10 @@ export interface ResolvedLevel {
   readonly region?: string | undefined;
   /** Set for a read with a staleness bound. */
   readonly bound?: Bound | undefined;
+  /** Set for a read that may be validated. */
+  readonly reuse?: Reuse | undefined;
+  /** See `ConsistencyOptions.horizon`. */
+  readonly horizon?: ReadHorizon | undefined;
   /** See `ConsistencyOptions.finishesIntents`. */
   readonly finishesIntents?: true;
   /** The quorum that holds the request's keys afterward, if its session token does not list them. */
@@ -100,22 +105,33 @@ export function resolveLevel(
   return context.region === undefined ? resolved : { ...resolved, region: context.region };
 }
 
-/** Like `resolveLevel`, for the reads that accept a staleness bound. */
+/** Like `resolveLevel`, for the reads that may use the cache. */
 export function resolveBoundedLevel(
   keyspace: Keyspace,
   options: ConsistencyOptions,
   context: LevelContext,
 ): ResolvedLevel {
   const requested = requestedBound(keyspace, options);
-  if (!requested) return resolveLevel(keyspace, options, context);
-  const resolved = resolveLevel(keyspace, { ...options, level: requested.level }, context);
+  const named = requested ? { ...options, level: requested.level } : options;
+  const { side, name, level, plan, finishesIntents } = resolvePlan(keyspace, named, context);
+  const { horizon } = options;
+  const { region } = context;
+  const resolved = { side, name, level, plan, region, horizon, reuse: reuseOf(level, options) };
+  if (!requested) return finishesIntents ? { ...resolved, finishesIntents } : resolved;
+  const ms = options.refusesStale ? 0 : requested.ms;
   const bound = {
     ms: requested.ms,
     fillPlan: resolvePlan(keyspace, { level: requested.fillLevel }, context).plan,
-    usesCache: requested.ms > 0 && !options.bypassesCache,
-    needsReplica: resolved.level.floor !== 'none' && options.session !== undefined,
+    maxAgeMs: ms > 0 || options.isLookup ? ms : undefined,
+    needsReplica: level.floor !== 'none' && options.session !== undefined,
   };
   return { ...resolved, bound };
+}
+
+function reuseOf({ route, floor }: Level, options: ConsistencyOptions): Reuse | undefined {
+  if (route === 'consensus' || options.bypassesCache || options.finishesIntents) return undefined;
+  // A token omits the versions that all replicas hold, and they may have arrived after the query's first poll.
+  return { validates: true, horizon: floor === 'none' ? options.horizon : undefined };
 }
 
 interface LevelContext {

@@ -173,7 +173,11 @@ async function startRequest(
   const keyspace = await store.keyspace(caller, name);
   if (!keyspace) throw keyspaceNotFound(name);
   // The values read here are not part of the response.
-  const baseOptions: ConsistencyOptions = { ...consistency, responseSize: undefined };
+  const baseOptions: ConsistencyOptions = {
+    ...consistency,
+    responseSize: undefined,
+    bypassesCache: true,
+  };
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
   return {
     keyspace,

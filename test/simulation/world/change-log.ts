@@ -16,6 +16,8 @@ import { tokenOf } from '../../../src/placement/token.ts';
 import type { CellRef } from '../../../src/replica/cell-ref.ts';
 import { mayContain } from '../../../src/replica/key-bloom-filter.ts';
 import { ReplicaError } from '../../../src/replica/replica.ts';
+import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
+import { toPollResult } from '../../support/memory-replica/memory-rows.ts';
 import type { Link } from './link.ts';
 import type { Process } from './process.ts';
 import type { Server } from './server.ts';
@@ -47,6 +49,20 @@ export function changeSource(process: Process, server: Server, link: Link): Chan
       return link.ask('trim', deadlineMs, trim);
     },
   };
+}
+
+/** Mirrors the statement `pollChanges`. */
+export function pollLog(
+  { replica: { incarnation }, log }: Server,
+  request: PollRequest,
+): PollResult {
+  const { after } = request;
+  const continues =
+    after?.incarnation === incarnation &&
+    endOf(after.seen) <= log.nextId &&
+    log.trimmed <= firstUnseen(after.seen);
+  const unseen = continues ? log.rows.filter(({ xid }) => !isIn(after.seen, xid)) : undefined;
+  return toPollResult(unseen, { incarnation, seen: log.snapshot() }, request);
 }
 
 interface SessionDeps {

@@ -25,6 +25,8 @@ import {
   type SwapRequest,
   type SwapResult,
 } from '../../../src/replica/replica.ts';
+import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
+import { pollLog } from './change-log.ts';
 import type { ReplicaIdentity } from '../../../src/replica/identity.ts';
 import type { DeadCell, DeadCellRequest } from '../../../src/replica/retirement.ts';
 import type { HistoryRequest, LoggedWrites } from '../../../src/replica/write-history.ts';
@@ -190,6 +192,14 @@ export class Link implements Replica {
   history(ref: CellRef, args: HistoryRequest, { deadlineMs }: CallOptions): Promise<LoggedWrites> {
     const act = (replica: Replica, options: CallOptions) => replica.history(ref, args, options);
     return this.#send({ name: 'history', key: ref.key, deadlineMs, writes: false, act });
+  }
+  pollChanges(request: PollRequest, { deadlineMs }: CallOptions): Promise<PollResult> {
+    const act = async (replica: Replica, options: CallOptions) => {
+      // This checks the fence. A standby has no log of its own, so it always reports a gap.
+      const head = await replica.pollChanges({ ...request, after: undefined }, options);
+      return replica === this.#server.replica ? pollLog(this.#server, request) : head;
+    };
+    return this.#send({ name: 'pollChanges', key: '', deadlineMs, writes: false, act });
   }
   hasHintFor(ref: CellRef, { deadlineMs }: CallOptions): Promise<boolean> {
     const act = (replica: Replica, options: CallOptions) => replica.hasHintFor(ref, options);

@@ -20,6 +20,7 @@ import type {
   RepairClaim,
   RepairProgress,
 } from '../../../src/replica/digest-source.ts';
+import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
 import { refName } from '../../../src/replica/cell-ref.ts';
 import {
   computeBucketDigests,
@@ -50,6 +51,7 @@ import {
   toPage,
   stored,
   toPageDigest,
+  toPollResult,
   type MemoryChange,
   type MemorySnapshot,
   type MemoryRow,
@@ -207,6 +209,16 @@ export class MemoryReplica implements Replica {
   }
   async pageDigest(request: ScanRequest): Promise<PageDigest> {
     return toPageDigest(this.#page(request));
+  }
+
+  /** A position is the number of changes that have been seen. */
+  async pollChanges(request: PollRequest): Promise<PollResult> {
+    this.#assertNotFenced(request);
+    const { incarnation, changes } = this;
+    const { after } = request;
+    const continues = after?.incarnation === incarnation && Number(after.seen) <= changes.length;
+    const unseen = continues ? changes.slice(Number(after.seen)) : undefined;
+    return toPollResult(unseen, { incarnation, seen: String(changes.length) }, request);
   }
 
   async readIndexes(keyspace: StoredKeyspace): Promise<IndexState> {

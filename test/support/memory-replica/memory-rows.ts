@@ -4,6 +4,8 @@ import { digestOf, encodeCell, storedBytes } from '../../../src/causality/cell-c
 import { compareKeys } from '../../../src/placement/key-order.ts';
 import type { IdentityState } from './memory-identity.ts';
 import { refName } from '../../../src/replica/cell-ref.ts';
+import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
+import type { ChangePosition } from '../../../src/replica/change-source.ts';
 import type { IndexState } from '../../../src/replica/index-store.ts';
 import {
   largeCellBytes,
@@ -49,6 +51,24 @@ export interface MemorySnapshot {
 /** Returns the logged cells of one key, oldest first. */
 export function changesOf(changes: readonly MemoryChange[], ref: CellRef): readonly Cell[] {
   return changes.flatMap((change) => (refName(change.ref) === refName(ref) ? [change.cell] : []));
+}
+
+/** Implements `ChangePoller`, given the unseen rows of the log. They are undefined after a gap. */
+export function toPollResult(
+  unseen: readonly MemoryChange[] | undefined,
+  position: ChangePosition,
+  { tenant, keyspaces, limit, bytes: maxBytes }: PollRequest,
+): PollResult {
+  const scanned = Math.min(unseen?.length ?? 0, limit + 1);
+  if (!unseen || scanned > limit) return { position, changes: undefined, scanned };
+  let bytes = 0;
+  const changes = unseen.flatMap(({ ref: { storageName, key, ...ref }, cell }) => {
+    const keyspace = keyspaces.find((one) => one.storageName === storageName);
+    if (!keyspace || ref.tenant !== tenant) return [];
+    if (keyspace.needsCells) bytes += Buffer.byteLength(encodeCell(cell).siblings);
+    return [{ storageName, key, ...(keyspace.needsCells && bytes <= maxBytes && { cell }) }];
+  });
+  return { position, changes, scanned };
 }
 
 /** Returns `cell` with the row's stored outcomes, which a blind write must preserve. */

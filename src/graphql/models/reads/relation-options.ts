@@ -20,14 +20,16 @@ export interface RelationField {
  * model is read at its own default.
  */
 export function relationOptions(parent: RecordOptions, field: RelationField): RecordOptions {
-  const { session, timeoutMs, responseSize, maxStalenessMs, allowsDefaultBound, bypassesCache } =
+  const { session, timeoutMs, responseSize, maxStalenessMs, allowsDefaultBound, refusesStale } =
     parent;
   const options = {
     session,
     timeoutMs,
     responseSize,
     allowsDefaultBound,
-    bypassesCache,
+    refusesStale,
+    bypassesCache: parent.bypassesCache,
+    horizon: parent.horizon,
     isAbandoned: parent.isAbandoned,
     isRelated: true,
   };

@@ -18,8 +18,8 @@ import {
   positionAfter,
   rangeColumns,
   keyFilterColumns,
-  requireText,
 } from './change-rows.ts';
+import { detectGap, positionOfHead, unseenTransactions } from './log-position.ts';
 import * as sql from '../statements/change-statements.ts';
 import type { Row } from '../connection/connection.ts';
 import { toReplicaError } from '../connection/errors.ts';
@@ -124,15 +124,15 @@ class PostgresChangeSession implements ChangeSession {
 
   async head(): Promise<ChangePosition> {
     const [row] = await this.#run(sql.headOfChanges, []);
-    return { incarnation: requireText(row?.[1]), seen: durableSnapshot(row) };
+    return positionOfHead(row);
   }
 
   async since(ageMs: number): Promise<LogStart> {
     const [row] = await this.#run(sql.changesSince, [ageMs]);
     const first = row?.[4];
-    const seen = typeof first === 'string' ? `${first}:${first}:` : durableSnapshot(row);
+    const head = positionOfHead(row);
     return {
-      position: { incarnation: requireText(row?.[1]), seen },
+      position: typeof first === 'string' ? { ...head, seen: `${first}:${first}:` } : head,
       isComplete: row?.[5] === true,
     };
   }
@@ -140,7 +140,7 @@ class PostgresChangeSession implements ChangeSession {
   async read(position: ChangePosition, filter: ChangeFilter): Promise<ChangePage> {
     const rows = await this.#fetchPage(position, filter);
     const [head] = rows;
-    const [now, incarnation] = [durableSnapshot(head), requireText(head?.[1])];
+    const { seen: now, incarnation } = positionOfHead(head);
     const reason = detectGap(position, head);
     if (reason) return { kind: 'gap', reason, position: { incarnation, seen: now } };
     const until = position.window?.until ?? filter.until ?? now;
@@ -190,10 +190,9 @@ class PostgresChangeSession implements ChangeSession {
     const common = [...keys, pageRows, pageBytes];
     const { seen, window } = position;
     if (window) return this.#run(sql.nextPage, [...common, seen, window.until, window.seq]);
-    const [, xmax = '', xip = ''] = seen.split(':');
-    const unfinished = xip === '' ? [] : xip.split(',');
-    if (filter.until === undefined) return this.#run(sql.firstPage, [...common, xmax, unfinished]);
-    return this.#run(sql.firstPageUntil, [...common, xmax, unfinished, filter.until]);
+    const { from, running } = unseenTransactions(seen);
+    if (filter.until === undefined) return this.#run(sql.firstPage, [...common, from, running]);
+    return this.#run(sql.firstPageUntil, [...common, from, running, filter.until]);
   }
 
   /**
@@ -229,46 +228,4 @@ class PostgresChangeSession implements ChangeSession {
       cancel();
     }
   }
-}
-
-function detectGap(
-  { incarnation, seen }: ChangePosition,
-  head: Row | undefined,
-): 'incarnation' | 'trimmed' | undefined {
-  // A position ahead of this server's transaction counter must come from another server.
-  const isForeign = xmaxOf(seen) > xmaxOf(requireText(head?.[0]));
-  if (isForeign || requireText(head?.[1]) !== incarnation) return 'incarnation';
-  return BigInt(requireText(head?.[2])) > xminOf(seen) ? 'trimmed' : undefined;
-}
-
-/**
- * Returns the snapshot in a row of (snapshot, incarnation, trimmed, top), truncated after the last transaction that
- * logged a change.
- *
- * The result covers the same log rows but excludes later transactions that logged nothing. Those may not be durable (a
- * lone NOTIFY is not flushed), so after a crash Postgres can reuse their IDs for writes that a reader would then skip.
- */
-function durableSnapshot(row: Row | undefined): string {
-  const [, , xip = ''] = requireText(row?.[0]).split(':');
-  const top = typeof row?.[3] === 'string' ? BigInt(row[3]) + 1n : firstTransaction;
-  const trimmed = BigInt(requireText(row?.[2]));
-  const logged = top > trimmed ? top : trimmed;
-  const end = xmaxOf(requireText(row?.[0]));
-  // A log restored from a dump holds another server's transaction IDs until a gateway truncates it.
-  const xmax = logged < end ? logged : end;
-  const running = xip.split(',').filter((xid) => xid !== '' && BigInt(xid) < xmax);
-  return `${running[0] ?? xmax}:${xmax}:${running.join(',')}`;
-}
-
-/** Postgres reserves lower IDs. */
-const firstTransaction = 3n;
-
-/** Returns the first transaction ID that had not started at the snapshot. */
-function xmaxOf(snapshot: string): bigint {
-  return BigInt(snapshot.split(':')[1] ?? '0');
-}
-
-/** Returns the lowest transaction ID that may have undelivered rows. */
-function xminOf(snapshot: string): bigint {
-  return BigInt(snapshot.split(':')[0] ?? '0');
 }

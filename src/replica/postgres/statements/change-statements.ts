@@ -1,4 +1,5 @@
-import type { Statement } from './statements.ts';
+import { batchInput } from './batch-input.ts';
+import { responder, type Statement } from './statements.ts';
 
 /**
  * Statements that find rows through `changes_by_xid` or `changes_by_time` sort by `seq + 0`. With a plain
@@ -68,6 +69,46 @@ export const nextPage: Statement = {
   text: page(`select ${columns} from changes c
         where c.seq > $12 and not pg_visible_in_snapshot(c.xid, $10::pg_snapshot)
           and pg_visible_in_snapshot(c.xid, $11::pg_snapshot) and ${isSubscribed} order by c.seq limit $8`),
+};
+
+const pollInput = batchInput({
+  tenant: 'text',
+  keyspaces: 'text',
+  with_cells: 'text',
+  unseen_from: 'text',
+  running: 'text',
+  most: 'int4',
+  room: 'int8',
+});
+
+/**
+ * Lists the changed keys for each poll, as one JSON text, and returns the log's head. It reads the unseen transactions
+ * with two index scans, because a bitmap would be built in full before the limit applies.
+ */
+export const pollChanges: Statement = {
+  name: 'quorate_changes_poll',
+  text: `
+    select i.n, ${responder}, w.scanned, w.changed::text,
+      pg_current_snapshot()::text, r.incarnation::text, t.xid::text, ${topXid}
+    from replica r cross join changes_trimmed t cross join ${pollInput}
+    cross join lateral (
+      select count(*)::int as scanned,
+        json_agg(json_build_array(keyspace, key, case when has_cell and bytes <= i.room then json_build_array(siblings, context, outcomes) end))
+          filter (where is_followed) as changed
+      from (
+        select c.*, sum(octet_length(siblings)) filter (where has_cell) over (rows unbounded preceding) as bytes
+        from (
+          select c.keyspace, c.key, c.siblings, c.context, c.outcomes,
+            c.tenant = i.tenant and c.keyspace = any (string_to_array(i.keyspaces, E'\\x01')) as is_followed,
+            c.tenant = i.tenant and c.keyspace = any (string_to_array(i.with_cells, E'\\x01')) as has_cell
+          from (
+            (select * from changes c where c.xid = any (string_to_array(i.running, ',')::xid8[]))
+            union all
+            (select * from changes c where c.xid >= i.unseen_from::xid8 order by c.xid)
+          ) c limit i.most
+        ) c
+      ) c
+    ) w`,
 };
 
 /** Returns SQL for the time `ageMs` ago. As a subquery it is evaluated once, so `changes_by_time` applies. */

@@ -1,14 +1,16 @@
-import { LRUCache } from 'lru-cache';
+import type { Sibling } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import { recordTypeOf } from '../../models/record-type.ts';
 import { JsonInput } from '../../rules/json-input.ts';
 import type { LookupResult } from '../../rules/scope.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { memoize } from '../../runtime/memoize.ts';
+import type { DataStore } from '../../service/data-store.ts';
 import { currentVersion } from '../../service/entry.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
 import { checkKey } from '../../service/request/validation.ts';
-import type { Entry, KeyRef, Store } from '../../service/store.ts';
+import type { ConsistencyOptions, Entry, KeyRef } from '../../service/store.ts';
 
 /** A key that a rule looked up. */
 export interface Lookup extends KeyRef {
@@ -21,8 +23,6 @@ export interface Lookup extends KeyRef {
 
 /** How long a request may use a cached lookup. */
 const maxAgeMs = 1_000;
-const maxCacheChars = 8_000_000;
-const entryOverheadChars = 100;
 /** Bounds the values that one read holds in memory. */
 const batchSize = 100;
 
@@ -46,23 +46,15 @@ function ruleLevelOf(keyspace: Keyspace, hasLocalCopies: HasLocalCopies): LevelN
 
 type HasLocalCopies = (keyspace: Keyspace) => boolean;
 
-/** Reads the keys that rules look up, from a quorum and without access checks, and caches them for one second. */
-export class LookupCache {
-  readonly #store: Pick<Store, 'keyspace' | 'getMany'>;
+type LookupStore = Pick<DataStore, 'keyspace' | 'getMany' | 'recentEntry'>;
+
+/** Reads the keys that rules look up, from a quorum and without access checks. The store's cache keeps them. */
+export class LookupReader {
+  readonly #store: LookupStore;
   readonly #clock: Clock;
   readonly #hasLocalCopies: HasLocalCopies;
-  readonly #lookups = new LRUCache<string, Lookup>({
-    maxSize: maxCacheChars,
-    sizeCalculation: ({ key, result }) =>
-      entryOverheadChars + key.length + ('value' in result ? (result.value?.text.length ?? 0) : 0),
-  });
-  readonly #inFlight = new Map<string, Promise<unknown>>();
 
-  constructor(
-    store: Pick<Store, 'keyspace' | 'getMany'>,
-    clock: Clock,
-    hasLocalCopies: HasLocalCopies = () => false,
-  ) {
+  constructor(store: LookupStore, clock: Clock, hasLocalCopies: HasLocalCopies = () => false) {
     this.#hasLocalCopies = hasLocalCopies;
     this.#store = store;
     this.#clock = clock;
@@ -77,44 +69,43 @@ export class LookupCache {
     return this.#clock.monotonicMs();
   }
 
+  /** Returns the key as it was at most a second ago, if that takes no read. */
   get(tenant: string, ref: KeyRef): Lookup | undefined {
-    const cached = this.#lookups.get(`${tenant}/${lookupId(ref)}`);
-    return cached && this.#clock.monotonicMs() - cached.readMs <= maxAgeMs ? cached : undefined;
+    const recent = this.#store.recentEntry(tenant, ref, (keyspace) =>
+      this.#optionsFor(keyspace, maxAgeMs),
+    );
+    return recent && toLookup(recent.entry, recent.currentAtMs);
   }
 
-  /** Like `read`, but accepts the result of a read that another request has started within the last second. */
-  async getOrRead(tenant: string, refs: readonly KeyRef[]): Promise<readonly Lookup[]> {
-    const idOf = (ref: KeyRef): string => `${tenant}/${lookupId(ref)}`;
-    const inFlight = new Set(refs.flatMap((ref) => this.#inFlight.get(idOf(ref)) ?? []));
-    // A read that fails, or takes too long, leaves its keys to the read below.
-    if (inFlight.size > 0) await Promise.allSettled(inFlight);
-    const cached = refs.map((ref) => this.get(tenant, ref));
-    const missing = refs.filter((_, index) => !cached[index]);
-    const reading = this.read(tenant, missing);
-    for (const ref of missing) this.#inFlight.set(idOf(ref), reading);
-    try {
-      return [...cached.filter((lookup) => lookup !== undefined), ...(await reading)];
-    } finally {
-      for (const ref of missing) this.#inFlight.delete(idOf(ref));
-    }
+  /** Like `read`, but accepts a result from the last second, or a read that another request has started since. */
+  getOrRead(tenant: string, refs: Iterable<KeyRef>): Promise<readonly Lookup[]> {
+    return this.#read(tenant, refs, maxAgeMs);
   }
 
   /** Reads the keys in batches. Rejects with the read's error, so that an outage is not reported as a denial. */
-  async read(tenant: string, refs: Iterable<KeyRef>): Promise<readonly Lookup[]> {
-    const groups = [...Map.groupBy(refs, ({ keyspace }) => keyspace)];
-    const reading = groups.map(([name, group]) =>
-      this.#readKeyspace(tenant, name, [...new Set(group.map(({ key }) => key))]),
-    );
-    const lookups = (await Promise.all(reading)).flat();
-    for (const lookup of lookups) {
-      const id = `${tenant}/${lookupId(lookup)}`;
-      if ((this.#lookups.peek(id)?.readMs ?? -Infinity) <= lookup.readMs)
-        this.#lookups.set(id, lookup);
-    }
-    return lookups;
+  read(tenant: string, refs: Iterable<KeyRef>): Promise<readonly Lookup[]> {
+    return this.#read(tenant, refs, 0);
   }
 
-  async #readKeyspace(tenant: string, name: string, keys: readonly string[]): Promise<Lookup[]> {
+  async #read(tenant: string, refs: Iterable<KeyRef>, boundMs: number): Promise<readonly Lookup[]> {
+    const groups = [...Map.groupBy(refs, ({ keyspace }) => keyspace)];
+    const reading = groups.map(([name, group]) =>
+      this.#readKeyspace(tenant, name, [...new Set(group.map(({ key }) => key))], boundMs),
+    );
+    return (await Promise.all(reading)).flat();
+  }
+
+  #optionsFor(keyspace: Keyspace, maxStalenessMs: number): ConsistencyOptions {
+    const level = this.levelFor(keyspace);
+    return level === 'LINEARIZABLE' ? { level } : { level, maxStalenessMs, isLookup: true };
+  }
+
+  async #readKeyspace(
+    tenant: string,
+    name: string,
+    keys: readonly string[],
+    boundMs: number,
+  ): Promise<Lookup[]> {
     const readMs = this.#clock.monotonicMs();
     const failed = (key: string, error: string): Lookup => {
       return { keyspace: name, key, result: { error }, readMs, expiresAtMs: Infinity };
@@ -126,12 +117,14 @@ export class LookupCache {
       .filter((key) => !isValidKey(key))
       .map((key) => failed(key, 'The looked-up key is empty, too long or malformed.'));
     const remaining = keys.filter(isValidKey);
-    const options = { level: this.levelFor(keyspace) };
+    const options = this.#optionsFor(keyspace, boundMs);
     while (remaining.length > 0) {
       const batch = { keyspace: name, keys: remaining.splice(0, batchSize) };
       const batchMs = this.#clock.monotonicMs();
-      const { entries } = await this.#store.getMany({ tenant }, batch, options);
-      lookups.push(...entries.map((entry) => toLookup(entry, batchMs)));
+      const { entries, receipt } = await this.#store.getMany({ tenant }, batch, options);
+      // An age of 0 may be rounded, and the result may still be from an earlier request's read.
+      const ageMs = receipt.answered === 0 ? Math.max(1, receipt.stalenessMs ?? boundMs) : 0;
+      lookups.push(...entries.map((entry) => toLookup(entry, batchMs - ageMs)));
     }
     return lookups;
   }
@@ -139,8 +132,8 @@ export class LookupCache {
 
 function toLookup(entry: Entry, readMs: number): Lookup {
   const { keyspace, key, live } = entry;
-  const text = currentVersion(entry)?.value ?? undefined;
-  const value = text === undefined ? undefined : new JsonInput(text);
+  const version = currentVersion(entry);
+  const value = version && inputOf(version);
   const recordType = keyspace.model && recordTypeOf(keyspace.model);
   return {
     keyspace: keyspace.name,
@@ -151,6 +144,11 @@ function toLookup(entry: Entry, readMs: number): Lookup {
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };
 }
+
+/** A cached version is parsed once. */
+const inputOf = memoize(({ value }: Sibling) =>
+  value === null ? undefined : new JsonInput(value),
+);
 
 function isValidKey(key: string): boolean {
   try {

@@ -1,7 +1,9 @@
-import { compareKeys } from '../../placement/key-order.ts';
-import type { KeyRange } from '../../replica/change-source.ts';
+import { compareKeys } from './key-order.ts';
 
-type Bounds = Pick<KeyRange, 'from' | 'to'>;
+interface Bounds {
+  readonly from: string;
+  readonly to: string | undefined;
+}
 
 interface Entry<T> {
   readonly member: T;

@@ -1,0 +1,44 @@
+import type { Cell } from '../causality/cell.ts';
+import type { CallOptions } from './cell-ref.ts';
+import type { ChangePosition } from './change-source.ts';
+
+/**
+ * Reports which keys have changed, for validated reads (docs/internals/validated-reads.md). Unlike a `ChangeSession`, a
+ * poll travels on the data path, is fenced like a read, and either returns all changes or none.
+ *
+ * Invariant: a change that commits before a poll is sent is in that poll's result, or was visible at `after`.
+ */
+export interface ChangePoller {
+  pollChanges(request: PollRequest, options: CallOptions): Promise<PollResult>;
+}
+
+export interface PollRequest {
+  readonly tenant: string;
+  readonly keyspaces: readonly { readonly storageName: string; readonly needsCells: boolean }[];
+  /** The position from an earlier poll. Undefined asks only for the current position. */
+  readonly after: ChangePosition | undefined;
+  /** See `CellRef.epoch`. */
+  readonly epoch: number;
+  /** The maximum number of log rows to examine, including those of other keyspaces and tenants. */
+  readonly limit: number;
+  /** The maximum total size of the cells. Further changes have none. */
+  readonly bytes: number;
+}
+
+export interface PolledChange {
+  readonly storageName: string;
+  readonly key: string;
+  /** The cell after the change, if its keyspace needs cells and it fits in the byte limit. */
+  readonly cell?: Cell | undefined;
+}
+
+export interface PollResult {
+  readonly position: ChangePosition;
+  /**
+   * The changes since `after`, including locks and expiries, in no order. Undefined if they are unknown, because the
+   * log was trimmed, belongs to another incarnation, or has more than `limit` new rows.
+   */
+  readonly changes: readonly PolledChange[] | undefined;
+  /** The number of log rows examined. */
+  readonly scanned: number;
+}

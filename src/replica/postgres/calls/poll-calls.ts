@@ -1,0 +1,54 @@
+import { decodeCell } from '../../../causality/cell-codec.ts';
+import type { PolledChange, PollRequest, PollResult } from '../../change-poller.ts';
+import { byPosition, type CallKind } from '../batching/call-kind.ts';
+import { detectGap, positionOfHead, unseenTransactions } from '../changes/log-position.ts';
+import type { Row } from '../connection/connection.ts';
+import { pollChanges } from '../statements/change-statements.ts';
+import { missingIdentityError } from './cell-calls.ts';
+
+type LoggedChange = readonly [keyspace: string, key: string, cell: [string, string, string] | null];
+
+/** The polls of different tenants share a statement. */
+export const pollKind: CallKind<PollRequest, PollResult> = {
+  name: 'poll_changes',
+  statement: pollChanges,
+  writes: false,
+  mayRepeatKeys: true,
+  maxBatchSize: 32,
+  incarnationColumn: 1,
+  keyOf: ({ tenant }) => `${tenant}\0`,
+  epochOf: ({ epoch }) => epoch,
+  values: (polls) => {
+    const unseen = polls.map(({ after }) => unseenTransactions(after?.seen ?? '3:3:'));
+    return [
+      polls.map(({ tenant }) => tenant),
+      polls.map(({ keyspaces }) => joinNames(keyspaces)),
+      polls.map(({ keyspaces }) => joinNames(keyspaces.filter(({ needsCells }) => needsCells))),
+      unseen.map(({ from }) => from),
+      unseen.map(({ running }) => running.join(',')),
+      polls.map(({ after, limit }) => (after ? limit + 1 : 0)),
+      polls.map(({ bytes }) => bytes),
+    ];
+  },
+  replies: byPosition((row, poll) => (row ? parsePoll(row, poll) : missingIdentityError())),
+};
+
+function joinNames(keyspaces: PollRequest['keyspaces']): string {
+  return keyspaces.map(({ storageName }) => storageName).join('\u0001');
+}
+
+function parsePoll(row: Row, { after, limit }: PollRequest): PollResult {
+  const [, , scanned, text] = row as readonly [number, string, number, string | null];
+  const head = row.slice(4);
+  const position = positionOfHead(head);
+  if (!after || scanned > limit || detectGap(after, head))
+    return { position, changes: undefined, scanned };
+  const logged = text === null ? [] : (JSON.parse(text) as readonly LoggedChange[]);
+  return { position, changes: logged.map(toChange), scanned };
+}
+
+function toChange([storageName, key, texts]: LoggedChange): PolledChange {
+  if (!texts) return { storageName, key };
+  const [siblings, context, outcomes] = texts;
+  return { storageName, key, cell: decodeCell({ siblings, context, outcomes }) };
+}

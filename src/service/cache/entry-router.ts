@@ -1,0 +1,56 @@
+import { termsOfCell } from '../../indexing/cell-terms.ts';
+import type { IndexCatalog } from '../../indexing/definition.ts';
+import { allTermsOf, positionOf } from '../../indexing/terms.ts';
+import { RangeIndex } from '../../placement/range-index.ts';
+import type { PolledChange } from '../../replica/change-poller.ts';
+import type { CacheEntry, Dependencies } from './cache-entry.ts';
+
+/** Finds the entries of one keyspace that a change concerns, without visiting the others. */
+export class EntryRouter {
+  readonly #byKey = new Map<string, CacheEntry[]>();
+  readonly #byKeyRange = new RangeIndex<CacheEntry>();
+  readonly #byPosition = new RangeIndex<CacheEntry>();
+  readonly #indexPages = new Set<CacheEntry>();
+  /** Lists the indexes that have had pages. */
+  #catalog: IndexCatalog;
+
+  constructor(merges: boolean) {
+    this.#catalog = { version: 0, merges, indexes: [] };
+  }
+
+  add(entry: CacheEntry, { keys, range, index }: Dependencies): void {
+    for (const key of keys) {
+      const entries = this.#byKey.get(key);
+      if (entries) entries.push(entry);
+      else this.#byKey.set(key, [entry]);
+    }
+    if (!range) return;
+    if (!index) return this.#byKeyRange.add(entry, range);
+    this.#byPosition.add(entry, range);
+    this.#indexPages.add(entry);
+    const { indexes } = this.#catalog;
+    if (!indexes.some(({ id }) => id === index.id))
+      this.#catalog = { ...this.#catalog, indexes: [...indexes, index] };
+  }
+
+  delete(entry: CacheEntry, { keys, range, index }: Dependencies): void {
+    for (const key of keys) {
+      const entries = this.#byKey.get(key) ?? [];
+      if (entries.length > 1) entries.splice(entries.indexOf(entry), 1);
+      else this.#byKey.delete(key);
+    }
+    if (range) (index ? this.#byPosition : this.#byKeyRange).delete(entry);
+    this.#indexPages.delete(entry);
+  }
+
+  /** The result is a copy, so entries may be deleted while the caller iterates. */
+  route({ key, cell }: PolledChange): ReadonlySet<CacheEntry> {
+    const found = new Set([...(this.#byKey.get(key) ?? []), ...this.#byKeyRange.find(key)]);
+    if (this.#indexPages.size === 0) return found;
+    // Without its cell, the key may have entered any page.
+    if (!cell) return new Set([...found, ...this.#indexPages]);
+    for (const term of termsOfCell(this.#catalog, cell, allTermsOf))
+      for (const page of this.#byPosition.find(positionOf(term, key))) found.add(page);
+    return found;
+  }
+}
