@@ -92,6 +92,11 @@ export function scannedRange(
   return reverse ? { from: next, to } : { from, to: keyAfter(next) };
 }
 
+interface ChangedRows {
+  readonly keys: readonly string[];
+  readonly witnesses: Witnesses;
+}
+
 class PageRead<P extends Page> {
   readonly #deps: PageDeps;
   readonly #lookup: CacheLookup<P, P>;
@@ -157,11 +162,13 @@ class PageRead<P extends Page> {
     const lookup = this.#lookup;
     const entry = lookup.table.entries.get(this.#name);
     const witnesses = entry?.changedRows && lookup.canValidate(entry) && lookup.confirmed(entry);
+    // Copy them now, because starting the fill can end the entry's watch.
+    const keys = [...(entry?.changedRows ?? [])];
     const nowMs = this.#deps.coordinator.clock.nowMs();
     return lookup.fill({
       sharedAs: [this.#name],
       completes: witnesses ? entry : undefined,
-      read: () => (witnesses ? this.#complete(entry, witnesses) : this.#readPage()),
+      read: () => (witnesses ? this.#complete(entry, { keys, witnesses }) : this.#readPage()),
       resultsOf: (page) => [this.#toFilled(page, nowMs)],
     });
   }
@@ -173,19 +180,15 @@ class PageRead<P extends Page> {
   }
 
   /** Reads the changed rows again, and the whole page only if one of them has moved. */
-  async #complete(entry: CacheEntry<P>, witnesses: Witnesses): Promise<P> {
-    const keys = [...(entry.changedRows ?? [])];
-    const rows = await this.#readRows(entry.value, { keys, witnesses });
+  async #complete(entry: CacheEntry<P>, changed: ChangedRows): Promise<P> {
+    const rows = await this.#readRows(entry.value, changed);
     if (!rows) return this.#readPage();
     this.#lookup.count('validated');
-    return { ...entry.value, rows, receipt: this.#lookup.serveValidated(entry, witnesses) };
+    return { ...entry.value, rows, receipt: this.#lookup.serveValidated(entry, changed.witnesses) };
   }
 
   /** Returns the page's rows with new cells for `keys`, or undefined if the witnesses would now give another page. */
-  async #readRows(
-    page: P,
-    { keys, witnesses }: { keys: readonly string[]; witnesses: Witnesses },
-  ): Promise<readonly Row[] | undefined> {
+  async #readRows(page: P, { keys, witnesses }: ChangedRows): Promise<readonly Row[] | undefined> {
     const { coordinator, cluster } = this.#deps;
     const { keyspace, readOptions, keepsPlace, limit } = this.#request;
     // The byte limit has ended this page, so smaller rows would make room for more.

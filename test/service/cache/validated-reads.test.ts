@@ -151,7 +151,7 @@ test.each(['range', 'find'])('a %s reads only the row whose other fields changed
 });
 
 test('a page notices a key whose value is too large for a poll', async () => {
-  const { read, warm, there } = await openGroups();
+  const { read, warm, there } = await openGroups({ maxValueBytes: 400_000 });
   await warm('find');
   await there.put('a1', { group: 1, text: 'x'.repeat(300_000) });
   expect(rowsOf(await read('find')).rows[0][0]).toBe('a1');
