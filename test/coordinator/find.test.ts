@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { Bench, me, rejectionOf } from '../support/bench.ts';
+import { Bench, me, rejectionOf, UncachedBench } from '../support/bench.ts';
 import { indexedKeyspace, keysOf } from './find-world.ts';
 
 async function walk({ find }, { size, reverse, ...args }) {
@@ -64,7 +64,7 @@ describe('find at QUORUM', () => {
   });
 
   test('takes one call per replica if they agree', async () => {
-    const { bench, put, find } = await indexedKeyspace(['/n']);
+    const { bench, put, find } = await indexedKeyspace(['/n'], {}, new UncachedBench());
     for (let n = 0; n < 30; n += 1) await put(`k${n}`, { n }, { level: 'ALL' });
     for (const replica of bench.replicas) replica.seen.length = 0;
     expect((await find({ first: 20 })).edges).toHaveLength(20);

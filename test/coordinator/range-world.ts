@@ -3,7 +3,7 @@ import { emptyCell, seenNothing, seenOf, write, type Cell } from '../../src/caus
 import type { Keyspace, KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
 import type { LevelName } from '../../src/service/levels.ts';
 import type { Entry, RangeArguments } from '../../src/service/store.ts';
-import { Bench, me } from '../support/bench.ts';
+import { me, UncachedBench, type Bench } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 
 /** The history of a key. */
@@ -43,7 +43,7 @@ export class RangeWorld {
   keyspace!: Keyspace;
 
   private constructor(count: number, pageBytes: number | undefined) {
-    this.bench = new Bench(count, { enabled: false }, pageBytes);
+    this.bench = new UncachedBench(count, { enabled: false }, pageBytes);
   }
 
   static async of(

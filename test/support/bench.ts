@@ -9,6 +9,7 @@ import type { HintSettings } from '../../src/repair/hints/hint-settings.ts';
 import { silentLog } from '../../src/runtime/log.ts';
 import { createMetrics } from '../../src/runtime/metrics.ts';
 import { seededRandom } from '../../src/runtime/random.ts';
+import type { ReadCacheOptions } from '../../src/service/cache/read-cache.ts';
 import { FaultyReplica } from './faulty-replica.ts';
 import { ManualClock } from './manual-clock.ts';
 
@@ -44,6 +45,10 @@ export class Bench {
     this.addGateway();
   }
 
+  protected get readCache(): ReadCacheOptions {
+    return {};
+  }
+
   /** Adds a gateway whose wall clock is `aheadMs` ahead. */
   addGateway(
     hints: Partial<HintSettings> = this.#hints,
@@ -61,6 +66,7 @@ export class Bench {
       timeouts: { requestMs, mintMs },
       hints,
       pageBytes: this.#pageBytes,
+      readCache: this.readCache,
       ...(topology ? { topology } : {}),
     });
     this.gateways.push(gateway);
@@ -148,4 +154,11 @@ export function statuses(lines: unknown): Record<string, string> {
   return Object.fromEntries(
     (lines as ReplicaOutcome[]).map(({ replica, status }) => [replica, status]),
   );
+}
+
+/** A bench on which every read reaches the coordinator, for tests of the calls that it makes. */
+export class UncachedBench extends Bench {
+  protected override get readCache(): ReadCacheOptions {
+    return { maxBytes: 0 };
+  }
 }

@@ -9,7 +9,7 @@ import type { CacheEntry } from './cache-entry.ts';
 import type { CacheLookup } from './cache-lookup.ts';
 import type { Filled, Flight } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
-import { cellBytes, nextExpiryMs } from './sizes.ts';
+import { cellBytes, detached, nextExpiryMs } from './sizes.ts';
 
 type Results = Map<string, ReadResult | undefined>;
 type KeyLookup = CacheLookup<Cell, Results>;
@@ -165,7 +165,8 @@ class KeyBatch {
     for (const [key, result] of results) this.#results.set(key, result);
   }
 
-  #toFilled(key: string, { cell, receipt }: ReadResult, sentWallMs: number): Filled<Cell> {
+  #toFilled(name: string, { cell, receipt }: ReadResult, sentWallMs: number): Filled<Cell> {
+    const key = detached(name);
     const replicas = agreeingReplicas(receipt);
     return {
       name: key,

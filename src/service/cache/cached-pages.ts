@@ -16,7 +16,7 @@ import type { CacheLookup } from './cache-lookup.ts';
 import { agreeingReplicas } from './cached-keys.ts';
 import type { Filled } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
-import { cellBytes, nextExpiryMs } from './sizes.ts';
+import { cellBytes, detached, detachedCell, nextExpiryMs } from './sizes.ts';
 
 interface Row {
   readonly key: string;
@@ -173,10 +173,15 @@ class PageRead<P extends Page> {
     });
   }
 
-  #readPage(): Promise<P> {
+  /** The rows are copied, because they would keep alive everything that the scan has passed. */
+  async #readPage(): Promise<P> {
     const { read, readOptions } = this.#request;
     this.#lookup.count('miss');
-    return read(readOptions);
+    const page = await read(readOptions);
+    const { rows, basis } = page;
+    const next = basis?.next && detached(basis.next);
+    const own = basis && { ...basis, others: basis.others.map(detachedRow), next };
+    return { ...page, rows: rows.map(detachedRow), basis: own };
   }
 
   /** Reads the changed rows again, and the whole page only if one of them has moved. */
@@ -218,9 +223,10 @@ class PageRead<P extends Page> {
     for (const { key, cell, position = '' } of all)
       bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
     const isSettled = basis && !all.some(({ cell }) => intentOf(cell));
+    const { from, to } = scannedRange(bounds, { reverse, next: basis?.next });
     const dependencies = {
       keys: index ? all.map(({ key }) => key) : [],
-      range: scannedRange(bounds, { reverse, next: basis?.next }),
+      range: { from: detached(from), to: to && detached(to) },
       index,
       rows,
     };
@@ -232,6 +238,11 @@ class PageRead<P extends Page> {
       basis: isSettled ? { replicas: basis.replicas, receipt, dependencies } : undefined,
     };
   }
+}
+
+function detachedRow({ key, cell, position }: Row): Row {
+  const row = { key: detached(key), cell: detachedCell(cell) };
+  return position === undefined ? row : { ...row, position: detached(position) };
 }
 
 /** A page is read again when a version expires, because other rows may then belong on it. */

@@ -58,8 +58,10 @@ export class ReadCache {
     const { clock, metrics } = this.#deps.coordinator;
     const cache = this.#open(keyspace);
     const validates = reuse.validates && cache.mayValidate(clock.monotonicMs());
-    if (!validates && reuse.maxAgeMs === undefined)
-      return void metrics.readCacheLookups.inc({ kind, result: 'paused' });
+    if (!validates && reuse.maxAgeMs === undefined) {
+      metrics.readCacheLookups.inc({ kind, result: 'paused' });
+      return undefined;
+    }
     const deps = { clock, metrics, budget: this.#budget, datesByEnd: this.#datesByEnd };
     return new CacheLookup(deps, { cache, kind, plan, reuse: { ...reuse, validates } });
   }

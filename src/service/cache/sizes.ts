@@ -37,6 +37,24 @@ function decodedBytes(text: string): number {
   return bytes;
 }
 
+/** Returns a copy with its own memory. V8 keeps a whole string alive for any part that was cut from it. */
+export function detached(text: string): string {
+  return ` ${text}`.slice(1);
+}
+
+/** Like `detached`, for the strings that `decodeCell` cuts from its text. */
+export function detachedCell(cell: Cell): Cell {
+  const siblings = cell.siblings.map((sibling) => ({
+    ...sibling,
+    dot: { actor: detached(sibling.dot.actor), counter: sibling.dot.counter },
+    writeId: detached(sibling.writeId),
+    value: sibling.value && detached(sibling.value),
+  }));
+  const context = new Map<string, number>();
+  for (const [actor, counter] of cell.context) context.set(detached(actor), counter);
+  return { ...cell, siblings, context };
+}
+
 /** Returns the first time after `nowMs` at which one of the cell's versions expires, or Infinity. */
 export function nextExpiryMs({ siblings }: Cell, nowMs: number): number {
   let next = Infinity;

@@ -74,7 +74,10 @@ export class Watcher implements Follower {
         span.tail.isOpen(span) &&
         span.topology.epoch === receipt.epoch,
     );
-    if (spans.length < replicas.length) return void logs.follow(this, replicas, payoff);
+    if (spans.length < replicas.length) {
+      logs.follow(this, replicas, payoff);
+      return undefined;
+    }
     if (logs.wasHedgedFarAway(replicas, receipt)) return undefined;
     const { required, answered, isLocal } = receipt;
     const statuses = receipt.replicas.map(
