@@ -198,7 +198,9 @@ export class CacheLookup<T, R> {
     const { clock, datesByEnd } = this.#deps;
     const { isBounded } = this;
     if (completes) {
-      const { checkedAt: start, sentMs, logPosition } = completes;
+      const { checkedAt: start, sentMs } = completes;
+      const { latestMs, position } = this.cache.writes;
+      const logPosition = latestMs < start.monotonicMs ? position : completes.logPosition;
       return { start, sentMs, logPosition, isBounded };
     }
     const start = momentOf(clock);
