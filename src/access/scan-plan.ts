@@ -4,7 +4,7 @@ import type { CompiledRule, RuleSet } from '../rules/compile.ts';
 import { evaluateRule } from '../rules/decide.ts';
 import { matchPattern, type Captures } from '../rules/pattern.ts';
 import type { Claims, Operation } from '../rules/rule.ts';
-import { Scope, type Requester } from '../rules/scope.ts';
+import { Scope, type Requester, type Variables } from '../rules/scope.ts';
 
 /** A rule that may allow some keys of a range. */
 export interface Candidate {
@@ -15,10 +15,17 @@ export interface Candidate {
   readonly isDecided: boolean;
 }
 
+interface PlannedScan {
+  readonly operation: Operation;
+  readonly bounds: KeyBounds;
+  /** The part of the value that all rows share. The plan then holds only for such rows. */
+  readonly known?: Pick<Variables, 'value' | 'knownFields' | 'partialLists'>;
+}
+
 const maxKeyBytes = 1_024;
 
 /**
- * Returns the rules that may allow the operation within `bounds`. A plan only avoids work: every row is still checked.
+ * Returns the rules that may allow the operation within `bounds`.
  *
  * A capture is fixed if the condition compares it with a claim, or if all keys within the bounds share it. The fixed
  * segments form a prefix, and are often enough to evaluate the condition once for the whole range.
@@ -26,12 +33,13 @@ const maxKeyBytes = 1_024;
 export function planScan(
   rules: RuleSet,
   requester: Requester,
-  { operation, bounds }: { operation: Operation; bounds: KeyBounds },
+  { operation, bounds, known }: PlannedScan,
 ): readonly Candidate[] {
   return rules.flatMap((rule) => {
     const fixed = rule.allow.includes(operation) && fixCaptures(rule, requester.claims, bounds);
     if (!fixed) return [];
-    const variables = { ...fixed, value: undefined, newValue: null };
+    const { key, captures } = fixed;
+    const variables = { key, captures, value: undefined, newValue: null, ...known };
     const { verdict } = evaluateRule(rule, new Scope(requester), variables);
     return verdict === 'DENY' ? [] : { rule, bounds: fixed.bounds, isDecided: verdict === 'ALLOW' };
   });

@@ -11,6 +11,8 @@ export interface ScannedBatch {
   /** The store's cursor for the end of the batch. Undefined if the scan is complete, or between two ranges. */
   readonly cursor: string | undefined;
   readonly isLast: boolean;
+  /** True if the store has seen another row of this range. False if it only stopped before the end. */
+  readonly hasNextRow: boolean;
 }
 
 export interface Scan {
@@ -37,7 +39,8 @@ export async function* scanRanges(scan: Scan): AsyncGenerator<ScannedBatch> {
       cursor = nextCursor(page, reverse);
       if (cursor !== undefined) size = Math.min(size * 4, maxBatchSize);
       const isLast = cursor === undefined && bounds === ranges.at(-1);
-      yield { edges, entries: edges.map(({ entry }) => entry), cursor, isLast };
+      const hasNextRow = cursor !== undefined && (page.startCursor ?? page.endCursor) === undefined;
+      yield { edges, entries: edges.map(({ entry }) => entry), cursor, isLast, hasNextRow };
     } while (cursor !== undefined);
   }
 }

@@ -8,15 +8,18 @@ import type { Claims, Operation } from '../rules/rule.ts';
 import type { LookupResult, Requester } from '../rules/scope.ts';
 import { keyspaceNotFound } from '../service/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
-import type { Call, Caller, ConsistencyOptions, Entry } from '../service/store.ts';
+import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
 import { Lookups } from './lookups/lookups.ts';
+import { inputOfVersion } from './lookups/lookup-reader.ts';
 import { ruleSetOf } from './rule-sets.ts';
 import type { TimeLimit } from './time-limit.ts';
 import { policies } from '../service/policies.ts';
 
 const visitorClaims: Claims = {};
+/** Bounds the JSON whose parsed form a request keeps, which can be 70 times as large. */
+const maxKeptChars = 131_072;
 
 interface RequestOptions {
   /** Without a limit, each read has the default timeout. */
@@ -51,6 +54,8 @@ export class UserRequest implements Requester {
   readonly lookups: Lookups;
   readonly #options: RequestOptions;
   #lastInput: JsonInput | undefined;
+  #keptChars = 0;
+  #horizon: ReadHorizon | undefined;
 
   constructor(deps: AccessDeps, caller: Caller, keyspace: Keyspace, options: RequestOptions = {}) {
     this.#options = options;
@@ -82,8 +87,14 @@ export class UserRequest implements Requester {
     return { caller: this.caller, options: this.remaining(options) };
   }
 
+  /** Lets the polls of the query that this read belongs to confirm its lookups too. */
+  sharePolls({ horizon }: ConsistencyOptions): void {
+    this.#horizon = horizon;
+  }
+
   loadLookups(): Promise<void> {
-    const loading = this.lookups.load();
+    const { refusesStale } = this.#options;
+    const loading = this.lookups.load({ refusesStale, horizon: this.#horizon });
     return this.#options.limit?.wait(loading) ?? loading;
   }
 
@@ -100,6 +111,22 @@ export class UserRequest implements Requester {
   allows(operation: Operation, entry: Entry, newValue?: JsonInput): boolean {
     const values = this.valuesOf(entry);
     return this.decide({ operation, key: entry.key, values, newValue }) === 'ALLOW';
+  }
+
+  /** Like `allows`, for an entry that a read has returned. */
+  mayRead(entry: Entry): boolean {
+    const values = this.storedValuesOf(entry);
+    return this.decide({ operation: 'READ', key: entry.key, values }) === 'ALLOW';
+  }
+
+  /** Like `valuesOf`, and keeps the parsed values with their versions. The cache counts them, and a feed would not. */
+  storedValuesOf(entry: Entry): readonly JsonInput[] {
+    return checkedVersions(entry).map((version) => {
+      const input = inputOfVersion(version);
+      if (input.isParsed) return input;
+      this.#keptChars += input.text.length;
+      return this.#keptChars <= maxKeptChars ? input : this.inputOf(input.text);
+    });
   }
 
   /** Returns what rules see as `value`. */
@@ -124,7 +151,7 @@ export class UserRequest implements Requester {
 
   /**
    * Repeats `evaluate` until all of its lookups have been read. A denial never rests on a cached lookup, so a user who
-   * has just joined a team is let in immediately.
+   * has just joined a team is let in immediately. If rereading changes no lookup, the result stands.
    */
   settle<T>(evaluate: () => T, isDenial: (result: T) => boolean): T | Promise<T> {
     const result = evaluate();
@@ -132,7 +159,10 @@ export class UserRequest implements Requester {
     const needsReread =
       lookups.hasCached && (this.#options.refusesStale === true || isDenial(result));
     if (!lookups.hasMissing && !needsReread) return result;
-    return this.loadLookups().then(() => this.settle(evaluate, isDenial));
+    const { version, hasMissing } = lookups;
+    return this.loadLookups().then(() =>
+      !hasMissing && lookups.version === version ? result : this.settle(evaluate, isDenial),
+    );
   }
 
   /** Returns whether each entry passes `isAllowed`, with the lookups of all entries read together. */

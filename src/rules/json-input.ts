@@ -12,6 +12,10 @@ export class JsonInput {
     this.text = text;
   }
 
+  get isParsed(): boolean {
+    return this.#parsed !== undefined || this.#record !== undefined;
+  }
+
   /** The value as the rules of a plain keyspace see it. */
   get parsed(): Value {
     return (this.#parsed ??= toCelValue(JSON.parse(this.text)));

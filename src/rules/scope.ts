@@ -1,7 +1,7 @@
 import { memoize } from '../runtime/memoize.ts';
 import { nsPerMs, Timestamp } from './cel/time.ts';
 import { dyn, type Type } from './cel/static-type.ts';
-import { PartialRecord, RecordMap, type Value } from './cel/values.ts';
+import { isMap, PartialRecord, type Value } from './cel/values.ts';
 import { toCelValue, type JsonInput } from './json-input.ts';
 import type { Captures } from './pattern.ts';
 import type { Claims } from './rule.ts';
@@ -35,6 +35,8 @@ export interface Variables {
   readonly newValue: JsonInput | null | undefined;
   /** If set, the other fields of `value` and `newValue` are unknown. */
   readonly knownFields?: readonly string[] | undefined;
+  /** With `knownFields`, the lists that contain at least their given items. */
+  readonly partialLists?: readonly string[] | undefined;
 }
 
 export const maxLookups = 10;
@@ -131,10 +133,10 @@ export class Scope {
 
   #record(input: JsonInput | null | undefined): Value {
     const value = this.#read(input, this.#requester.recordType);
-    const known = this.#variables?.knownFields;
-    if (!known || value === null) return value;
-    if (!(value instanceof RecordMap)) return this.#unknown();
-    return new PartialRecord(value, known, () => this.#unknown());
+    const { knownFields, partialLists = [] } = this.#variables ?? {};
+    if (!knownFields || value === null) return value;
+    if (!isMap(value)) return this.#unknown();
+    return new PartialRecord(value, { knownFields, partialLists }, () => this.#unknown());
   }
 
   #read(input: JsonInput | null | undefined, type: Type | undefined): Value {

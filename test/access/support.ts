@@ -39,7 +39,13 @@ export function withAccess(body, settings = {}, options = {}) {
 
 function connect({ assembled, feed }, options) {
   const signed = withSignedWriteIds(assembled.store, assembled.signer);
-  const access = assembleAccess({ assembled, store: signed, ...options });
+  const scans = [];
+  const scan = async (...request) => {
+    const page = await signed.scan(...request);
+    scans.push(page);
+    return page;
+  };
+  const access = assembleAccess({ assembled, store: { ...signed, scan }, ...options });
   const { store } = access;
   const call =
     (method) =>
@@ -48,7 +54,12 @@ function connect({ assembled, feed }, options) {
   const put = (caller, key, value, { level, ...args } = {}) =>
     call('put')(caller, { key, value: JSON.stringify(value), ...args }, { level });
   return {
-    ...{ store, call, put, feed: access.protectFeed(feed), rules: access.rules },
+    store,
+    call,
+    put,
+    scans,
+    feed: access.protectFeed(feed),
+    rules: access.rules,
     get: (caller, key, consistency) => call('get')(caller, { key }, consistency),
     range: call('range'),
     delete: (caller, key, args) => call('delete')(caller, { key, ...args }),

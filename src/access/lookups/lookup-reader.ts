@@ -10,7 +10,7 @@ import { currentVersion } from '../../service/entry.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
 import { checkKey } from '../../service/request/validation.ts';
-import type { ConsistencyOptions, Entry, KeyRef } from '../../service/store.ts';
+import type { ConsistencyOptions, Entry, KeyRef, ReadHorizon } from '../../service/store.ts';
 
 /** A key that a rule looked up. */
 export interface Lookup extends KeyRef {
@@ -46,6 +46,12 @@ function ruleLevelOf(keyspace: Keyspace, hasLocalCopies: HasLocalCopies): LevelN
 
 type HasLocalCopies = (keyspace: Keyspace) => boolean;
 
+interface Freshness {
+  readonly boundMs: number;
+  /** With it, the result need only be as recent as the other reads of its query. */
+  readonly horizon: ReadHorizon | undefined;
+}
+
 type LookupStore = Pick<DataStore, 'keyspace' | 'getMany' | 'recentEntry'>;
 
 /** Reads the keys that rules look up, from a quorum and without access checks. The store's cache keeps them. */
@@ -78,19 +84,27 @@ export class LookupReader {
   }
 
   /** Like `read`, but accepts a result from the last second, or a read that another request has started since. */
-  getOrRead(tenant: string, refs: Iterable<KeyRef>): Promise<readonly Lookup[]> {
-    return this.#read(tenant, refs, maxAgeMs);
+  getOrRead(
+    tenant: string,
+    refs: Iterable<KeyRef>,
+    horizon?: ReadHorizon,
+  ): Promise<readonly Lookup[]> {
+    return this.#read(tenant, refs, { boundMs: maxAgeMs, horizon });
   }
 
   /** Reads the keys in batches. Rejects with the read's error, so that an outage is not reported as a denial. */
-  read(tenant: string, refs: Iterable<KeyRef>): Promise<readonly Lookup[]> {
-    return this.#read(tenant, refs, 0);
+  read(tenant: string, refs: Iterable<KeyRef>, horizon?: ReadHorizon): Promise<readonly Lookup[]> {
+    return this.#read(tenant, refs, { boundMs: 0, horizon });
   }
 
-  async #read(tenant: string, refs: Iterable<KeyRef>, boundMs: number): Promise<readonly Lookup[]> {
+  async #read(
+    tenant: string,
+    refs: Iterable<KeyRef>,
+    freshness: Freshness,
+  ): Promise<readonly Lookup[]> {
     const groups = [...Map.groupBy(refs, ({ keyspace }) => keyspace)];
     const reading = groups.map(([name, group]) =>
-      this.#readKeyspace(tenant, name, [...new Set(group.map(({ key }) => key))], boundMs),
+      this.#readKeyspace(tenant, name, [...new Set(group.map(({ key }) => key))], freshness),
     );
     return (await Promise.all(reading)).flat();
   }
@@ -104,7 +118,7 @@ export class LookupReader {
     tenant: string,
     name: string,
     keys: readonly string[],
-    boundMs: number,
+    { boundMs, horizon }: Freshness,
   ): Promise<Lookup[]> {
     const readMs = this.#clock.monotonicMs();
     const failed = (key: string, error: string): Lookup => {
@@ -117,7 +131,8 @@ export class LookupReader {
       .filter((key) => !isValidKey(key))
       .map((key) => failed(key, 'The looked-up key is empty, too long or malformed.'));
     const remaining = keys.filter(isValidKey);
-    const options = this.#optionsFor(keyspace, boundMs);
+    // The read advances a copy of the horizon, because no relation has to be as recent as a lookup.
+    const options = { ...this.#optionsFor(keyspace, boundMs), horizon: horizon && { ...horizon } };
     while (remaining.length > 0) {
       const batch = { keyspace: name, keys: remaining.splice(0, batchSize) };
       const batchMs = this.#clock.monotonicMs();
@@ -133,7 +148,7 @@ export class LookupReader {
 function toLookup(entry: Entry, readMs: number): Lookup {
   const { keyspace, key, live } = entry;
   const version = currentVersion(entry);
-  const value = version && inputOf(version);
+  const value = version && inputOfVersion(version);
   const recordType = keyspace.model && recordTypeOf(keyspace.model);
   return {
     keyspace: keyspace.name,
@@ -145,10 +160,8 @@ function toLookup(entry: Entry, readMs: number): Lookup {
   };
 }
 
-/** A cached version is parsed once. */
-const inputOf = memoize(({ value }: Sibling) =>
-  value === null ? undefined : new JsonInput(value),
-);
+/** A cached version is parsed once, whether rules look it up or check it as a row. */
+export const inputOfVersion = memoize(({ value }: Sibling) => new JsonInput(value ?? 'null'));
 
 function isValidKey(key: string): boolean {
   try {

@@ -1,5 +1,5 @@
 import type { LookupResult } from '../../rules/scope.ts';
-import type { KeyRef } from '../../service/store.ts';
+import type { ConsistencyOptions, KeyRef } from '../../service/store.ts';
 import { lookupId, type Lookup, type LookupReader } from './lookup-reader.ts';
 
 /**
@@ -11,7 +11,9 @@ export class Lookups {
   readonly #tenant: string;
   readonly #results = new Map<string, Lookup>();
   #missing: KeyRef[] = [];
-  #fromCache: KeyRef[] = [];
+  /** A key stays until its reread has ended, so that a concurrent decision does not take it for current. */
+  readonly #fromCache = new Map<string, KeyRef>();
+  #version = 0;
 
   constructor(reader: LookupReader, tenant: string) {
     this.#reader = reader;
@@ -22,13 +24,18 @@ export class Lookups {
     return this.#results.size;
   }
 
+  /** Grows whenever `load` changes a result. */
+  get version(): number {
+    return this.#version;
+  }
+
   get hasMissing(): boolean {
     return this.#missing.length > 0;
   }
 
   /** Whether a result came from the cache, and so may predate the request. */
   get hasCached(): boolean {
-    return this.#fromCache.length > 0;
+    return this.#fromCache.size > 0;
   }
 
   values(): MapIterator<Lookup> {
@@ -37,24 +44,32 @@ export class Lookups {
 
   get(keyspace: string, key: string): LookupResult | undefined {
     const ref = { keyspace, key };
-    const known = this.#results.get(lookupId(ref));
+    const id = lookupId(ref);
+    const known = this.#results.get(id);
     if (known) return known.result;
     const cached = this.#reader.get(this.#tenant, ref);
-    (cached ? this.#fromCache : this.#missing).push(ref);
-    if (cached) this.#results.set(lookupId(ref), cached);
-    return cached?.result;
+    if (!cached) return void this.#missing.push(ref);
+    this.#fromCache.set(id, ref);
+    this.#results.set(id, cached);
+    return cached.result;
   }
 
-  /** Reads the missing keys or, if there are none, the keys that came from the cache. */
-  async load(): Promise<void> {
-    const isReread = !this.hasMissing;
+  /** Reads the missing keys or, if there are none, the keys that came from the cache. `refusesStale` reads both. */
+  async load(options: Pick<ConsistencyOptions, 'refusesStale' | 'horizon'> = {}): Promise<void> {
+    const { refusesStale = false, horizon } = options;
+    const missing = this.#missing.splice(0);
+    const isCurrent = refusesStale || missing.length === 0;
     const startMs = this.#reader.nowMs();
-    const lookups = isReread
-      ? await this.#reader.read(this.#tenant, this.#fromCache.splice(0))
-      : await this.#reader.getOrRead(this.#tenant, this.#missing.splice(0));
+    const lookups = isCurrent
+      ? await this.#reader.read(this.#tenant, [...missing, ...this.#fromCache.values()], horizon)
+      : await this.#reader.getOrRead(this.#tenant, missing, horizon);
     for (const lookup of lookups) {
-      this.#results.set(lookupId(lookup), lookup);
-      if (lookup.readMs < startMs) this.#fromCache.push(lookup);
+      const id = lookupId(lookup);
+      const known = this.#results.get(id);
+      if (known && !isSameResult(known.result, lookup.result)) this.#version += 1;
+      this.#results.set(id, lookup);
+      if (isCurrent || lookup.readMs >= startMs) this.#fromCache.delete(id);
+      else this.#fromCache.set(id, lookup);
     }
   }
 
@@ -71,7 +86,8 @@ export class Lookups {
 
   clear(): void {
     this.#results.clear();
-    [this.#missing, this.#fromCache] = [[], []];
+    this.#fromCache.clear();
+    this.#missing = [];
   }
 }
 

@@ -4,7 +4,7 @@ import type { AccessDeps } from '../access-deps.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
-import { sessionAfterFilter } from './visible-session.ts';
+import { withSessionAfterFilter } from './visible-session.ts';
 
 export interface UserCall extends Call {
   readonly deps: AccessDeps;
@@ -55,7 +55,7 @@ export class KeyspaceRequests {
         visible,
         isConsensus: true,
       };
-      session = await sessionAfterFilter(request, { ...options, session }, read);
+      ({ session } = await withSessionAfterFilter(request, { ...options, session }, read, {}));
     }
     return { entries, receipt: withoutReplicaActivity(receipt), session: session ?? '' };
   }

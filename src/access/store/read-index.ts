@@ -1,17 +1,23 @@
+import type { Verdict } from '../../rules/decide.ts';
+import { policies } from '../../service/policies.ts';
 import { checkPage } from '../../service/request/validation.ts';
 import type { ConsistencyOptions, RangeResult, Request } from '../../service/store.ts';
+import { QueryFields } from '../query-fields.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { allowsEveryKey, planScan } from '../scan-plan.ts';
-import { scanIndex } from '../scan-ranges.ts';
+import { scanIndex, type ScannedBatch } from '../scan-ranges.ts';
 import type { UserRequest } from '../user-request.ts';
 import { IndexScanLimit } from './index-scan-limit.ts';
 import { UnfilteredReads } from './unfiltered-reads.ts';
 import { fillPage, minFilteredBatchSize, toConnection } from './visible-page.ts';
-import { sessionAfterFilter } from './visible-session.ts';
+import { withSessionAfterFilter } from './visible-session.ts';
 
 /**
  * Reads a page of the index entries that the user may see. Unlike a range, it also scans keys that their name alone
  * denies, because an index is not ordered by key. Throws FORBIDDEN if the keys alone deny the whole keyspace.
+ *
+ * A query that the rules allow is still filtered. The store passes hidden keys whose entries are stale or cut, and
+ * they must not reach its cursor, receipt or session.
  */
 export async function findVisible(
   request: UserRequest,
@@ -19,34 +25,66 @@ export async function findVisible(
   options: ConsistencyOptions,
 ): Promise<RangeResult> {
   const { deps } = request;
-  const { clock, random } = deps.coordinator;
   const { limit, reverse } = checkPage(args.first, args.last);
-  const candidates = await request.settle(
-    () => planScan(request.rules, request, { operation: 'READ', bounds: {} }),
-    (found) => !allowsEveryKey(found),
+  const fields = new QueryFields(request, args);
+  request.sharePolls(options);
+  const verdict = await request.settle(
+    () => planQuery(request, fields),
+    (planned) => planned === 'NO_KEY' || planned === 'DENY',
   );
-  if (candidates.length === 0) throw request.denial({ action: 'read', isWholeKeyspace: true });
-  if (allowsEveryKey(candidates)) return deps.store.scan(request.call(options), args);
-  const reads = new UnfilteredReads(request, options);
+  if (verdict === 'NO_KEY') throw request.denial({ action: 'read', isWholeKeyspace: true });
+  if (verdict === 'EVERY_KEY') return deps.store.scan(request.call(options), args);
+  // A page of a random size would rarely be requested again.
+  const isPadded = verdict === 'UNDECIDED';
+  const readOptions = isPadded ? { ...options, bypassesCache: true } : options;
+  const reads = new UnfilteredReads(request, readOptions);
   const scanLimit = new IndexScanLimit(request, reads, reverse);
-  // With a fixed size, one more hidden row would predictably cost one more round trip.
-  const extraRows = Math.floor(random.next() * minFilteredBatchSize);
   const page = await fillPage(request, {
     limit,
     batches: scanIndex(args, {
-      firstBatchSize: Math.max(limit + 1, minFilteredBatchSize) + extraRows,
+      firstBatchSize: firstBatchSize(request, verdict, limit),
       find: async (batch) =>
         reads.record(await deps.store.scan(reads.call(), { ...batch, kind: 'find' })),
     }),
-    isVisible: (entry) => request.allows('READ', entry),
+    isVisible: (entry) => (verdict === 'ALLOW' && fields.areIn(entry)) || request.mayRead(entry),
+    decideRest: (batch) => decideRest(request, { verdict, fields, batch }),
     findStop: (batch, scanned) => scanLimit.findStop(batch, scanned),
   });
   const receipt = withoutReplicaActivity(reads.receipt);
   const visible = page.edges.map(({ entry }) => entry);
-  const read = { scope: {}, visible, minStampUs: Math.floor(clock.nowMs() * 1_000) };
-  return {
-    ...toConnection(page, args, (entry) => reads.release(entry)),
-    receipt,
-    session: await sessionAfterFilter(request, options, read),
-  };
+  const minStampUs = Math.floor(deps.coordinator.clock.nowMs() * 1_000);
+  const result = { ...toConnection(page, args, (entry) => reads.release(entry)), receipt };
+  return withSessionAfterFilter(request, options, { scope: {}, visible, minStampUs }, result);
+}
+
+/** Returns the verdict on the query's matches, unless the keys alone decide the whole keyspace. */
+function planQuery(request: UserRequest, fields: QueryFields): Verdict | 'NO_KEY' | 'EVERY_KEY' {
+  const candidates = planScan(request.rules, request, { operation: 'READ', bounds: {} });
+  if (candidates.length === 0) return 'NO_KEY';
+  return allowsEveryKey(candidates) ? 'EVERY_KEY' : fields.decide();
+}
+
+function firstBatchSize(request: UserRequest, verdict: Verdict, limit: number): number {
+  // The store still validates the request, and gives its receipt.
+  if (verdict === 'DENY') return 1;
+  // Without siblings, this is the page that an API key reads, so they share it in the cache.
+  if (verdict === 'ALLOW') return hasSiblings(request) ? limit + 1 : Math.max(limit, 1);
+  // With a fixed size, one more hidden row would predictably cost one more round trip.
+  const extraRows = Math.floor(request.deps.coordinator.random.next() * minFilteredBatchSize);
+  return Math.max(limit + 1, minFilteredBatchSize) + extraRows;
+}
+
+function decideRest(
+  request: UserRequest,
+  { verdict, fields, batch }: { verdict: Verdict; fields: QueryFields; batch: ScannedBatch },
+): Verdict {
+  const [entry] = batch.entries;
+  if (!entry || !fields.isSameIndex(entry)) return 'UNDECIDED';
+  return verdict === 'ALLOW' && hasSiblings(request) ? 'UNDECIDED' : verdict;
+}
+
+/** A key in conflict matches if one sibling does, and is visible only if all are. */
+function hasSiblings({ keyspace }: UserRequest): boolean {
+  const { merges, isLww } = policies[keyspace.conflicts];
+  return !merges && !isLww;
 }

@@ -1,4 +1,6 @@
+import type { RuleSet } from '../../rules/compile.ts';
 import type { Verdict } from '../../rules/decide.ts';
+import { memoize } from '../../runtime/memoize.ts';
 import { checkCount, checkKey } from '../../service/request/validation.ts';
 import type {
   ConsistencyOptions,
@@ -10,7 +12,7 @@ import type {
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 import { UnfilteredReads } from './unfiltered-reads.ts';
-import { sessionAfterFilter } from './visible-session.ts';
+import { withSessionAfterFilter } from './visible-session.ts';
 
 /** Bounds the hidden values that a request holds in memory. */
 const batchSize = 64;
@@ -23,11 +25,12 @@ export async function getKey(
 ): Promise<EntryResult> {
   const { deps, keyspace } = request;
   const { key } = read;
+  request.sharePolls(options);
   const checking = checkKeys(request, [checkKey(key)]);
   if (checking instanceof Promise ? await checking : checking)
     return deps.store.read(request.call(options), read);
-  const { entries, ...result } = await readVisible(request, { keys: [key], options });
-  return { ...result, entry: entries[0] ?? absentEntry({ keyspace, key }) };
+  const result = await readVisible(request, { keys: [key], options });
+  return Object.assign(result, { entry: result.entries[0] ?? absentEntry({ keyspace, key }) });
 }
 
 /** Like `getKey`. One denied key fails the whole request. */
@@ -39,6 +42,7 @@ export async function getKeys(
   const { keys } = read;
   checkCount(keys.length, 'keys');
   for (const key of keys) checkKey(key, 'keys');
+  request.sharePolls(options);
   if (await checkKeys(request, keys)) return request.deps.store.read(request.call(options), read);
   return readVisible(request, { keys, options });
 }
@@ -53,12 +57,22 @@ export function checkKeys(
     if (key !== undefined) throw request.denial({ action: 'read', key });
     return !verdicts.includes('UNDECIDED');
   };
+  const distinct = treatsKeysAlike(request.rules) ? keys.slice(0, 1) : keys;
   const verdicts = request.settle(
-    () => keys.map((key) => request.decide({ operation: 'READ', key })),
+    () => distinct.map((key) => request.decide({ operation: 'READ', key })),
     (results) => results.includes('DENY'),
   );
   return verdicts instanceof Promise ? verdicts.then(conclude) : conclude(verdicts);
 }
+
+/** Returns whether READ has the same verdict for all keys until their values are known. */
+const treatsKeysAlike = memoize((rules: RuleSet): boolean =>
+  rules.every(
+    ({ allow, pattern, condition }) =>
+      !allow.includes('READ') ||
+      (pattern.segments.length === 0 && !condition?.variables.has('key')),
+  ),
+);
 
 interface VisibleRead {
   readonly keys: readonly string[];
@@ -70,7 +84,7 @@ interface VisibleRead {
 /** Reads the keys, and returns the entries that are not visible as absent. */
 export async function readVisible(
   request: UserRequest,
-  { keys, options, isVisible = (entry) => request.allows('READ', entry) }: VisibleRead,
+  { keys, options, isVisible = (entry) => request.mayRead(entry) }: VisibleRead,
 ): Promise<GetManyResult> {
   const { deps, keyspace } = request;
   const reads = new UnfilteredReads(request, options);
@@ -85,11 +99,7 @@ export async function readVisible(
     for (const entry of entries.filter((_, index) => verdicts[index]))
       visible.set(entry.key, reads.release(entry));
   } while (remaining.length > 0);
-  const { receipt } = reads;
   const read = { scope: { keys }, visible: [...visible.values()] };
-  return {
-    entries: keys.map((key) => visible.get(key) ?? absentEntry({ keyspace, key })),
-    receipt,
-    session: await sessionAfterFilter(request, options, read),
-  };
+  const entries = keys.map((key) => visible.get(key) ?? absentEntry({ keyspace, key }));
+  return withSessionAfterFilter(request, options, read, { entries, receipt: reads.receipt });
 }

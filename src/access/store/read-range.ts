@@ -7,7 +7,13 @@ import type {
   RangeArguments,
   RangeResult,
 } from '../../service/store.ts';
-import { intersectBounds, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
+import {
+  allowsEveryKey,
+  intersectBounds,
+  planScan,
+  rangesOf,
+  type Candidate,
+} from '../scan-plan.ts';
 import { scanRanges, type ScannedBatch } from '../scan-ranges.ts';
 import type { UserRequest } from '../user-request.ts';
 import { UnfilteredReads } from './unfiltered-reads.ts';
@@ -18,7 +24,7 @@ import {
   toConnection,
   type Stop,
 } from './visible-page.ts';
-import { sessionAfterFilter } from './visible-session.ts';
+import { withSessionAfterFilter } from './visible-session.ts';
 
 export interface RangeRead {
   readonly args: RangeArguments;
@@ -38,11 +44,14 @@ export async function readVisibleRange(
   read: RangeRead,
 ): Promise<RangeResult> {
   const { deps, keyspace } = request;
-  const { args, options, isForDeletion = false, filter = () => true } = read;
+  const { args, options, isForDeletion = false, filter } = read;
   const { limit, reverse } = checkPage(args.first, args.last);
   const requested = rangeBounds(args);
   const bounds = applyCursors(requested, deps.signer, keyspace, args);
+  request.sharePolls(options);
   const allowed = await allowedCandidates(request, requested, read);
+  if (allowsEveryKey(allowed) && !isForDeletion && !filter)
+    return deps.store.scan(request.call(options), { ...args, kind: 'range' });
   const ranges = rangesOf(allowed).flatMap((range) => intersectBounds(range, bounds) ?? []);
   const reads = new UnfilteredReads(request, options);
   // If the keys alone decide, the ranges hold no hidden key that a cache hit could say anything about.
@@ -63,18 +72,15 @@ export async function readVisibleRange(
     batches,
     limit,
     isVisible: (entry) =>
-      filter(entry) &&
-      request.allows('READ', entry) &&
+      (filter?.(entry) ?? true) &&
+      request.mayRead(entry) &&
       (!isForDeletion || request.allows('DELETE', entry)),
     findStop: (batch, scanned) => findStop(request, batch, { scanned, isLate: reads.isLate }),
   });
   const { receipt } = reads;
   const visible = page.edges.map(({ entry }) => entry);
-  return {
-    ...toConnection(page, args, (entry) => reads.release(entry)),
-    receipt,
-    session: await sessionAfterFilter(request, options, { scope: bounds, visible }),
-  };
+  const result = { ...toConnection(page, args, (entry) => reads.release(entry)), receipt };
+  return withSessionAfterFilter(request, options, { scope: bounds, visible }, result);
 }
 
 async function allowedCandidates(

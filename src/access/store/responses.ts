@@ -37,28 +37,35 @@ export class Responses {
     return this.#signer.encrypt(token);
   }
 
-  common({ receipt, session }: StoreResult): StoreResult {
-    return { receipt: redactReceipt(receipt), session: this.token(session) };
+  /** The session is signed and encrypted on first use, because many operations do not select it. */
+  common(result: StoreResult): StoreResult {
+    const encrypt = (): string => this.token(result.session);
+    let session: string | undefined;
+    return {
+      receipt: redactReceipt(result.receipt),
+      get session() {
+        return (session ??= encrypt());
+      },
+    };
   }
 
-  entry({ entry, receipt, session }: EntryResult): EntryResult {
-    return { entry, receipt: redactReceipt(receipt), session: this.token(session) };
+  entry(result: EntryResult): EntryResult {
+    return Object.assign(this.common(result), { entry: result.entry });
   }
 
   entries(result: GetManyResult): GetManyResult {
-    return { ...this.common(result), entries: result.entries };
+    return Object.assign(this.common(result), { entries: result.entries });
   }
 
   range(page: RangeResult): RangeResult {
     const { hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
-    return {
-      ...this.common(page),
+    return Object.assign(this.common(page), {
       edges: page.edges.map((edge) => new UserEdge(this, edge)),
       hasNextPage,
       hasPreviousPage,
       ...(startCursor !== undefined && { startCursor: this.token(startCursor) }),
       ...(endCursor !== undefined && { endCursor: this.token(endCursor) }),
-    };
+    });
   }
 
   /** The response has the fields of every kind of write. Only a failed `compareAndSet` lacks a write ID. */

@@ -1,4 +1,5 @@
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import type { Verdict } from '../../rules/decide.ts';
 import type { PageArguments } from '../../service/indexes/index-api.ts';
 import type { Entry, RangeResult } from '../../service/store.ts';
 import type { ScannedBatch, ScannedEdge } from '../scan-ranges.ts';
@@ -20,6 +21,8 @@ export interface PageScan {
   readonly batches: AsyncIterable<ScannedBatch>;
   readonly limit: number;
   readonly isVisible: (entry: Entry) => boolean;
+  /** Returns the verdict on the batch and all later rows, if it is known without checking them. */
+  readonly decideRest?: (batch: ScannedBatch) => Verdict;
   /** Called after each batch has been checked, with the number of rows so far. Returns undefined to continue. */
   readonly findStop: (batch: ScannedBatch, scanned: number) => Stop | undefined;
 }
@@ -34,13 +37,15 @@ export interface VisiblePage {
 
 /** Filters rows before counting them. `hasMore` reflects only visible rows, unless the scan was stopped. */
 export async function fillPage(request: UserRequest, scan: PageScan): Promise<VisiblePage> {
-  const { batches, limit, isVisible, findStop } = scan;
+  const { batches, limit, isVisible, decideRest, findStop } = scan;
   const { pageBytes } = request.deps.coordinator;
   const edges: ScannedEdge[] = [];
   // A key can move within an index between two batches.
   const keys = new Set<string>();
   let [scanned, bytes] = [0, 0];
   for await (const batch of batches) {
+    const rest = decideRest?.(batch);
+    if (rest === 'DENY') break;
     const verdicts = await request.checkEach(batch.entries, isVisible);
     scanned += batch.entries.length;
     const stop = findStop(batch, scanned);
@@ -53,6 +58,8 @@ export async function fillPage(request: UserRequest, scan: PageScan): Promise<Vi
       bytes += valueBytes(cell);
     }
     if (stop) return { edges, hasMore: true, stoppedAt: stop.cursor };
+    const isFull = edges.length === limit || bytes >= pageBytes;
+    if (isFull && rest === 'ALLOW' && batch.hasNextRow) return { edges, hasMore: true };
   }
   return { edges, hasMore: false };
 }

@@ -4,7 +4,6 @@ import { policies } from '../../service/policies.ts';
 import { floorsWithin } from '../../service/read/range-page.ts';
 import { planSessionTracking } from '../../service/request/request-scope.ts';
 import { requestTimes, resolveBoundedLevel } from '../../service/request/request-plan.ts';
-import { verifySession } from '../../service/sessions/session-token.ts';
 import {
   inheritDependencies,
   markPartial,
@@ -25,29 +24,32 @@ interface FilteredRead {
 }
 
 /**
- * Returns the session token after a read that may have filtered out entries. The store's own token would change with
- * the hidden entries, which encryption does not conceal. This one depends only on the visible ones: it lists no key,
- * and relies on the read having reached a quorum, as after any range.
+ * Adds the session token to a result that may have been filtered. The store's own token would change with the hidden
+ * entries, which encryption does not conceal. This one depends only on the visible ones: it lists no key, and relies on
+ * the read having reached a quorum, as after any range. It is signed on first use, so a spread would lose it.
  */
-export async function sessionAfterFilter(
+export async function withSessionAfterFilter<Result extends object>(
   request: UserRequest,
   options: ConsistencyOptions,
   { scope, visible, isConsensus = false, minStampUs = 0 }: FilteredRead,
-): Promise<string> {
+  result: Result,
+): Promise<Result & { readonly session: string }> {
   const {
     deps,
     caller: { tenant },
     keyspace,
   } = request;
-  const { sessions, signer, coordinator, timeouts } = deps;
-  let session = verifySession(signer, tenant, options.session);
+  const { sessions, coordinator, timeouts } = deps;
+  let session = sessions.verify(tenant, options.session);
   const quorum = isConsensus || quorumOfRead(request, options, session);
   if (quorum) {
     const keys =
       'keys' in scope
         ? scope.keys.map((key) => ({ storageName: keyspace.storageName, key }))
         : floorsWithin(session, { keyspace, bounds: scope });
-    const versions: readonly Sibling[] = visible.flatMap(({ cell }) => cell.siblings);
+    // `flatMap` would cost several times as much per row.
+    const versions: Sibling[] = [];
+    for (const { cell } of visible) versions.push(...cell.siblings);
     session = inheritDependencies(markPartial(session, keys, quorum), versions);
   }
   if (policies[keyspace.conflicts].isLww)
@@ -57,7 +59,8 @@ export async function sessionAfterFilter(
     writeBack: false,
     ...requestTimes(request.remaining(options), coordinator.clock, timeouts),
   };
-  return sessions.sign(tenant, await sessions.fitToken(tenant, session, { plan, isLocal: true }));
+  const fitted = await sessions.fitToken(tenant, session, { plan, isLocal: true });
+  return Object.assign(sessions.lazyToken(tenant, fitted), result);
 }
 
 /** Repeats the store's planning, which depends on no entry. Returns undefined if the read reached no quorum. */

@@ -13,6 +13,7 @@ import {
   isList,
   isMap,
   kindOf,
+  PartialRecord,
   RecordMap,
   toInt,
   type List,
@@ -42,6 +43,10 @@ export function toProgram(node: ASTNode, variable?: string): Program {
     case '==':
     case '!=':
       return equality(node.op === '==', node.args, variable);
+    case 'in':
+      return node.args[1].op === '.'
+        ? membership(node.args[0], node.args[1], variable)
+        : callProgram(node, variable);
     case '?:': {
       const [test, then, otherwise] = node.args.map(compile) as [Program, Program, Program];
       return (scope, item) => (toBool(test(scope, item)) ? then : otherwise)(scope, item);
@@ -74,6 +79,26 @@ function selection(
   if (typeof member === 'string') return (scope, item) => read(parent(scope, item), member);
   const key = toProgram(member, variable);
   return (scope, item) => read(parent(scope, item), key(scope, item));
+}
+
+/** Evaluates `element in parent.member`, which can be true although only part of the list is known. */
+function membership(
+  element: ASTNode,
+  { args }: ASTNode & { op: '.' },
+  variable: string | undefined,
+): Program {
+  const [left, parent, member] = [
+    toProgram(element, variable),
+    toProgram(args[0], variable),
+    args[1],
+  ];
+  const call = dispatch('in');
+  return (scope, item) => {
+    const value = left(scope, item);
+    const record = parent(scope, item);
+    if (record instanceof PartialRecord && record.isKnownItem(member, value)) return true;
+    return call(scope, [value, select(record, member)]);
+  };
 }
 
 function equality(

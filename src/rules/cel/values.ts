@@ -64,23 +64,38 @@ export class RecordMap extends Map<Value, Value> {
   cleared: string[] | undefined;
 }
 
+interface KnownPart {
+  readonly knownFields: readonly string[];
+  /** The fields of which only some items are known. */
+  readonly partialLists: readonly string[];
+}
+
 /** A record of which only some fields are known. Reading another one, or all of them together, calls `unknown`. */
 export class PartialRecord extends RecordMap {
   readonly #record: ValueMap;
-  readonly #known: readonly string[];
+  readonly #known: KnownPart;
   readonly #unknown: () => never;
 
-  constructor(record: RecordMap, known: readonly string[], unknown: () => never) {
+  constructor(record: ValueMap, known: KnownPart, unknown: () => never) {
     super();
-    this.fields = record.fields;
-    this.cleared = record.cleared;
+    if (record instanceof RecordMap) {
+      this.fields = record.fields;
+      this.cleared = record.cleared;
+    }
     this.#record = record;
     this.#known = known;
     this.#unknown = unknown;
   }
 
   override get(name: Value): Value | undefined {
-    return this.#known.includes(name as string) ? this.#record.get(name) : this.#unknown();
+    const isKnown = this.#known.knownFields.includes(name as string);
+    return isKnown ? this.#record.get(name) : this.#unknown();
+  }
+
+  /** Returns whether the field is a list whose known items include this one. */
+  isKnownItem(name: string, item: Value): boolean {
+    const list = this.#known.partialLists.includes(name) ? this.#record.get(name) : undefined;
+    return list !== undefined && isList(list) && list.some((known) => equals(item, known));
   }
 
   override has(name: Value): boolean {

@@ -1,0 +1,102 @@
+import { wildcard } from '../indexing/definition.ts';
+import { namesIn } from '../json/pointer.ts';
+import type { Type } from '../rules/cel/static-type.ts';
+import { DateTime, isList, isMap, type Value } from '../rules/cel/values.ts';
+import type { Verdict } from '../rules/decide.ts';
+import { JsonInput } from '../rules/json-input.ts';
+import type { FindArguments } from '../service/indexes/index-api.ts';
+import { findIndex } from '../service/indexes/index-lookup.ts';
+import type { Entry } from '../service/store.ts';
+import { allowsEveryKey, planScan } from './scan-plan.ts';
+import type { UserRequest } from './user-request.ts';
+
+type Scalar = string | number | boolean | null;
+
+/** A field that has this value in every match of a query or, if it is a list, contains it. */
+interface QueryField {
+  readonly name: string;
+  readonly value: Scalar;
+  readonly isList: boolean;
+}
+
+/** The fields that an index query fixes with `equal`, as far as rules cannot tell its matches apart by them. */
+export class QueryFields {
+  readonly #request: UserRequest;
+  readonly #index: string;
+  readonly #fields: readonly QueryField[];
+
+  constructor(request: UserRequest, { index, equal = [] }: FindArguments) {
+    const paths = findIndex(request.keyspace, index)?.fields ?? [];
+    const fields = equal.flatMap((text, at) => toField(paths[at], text, request.recordType) ?? []);
+    this.#request = request;
+    this.#index = index;
+    // A value that is not an object matches null in every field.
+    this.#fields = fields.some(({ value }) => value !== null) ? fields : [];
+  }
+
+  /** Returns the verdict on reading any version that matches the query. Call it inside `settle`. */
+  decide(): Verdict {
+    if (this.#fields.length === 0) return 'UNDECIDED';
+    const request = this.#request;
+    const members = this.#fields.map(({ name, value, isList }) => [name, isList ? [value] : value]);
+    const namesOf = (ofLists: boolean): readonly string[] =>
+      this.#fields.filter(({ isList }) => isList === ofLists).map(({ name }) => name);
+    const known = {
+      value: new JsonInput(JSON.stringify(Object.fromEntries(members))),
+      knownFields: namesOf(false),
+      partialLists: namesOf(true),
+    };
+    const candidates = planScan(request.rules, request, { operation: 'READ', bounds: {}, known });
+    if (allowsEveryKey(candidates)) return 'ALLOW';
+    return candidates.length === 0 ? 'DENY' : 'UNDECIDED';
+  }
+
+  /** Returns whether the entry exists, and each version that rules check has the fixed values. */
+  areIn(entry: Entry): boolean {
+    const { recordType } = this.#request;
+    const values = this.#request.storedValuesOf(entry);
+    for (const input of values) {
+      const record = recordType ? input.asRecord(recordType) : input.parsed;
+      if (!isMap(record)) return false;
+      for (const field of this.#fields) if (!holds(field, record.get(field.name))) return false;
+    }
+    return values.length > 0;
+  }
+
+  /** Returns false if the store found the entry in another index, which has replaced the one of this name. */
+  isSameIndex({ keyspace }: Entry): boolean {
+    const planned = this.#request.keyspace;
+    const index = findIndex(keyspace, this.#index);
+    return (
+      keyspace.storageName === planned.storageName &&
+      index?.id === findIndex(planned, this.#index)?.id &&
+      !index?.failure
+    );
+  }
+}
+
+/** Returns undefined if a rule could distinguish two values that both match `text`. */
+function toField(path = '', text: string, recordType: Type | undefined): QueryField | undefined {
+  const [name, ...rest] = namesIn(path);
+  const isList = rest.length === 1 && rest[0] === wildcard;
+  // A number also names an item of a list, and a rule reads that differently.
+  if (name === undefined || name === wildcard || /^\d+$/.test(name)) return undefined;
+  if (rest.length > 0 && !isList) return undefined;
+  const value: unknown = JSON.parse(text);
+  if (value !== null) return isDistinct(value) ? { name, value, isList } : undefined;
+  // Null also matches a missing field or an empty list. Only this kind of field reads as null if it is missing.
+  const type = recordType?.fields?.get(name);
+  const readsAsNull = !isList && type?.presence === 'optional' && !type.hasDefault;
+  return readsAsNull ? { name, value, isList } : undefined;
+}
+
+/** All spellings of a number give the same double, except that 0 also matches -0. JSON cannot hold Infinity. */
+function isDistinct(value: unknown): value is Scalar {
+  if (typeof value === 'number') return value !== 0 && Number.isFinite(value);
+  return typeof value === 'string' || typeof value === 'boolean';
+}
+
+function holds({ value, isList: isListField }: QueryField, member: Value = null): boolean {
+  const isSame = (one: Value): boolean => (one instanceof DateTime ? one.text : one) === value;
+  return isListField ? isList(member) && member.some(isSame) : isSame(member);
+}
