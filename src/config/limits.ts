@@ -29,7 +29,7 @@ export const limitsSchema = z
         'Memory per process for the results of reads, up to a quarter of the heap. 0 turns off validated reads and the cache.',
       ),
     readCacheTenantBytes: count(64 * 1_073_741_824)
-      .default(48 * 1_048_576)
+      .default(16 * 1_048_576)
       .describe('The part of `readCacheBytes` that one tenant can use.'),
     socketsMax: count(1_000_000)
       .default(10_000)

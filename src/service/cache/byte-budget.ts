@@ -6,7 +6,7 @@ export interface CacheLimits {
   readonly maxTenantBytes: number;
 }
 
-export const defaultCacheLimits: CacheLimits = { maxBytes: 67_108_864, maxTenantBytes: 50_331_648 };
+export const defaultCacheLimits: CacheLimits = { maxBytes: 67_108_864, maxTenantBytes: 16_777_216 };
 
 export interface Charged {
   readonly tenant: string;
