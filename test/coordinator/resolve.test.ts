@@ -1,9 +1,11 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
+import { emptyCell, join } from '../../src/causality/cell.ts';
 import { parseWriteName } from '../../src/causality/write-id.ts';
 import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
 import type { StoreError } from '../../src/errors.ts';
 import type { Operation } from '../../src/paxos/proposer.ts';
 import { condemn, evaluateWrite } from '../../src/paxos/settlement.ts';
+import { joinInto } from '../../src/repair/join-into.ts';
 import { type Bench, me, rejectionOf, threeHolders } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 
@@ -487,5 +489,23 @@ describe('a reader that finds a write whose resolver crashed', () => {
     expect(await values()).toEqual([]);
     expect(await resolve(writeId, bench.addGateway())).toBe('NEVER');
     expect(await values('ALL')).toEqual([]);
+  });
+
+  test('does not find a condemned write in an index, although every replica lists it', async () => {
+    await bench.run(bench.store.createIndex(me, 'carts', { name: 'by', fields: ['/n'] }));
+    const writeId = plain(await writeToFirstOnly('{"n":1}'));
+    await begin([evaluateWrite(writeId), condemn(writeId)] as Operation<unknown>[]);
+    const placed = bench.place(keyspace, key);
+    const replicas = placed.targets.map(({ replica }) => replica);
+    const copies = await bench.run(
+      Promise.all(replicas.map((replica) => replica.read(placed.ref, bench.plan()))),
+    );
+    const cell = copies.map((stored) => stored.cell).reduce(join, emptyCell);
+    for (const replica of replicas)
+      await bench.run(joinInto(replica, { ...placed, cell }, bench.plan()));
+    const find = (level: Level) =>
+      bench.run(bench.store.find(me, { keyspace: 'carts', index: 'by' }, { level }));
+    expect((await find('ONE')).edges).toHaveLength(1);
+    expect((await find('QUORUM')).edges).toEqual([]);
   });
 });

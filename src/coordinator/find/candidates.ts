@@ -1,9 +1,10 @@
 import type { Cell } from '../../causality/cell.ts';
 import { keyAt } from '../../indexing/terms.ts';
-import type { StoredCell } from '../../replica/replica.ts';
+import type { ScanPage, StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import type { Plan } from '../plan.ts';
 import type { PlacedRange } from '../range/placed-range.ts';
+import { agreedPage } from '../range/range-frontier.ts';
 import type { RangeQuorum } from '../range/range-quorum.ts';
 import { satisfiesGroups } from '../region-quorum.ts';
 import type { RangeSource } from '../range/range-source.ts';
@@ -39,6 +40,21 @@ export class CandidateReader {
     this.#plan = plan;
     this.#resolve = resolve;
     this.#sources = sources;
+  }
+
+  /**
+   * Returns the replicas' first page if it decides all of its keys at once: they have the same primaries, every response
+   * is the same, and no write awaits resolution. A quorum must have responded. Overflow entries can make a page
+   * longer than `maxEntries`; it is then left to `read`, which stops once the page is full.
+   */
+  agreedFirstPage(maxEntries: number): ScanPage['cells'] | undefined {
+    if (this.#placed.groups.length !== 1) return undefined;
+    const needsMore = (cell: Cell): boolean => hasPreparedWrite(cell) || this.#isUnresolved(cell);
+    const page = agreedPage(this.#sources, needsMore);
+    if (!page || page.length > maxEntries) return undefined;
+    if (this.#placed.convergence.isLww)
+      for (const { stored } of page) observeStamp(this.#deps, stored.cell);
+    return page;
   }
 
   /** Returns the committed cell of each key at these positions. */
@@ -98,7 +114,11 @@ export class CandidateReader {
     const [first, ...others] = copies.values();
     if (!first || others.some(({ digest }) => digest !== first.digest)) return false;
     if (!satisfiesGroups(this.#quorum.conditionsOf(key), (id) => copies.has(id))) return false;
-    return !this.#plan.writeBack || unresolvedWriteIds(first.cell, []).length === 0;
+    return !this.#isUnresolved(first.cell);
+  }
+
+  #isUnresolved(cell: Cell): boolean {
+    return this.#plan.writeBack && unresolvedWriteIds(cell, []).length > 0;
   }
 
   #record({ replicas }: Receipt): void {

@@ -2,6 +2,7 @@ import type { Cell } from '../../causality/cell.ts';
 import type { StoreError } from '../../errors.ts';
 import { contains } from '../../indexing/selection.ts';
 import { keyAt } from '../../indexing/terms.ts';
+import type { ScanPage } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { respondersOf, type PageBasis } from '../range/page-basis.ts';
 import { PageFill, rowsThatFit, valueBytes } from '../range/page-fill.ts';
@@ -146,9 +147,15 @@ class IndexMerge {
   /** Decides one batch of positions. Returns true if every position up to the frontier is now decided. */
   async #decideUpTo(frontier: ScanMark): Promise<boolean> {
     const { sources } = this.#fetcher;
-    const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
     // Until candidates turn out not to match, read no more of them than the page can hold.
     const wanted = Math.max(this.#options.limit + 1, this.#passed);
+    const agreed = this.#passed === 0 ? this.#candidates.agreedFirstPage(wanted) : undefined;
+    if (agreed) {
+      this.#acceptPage(agreed);
+      this.#advanceTo(frontier);
+      return true;
+    }
+    const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
     const batch = listed.slice(0, Math.min(wanted, decideBatchSize));
     const unread = batch.filter((position) => !this.#evaluated.has(keyAt(position)));
     for (const [key, cell] of await this.#candidates.read(unread)) this.#evaluate(key, cell);
@@ -156,6 +163,16 @@ class IndexMerge {
     const isCaughtUp = batch.length === listed.length;
     this.#advanceTo(isCaughtUp ? frontier : (batch.at(-1) ?? frontier));
     return isCaughtUp;
+  }
+
+  #acceptPage(page: ScanPage['cells']): void {
+    for (const { key: position, stored } of page) {
+      const key = keyAt(position);
+      if (!this.#evaluated.has(key)) this.#evaluate(key, stored.cell);
+      this.#skipped += costOf(stored.cell);
+    }
+    this.#passed += page.length;
+    for (const source of this.#fetcher.sources) source.dropAll();
   }
 
   #pass(position: string): void {
@@ -178,14 +195,17 @@ class IndexMerge {
 
   /** Moves the matches up to `mark` into the page. The scan never moves backward, although the frontier can. */
   #advanceTo(mark: ScanMark): void {
-    const isReached = ({ position }: FoundRow): boolean =>
-      this.#order.compareMarks(position, mark) <= 0;
-    for (const row of this.#ahead.filter(isReached)) {
+    const matches = this.#ahead;
+    this.#ahead = [];
+    for (const row of matches) {
+      if (this.#order.compareMarks(row.position, mark) > 0) {
+        this.#ahead.push(row);
+        continue;
+      }
       this.#rows.push(row);
       this.#fill.add(row.cell);
       this.#skipped -= costOf(row.cell);
     }
-    this.#ahead = this.#ahead.filter((row) => !isReached(row));
     if (mark !== END && this.#order.isBeyond(mark, this.#decidedUpTo)) this.#decidedUpTo = mark;
   }
 
@@ -194,7 +214,9 @@ class IndexMerge {
     const { plan, limit } = this.#options;
     metrics.quorums.inc({ kind: 'find', verdict: 'met' });
     const sorted = this.#rows.toSorted((a, b) => this.#order.compare(a.position, b.position));
-    const rows = rowsThatFit(sorted, { limit, bytes: pageBytes });
+    const rows = this.#fill.hasOverflowed
+      ? rowsThatFit(sorted, { limit, bytes: pageBytes })
+      : sorted;
     const { stale, repaired } = this.#candidates;
     const state = { sources: this.#fetcher.sources, stale, repaired, nowMs: clock.monotonicMs() };
     return {

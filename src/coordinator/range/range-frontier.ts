@@ -1,8 +1,8 @@
+import type { Cell } from '../../causality/cell.ts';
 import type { ScanPage } from '../../replica/replica.ts';
 import type { GroupQuorum } from '../region-quorum.ts';
 import { END, type PageOrder, type ScanMark } from './range-order.ts';
 import type { RangeSource } from './range-source.ts';
-import { hasPreparedWrite } from './resolve-intents.ts';
 
 /**
  * Returns the furthest position that a quorum of every group has scanned, or undefined if some group has too few
@@ -29,16 +29,16 @@ export function frontierOf(
 
 /**
  * Returns the page if all responding replicas sent the same one and none of it has been consumed. It can then be
- * accepted without a per-key merge. Valid only if all keys have the same primaries.
- *
- * A page with outcome records is excluded, because one of its writes may be in the process of being fenced. So is
- * a page with a prepared write, which must be resolved before it can be counted.
+ * accepted without a per-key merge, unless one of its cells `needsMore` work. Valid only if all keys have the same
+ * primaries.
  */
-export function agreedPage(sources: readonly RangeSource[]): Page | undefined {
+export function agreedPage(
+  sources: readonly RangeSource[],
+  needsMore: (cell: Cell) => boolean,
+): Page | undefined {
   const [first, ...others] = sources.filter(({ hasResponded }) => hasResponded);
   const page = first?.unreadPage;
-  if (!page || page.some(({ stored: { cell } }) => cell.outcomes ?? hasPreparedWrite(cell)))
-    return undefined;
+  if (!page || page.some(({ stored }) => needsMore(stored.cell))) return undefined;
   return others.every(({ unreadPage }) => unreadPage && isSamePage(page, unreadPage))
     ? page
     : undefined;

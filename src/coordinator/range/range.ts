@@ -60,6 +60,11 @@ export function range(deps: Deps, placed: PlacedRange, args: RangeOptions): Prom
   );
 }
 
+/** A write with an outcome record may be in the process of being fenced, and a prepared write must be resolved. */
+function mayBeUndecided(cell: Cell): boolean {
+  return cell.outcomes !== undefined || hasPreparedWrite(cell);
+}
+
 class RangeMerge {
   readonly #deps: Deps;
   readonly #quorum: RangeQuorum;
@@ -146,7 +151,7 @@ class RangeMerge {
   /** Returns true if every key up to the frontier is now decided. */
   async #decideUpTo(frontier: ScanMark): Promise<boolean> {
     const canDecideWholePage = this.#decidedUpTo === undefined && this.#placed.groups.length === 1;
-    const agreed = canDecideWholePage ? agreedPage(this.#sources) : undefined;
+    const agreed = canDecideWholePage ? agreedPage(this.#sources, mayBeUndecided) : undefined;
     if (!agreed)
       return this.#decideEach(
         frontier,
