@@ -301,10 +301,17 @@ export function intentOf({ siblings }: Pick<Cell, 'siblings'>): Intent | undefin
  * return under a later ballot.
  */
 export function unreplacedVersions(cell: Cell): readonly Sibling[] {
+  if (hasOnePlainVersion(cell)) return cell.siblings;
   const unreplaced = withoutReplacedAcrossRegister(
     withoutReplacedEarlier(withoutPlaceholder(withoutFenced(cell)), cell),
   );
   return withoutReplacedAttempts(unreplaced, cell.outcomes);
+}
+
+/** True for most cells. Nothing can hide or replace their version. */
+function hasOnePlainVersion({ siblings, outcomes }: Cell): boolean {
+  const only = siblings.length === 1 ? siblings[0] : undefined;
+  return only !== undefined && !only.earlier && !only.isPlaceholder && !outcomes;
 }
 
 function withoutPlaceholder(siblings: readonly Sibling[]): readonly Sibling[] {
@@ -368,9 +375,7 @@ function replacesEarlierDot({ dot, past }: Sibling, { earlier }: Sibling): boole
 
 /** Returns the versions that a reader sees, newest first. Two dots of the same write count as one version. */
 export function visibleVersions(cell: Cell): readonly Sibling[] {
-  const [first, second] = cell.siblings;
-  if (first && !second && !first.earlier && !first.isPlaceholder && !cell.outcomes)
-    return cell.siblings;
+  if (hasOnePlainVersion(cell)) return cell.siblings;
   const byWrite = new Map<string, Sibling>();
   for (const sibling of unreplacedVersions(cell)) byWrite.set(sibling.writeId, sibling); // Sorted by dot, so the highest wins.
   return [...byWrite.values()].sort(

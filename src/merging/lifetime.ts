@@ -19,6 +19,9 @@ export interface Lifetime {
  * duplicate attempt, yields to a later write that set one, because its replica had missed that write.
  */
 export function lifetimeOf(versions: readonly Sibling[], outcomes: Outcomes | undefined): Lifetime {
+  const only = versions.length === 1 ? versions[0] : undefined;
+  if (only && only.value !== null)
+    return { expiresAtMs: only.expiresAtMs, setAtUs: expirySetAt(only), restartedAtUs: 0 };
   const live = versions.filter(({ value }) => value !== null);
   const setAtUs = Math.max(0, ...live.map(expirySetAt));
   const yields = (version: Sibling): boolean =>

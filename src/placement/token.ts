@@ -18,7 +18,20 @@ let scratch = Buffer.allocUnsafe(3 * 1024);
  */
 export function tokenOf(text: string): Token {
   if (text.length * 3 > scratch.length) scratch = Buffer.allocUnsafe(text.length * 3);
-  return murmur3(scratch, scratch.write(text));
+  return murmur3(scratch, writeUtf8(scratch, text));
+}
+
+const maxInlineChars = 40;
+
+/** Returns the number of bytes written. Most keys are short ASCII, which a loop copies faster than `Buffer.write`. */
+function writeUtf8(bytes: Buffer, text: string): number {
+  if (text.length > maxInlineChars) return bytes.write(text);
+  for (let index = 0; index < text.length; index += 1) {
+    const unit = text.charCodeAt(index);
+    if (unit > 0x7f) return bytes.write(text);
+    bytes[index] = unit;
+  }
+  return text.length;
 }
 
 export function murmur3(bytes: Uint8Array, size: number, seed = 0): Token {

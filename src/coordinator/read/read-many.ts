@@ -36,11 +36,15 @@ export async function readMany(
   keys: readonly PlacedKey[],
   readOptions: QuorumReadOptions,
 ): Promise<readonly (ReadResult | undefined)[]> {
-  const resultsByKey = new Map<string, ReadResult | undefined>();
-  const reads = groupByReplicas(keys).map(async (group) => {
-    const results = await tracedBatch(deps, { name: 'read', plan: readOptions.plan }, () =>
+  const read = (group: Group) =>
+    tracedBatch(deps, { name: 'read', plan: readOptions.plan }, () =>
       readGroupWithRetry(deps, group, readOptions),
     );
+  const groups = groupByReplicas(keys);
+  if (groups.length === 1 && groups[0]) return read(groups[0]);
+  const resultsByKey = new Map<string, ReadResult | undefined>();
+  const reads = groups.map(async (group) => {
+    const results = await read(group);
     group.forEach(({ ref }, index) => resultsByKey.set(ref.key, results[index]));
   });
   await Promise.all(reads);

@@ -212,6 +212,7 @@ export function markPartial(
   keys: Iterable<StorageKey>,
   quorum: UnlistedQuorum = true,
 ): Session {
+  if (session.floors.size === 0) return relyingOn(session, quorum);
   const completeFloors = [...keys]
     .flatMap((at) => floorOf(session, at) ?? [])
     .filter((floor) => !floor.isPartial);
@@ -245,11 +246,9 @@ export function dependenciesOf(session: Session): readonly Dependency[] {
 /** Returns the versions' dependencies on their own key. */
 export function ownDependencies(versions: readonly Sibling[], at: StorageKey): VersionVector {
   let floor = emptyVector;
-  for (const { storageName, key, dots } of versions.flatMap(
-    ({ dependencies = [] }) => dependencies,
-  )) {
-    if (storageName === at.storageName && key === at.key) floor = merge(floor, new Map(dots));
-  }
+  for (const { dependencies = [] } of versions)
+    for (const { storageName, key, dots } of dependencies)
+      if (storageName === at.storageName && key === at.key) floor = merge(floor, new Map(dots));
   return floor;
 }
 
