@@ -493,6 +493,8 @@ describe('a reader that finds a write whose resolver crashed', () => {
 
   test('does not find a condemned write in an index, although every replica lists it', async () => {
     await bench.run(bench.store.createIndex(me, 'carts', { name: 'by', fields: ['/n'] }));
+    // The first write loads the catalog, which the faults below would prevent.
+    await put('{"n":0}', 'ALL', { key: 'other' });
     const writeId = plain(await writeToFirstOnly('{"n":1}'));
     await begin([evaluateWrite(writeId), condemn(writeId)] as Operation<unknown>[]);
     const placed = bench.place(keyspace, key);
@@ -504,7 +506,7 @@ describe('a reader that finds a write whose resolver crashed', () => {
     for (const replica of replicas)
       await bench.run(joinInto(replica, { ...placed, cell }, bench.plan()));
     const find = (level: Level) =>
-      bench.run(bench.store.find(me, { keyspace: 'carts', index: 'by' }, { level }));
+      bench.run(bench.store.find(me, { keyspace: 'carts', index: 'by', equal: ['1'] }, { level }));
     expect((await find('ONE')).edges).toHaveLength(1);
     expect((await find('QUORUM')).edges).toEqual([]);
   });
