@@ -8,6 +8,7 @@ import {
   type Sibling,
 } from '../causality/cell.ts';
 import { mergedRecord, mergedVersions } from '../merging/merged-cell.ts';
+import { memoize } from '../runtime/memoize.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { policies } from './policies.ts';
 import { resolutions } from './resolution.ts';
@@ -21,8 +22,10 @@ export function toEntry(
 ): Entry {
   const { cell, nowMs } = args;
   if (policies[keyspace.conflicts].merges) {
-    const merge = keyspace.model ? mergedRecord : mergedVersions;
-    return { keyspace, key, cell, live: merge(cell, nowMs) };
+    const merged = (keyspace.model ? recordOf : documentOf)(cell);
+    // The first version carries the expiry of the whole document.
+    const isExpired = (merged[0]?.expiresAtMs ?? Infinity) <= nowMs;
+    return { keyspace, key, cell, live: isExpired ? [] : merged };
   }
   const versions = visibleVersions(cell);
   const isDeletedOrExpired = (sibling: Sibling): boolean => isTombstone(sibling, nowMs);
@@ -30,6 +33,26 @@ export function toEntry(
     ? versions.filter((sibling) => !isDeletedOrExpired(sibling))
     : versions;
   return { keyspace, key, cell, live };
+}
+
+const [documentOf, recordOf] = [mergingOnce(mergedVersions), mergingOnce(mergedRecord)];
+
+/**
+ * Returns a function that merges a cell as it reads before it expires. The result stays with the cell if the cache's
+ * estimate of its size allows for that: one merged copy of several versions, but no losing variants.
+ */
+function mergingOnce(merge: typeof mergedVersions): (cell: Cell) => readonly Sibling[] {
+  const slotOf = memoize<Cell, { merged: readonly Sibling[] | undefined }>(() => ({
+    merged: undefined,
+  }));
+  return (cell) => {
+    const slot = slotOf(cell);
+    if (slot.merged) return slot.merged;
+    const merged = merge(cell, -Infinity);
+    const isCopy = merged.length > 0 && merged[0] !== cell.siblings[0];
+    if (!isCopy || (merged.length === 1 && cell.siblings.length > 1)) slot.merged = merged;
+    return merged;
+  };
 }
 
 /** Returns whether concurrent writes left different values, which a client has to reconcile. */
@@ -43,9 +66,9 @@ export function isInConflict({ keyspace, live, conflictSummary }: Entry): boolea
 export function currentVersion(entry: Entry): Sibling | undefined {
   const { keyspace, live, conflictSummary } = entry;
   if (conflictSummary) return conflictSummary.current;
-  const [newest, ...others] = live;
-  if (!newest || others.length === 0 || policies[keyspace.conflicts].merges) return newest;
-  if (isInConflict(entry)) return resolutions[keyspace.resolve]([newest, ...others]);
+  const newest = live[0];
+  if (!newest || live.length === 1 || policies[keyspace.conflicts].merges) return newest;
+  if (isInConflict(entry)) return resolutions[keyspace.resolve]([newest, ...live.slice(1)]);
   // All values are equal, so the value lasts until the last version expires.
   return live.reduce((best, version) =>
     expiryOrInfinity(version) > expiryOrInfinity(best) ? version : best,

@@ -1,5 +1,7 @@
+import type { Sibling } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import type { RecordShape } from '../../models/model.ts';
+import { memoize } from '../../runtime/memoize.ts';
 import { currentVersion } from '../../service/entry.ts';
 import type { ConsistencyOptions, Entry } from '../../service/store.ts';
 import { decodeValues, Misfit, type Values } from './reads/decode-values.ts';
@@ -29,16 +31,27 @@ export function toRecord(
   entry: Entry,
   options: RecordOptions,
 ): ModelRecord | StoreError | null {
-  const text = (currentVersion(entry) ?? entry.live[0])?.value;
-  if (text === undefined || text === null) return null;
-  const values = toValues(shape, entry.key, text);
+  const version = currentVersion(entry) ?? entry.live[0];
+  if (!version || version.value === null) return null;
+  const values = toValues(shape, entry.key, version);
   return values instanceof StoreError ? values : { __typename: shape.name, entry, values, options };
 }
 
+/** A cached version is shared between requests. It keeps only its latest decoding, which the cache's size includes. */
+const decodingOf = memoize<Sibling, { shape: RecordShape | undefined; values: Values }>(() => ({
+  shape: undefined,
+  values: noValues,
+}));
+const noValues: Values = {};
+
 /** Decodes one stored version of a record. */
-export function toValues(shape: RecordShape, key: string, text: string): Values | StoreError {
+export function toValues(shape: RecordShape, key: string, version: Sibling): Values | StoreError {
+  const decoding = decodingOf(version);
+  if (decoding.shape === shape) return decoding.values;
   try {
-    return decodeValues(shape, text);
+    decoding.values = decodeValues(shape, version.value ?? 'null');
+    decoding.shape = shape;
+    return decoding.values;
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;
     const field = error.path.join('.');

@@ -18,7 +18,7 @@ interface Stored {
   readonly source: JsonSource | undefined;
 }
 
-/** Applies defaults, and ignores members that the model does not declare. Throws `Misfit`. */
+/** Applies defaults, and ignores members that the model does not declare. The result is deeply frozen. Throws `Misfit`. */
 export function decodeValues(shape: RecordShape, text: string): Values {
   return decodeObject(shape, shape.fields, parseStored(shape, text));
 }
@@ -53,7 +53,7 @@ function decodeObject(shape: RecordShape, fields: readonly Field[], stored: Stor
       throw within(name, error);
     }
   }
-  return values;
+  return Object.freeze(values);
 }
 
 function decodeField(shape: RecordShape, field: Field, stored: Stored): unknown {
@@ -83,7 +83,9 @@ function decodeNullable(
     case 'object':
       return decodeObject(shape, shape.objects[type.name] ?? [], stored);
     case 'list':
-      return decodeList(shape, { type: type.item, isRequired: type.isItemRequired }, stored);
+      return Object.freeze(
+        decodeList(shape, { type: type.item, isRequired: type.isItemRequired }, stored),
+      );
   }
 }
 
@@ -123,7 +125,7 @@ const plainScalars = {
 function decodeScalar(name: ScalarName, { value, source }: Stored): unknown {
   if (name === 'JSON') {
     if (!source) throw new Error('the text of a JSON field was not located');
-    return new RawJson(source.text.slice(source.span.start, source.span.end));
+    return Object.freeze(new RawJson(source.text.slice(source.span.start, source.span.end)));
   }
   if (name === 'DateTime') {
     const timeMs = typeof value === 'string' ? parseDateTime(value) : undefined;

@@ -35,9 +35,7 @@ const entryResolvers = {
 
 export function metaResolvers({ shape }: Model): FieldResolvers {
   const conflicts = sourceOnly(({ entry }: ModelRecord) =>
-    isInConflict(entry)
-      ? entry.live.map(({ value }) => toValues(shape, entry.key, value ?? 'null'))
-      : [],
+    isInConflict(entry) ? entry.live.map((version) => toValues(shape, entry.key, version)) : [],
   );
   return { ...entryResolvers, conflicts };
 }
