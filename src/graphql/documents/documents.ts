@@ -38,6 +38,8 @@ export interface Documents {
   parse(source: AdmittedSource): DocumentNode;
   /** `schema` is for a schema that a plugin has replaced. */
   validate(document: DocumentNode, schema?: GraphQLSchema): readonly GraphQLError[];
+  /** Reports whether a document is valid without a tenant's types. It builds no errors for a typed document. */
+  isValid(document: DocumentNode, base: GraphQLSchema): boolean;
   /** Returns the errors that a document has for every tenant, whatever schema it pushes. */
   validateForAnyTenant(document: DocumentNode): readonly GraphQLError[];
   /**
@@ -67,6 +69,12 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
     memoize((document: DocumentNode) => validateDocument(target, document)),
   );
   const validateBuiltIn = validatorFor(schema);
+  const isValidIn = memoize((base: GraphQLSchema) =>
+    memoize(
+      (document: DocumentNode) =>
+        !mayBeTyped(document, base) && validatorFor(base)(document).length === 0,
+    ),
+  );
 
   return {
     parse(source) {
@@ -83,6 +91,7 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
     },
     validate: (document, target = schema) =>
       target === schema ? validateBuiltIn(document) : validatorFor(target)(document),
+    isValid: (document, base) => isValidIn(base)(document),
     validateForAnyTenant: (document) =>
       mayBeTyped(document, schema)
         ? validateDocument(schema, document, schemaIndependentRules)

@@ -46,7 +46,7 @@ export class SchemaSelector {
   ): Selection | Promise<Selection> {
     const { documents, schemas, cache } = this.#deps;
     const introspects = isIntrospective(document);
-    if (!introspects && documents.validate(document, base).length === 0) return undefined;
+    if (!introspects && documents.isValid(document, base)) return undefined;
     const pushed = schemas.getFresh(tenant);
     const fresh = pushed && !introspects ? cache.get(tenant, pushed, base) : undefined;
     if (fresh?.validate(document).length === 0) return fresh;
