@@ -1,4 +1,5 @@
 import { withoutBound } from '../service/cache/bound.ts';
+import type { PageArguments } from '../service/indexes/index-api.ts';
 import { toStore } from '../service/store-layer.ts';
 import type {
   Call,
@@ -116,11 +117,13 @@ const scanCost = 250;
  */
 export function meterScans(data: Pick<Data, 'scan'>, admission: Admission): Data['scan'] {
   return (call, request) => {
-    if (rowsOf(request) >= chargedRows) admission.chargeUserCost(call.caller, scanCost);
+    for (const { first, last } of pagesOf(request))
+      if ((first ?? last ?? 0) >= chargedRows) admission.chargeUserCost(call.caller, scanCost);
     return data.scan(call, request);
   };
 }
 
-function rowsOf(request: ScanRequest): number {
-  return request.kind === 'conflicts' ? 0 : (request.first ?? request.last ?? 0);
+function pagesOf(request: ScanRequest): readonly PageArguments[] {
+  if (request.kind === 'findEach') return request.queries;
+  return request.kind === 'conflicts' ? [] : [request];
 }

@@ -10,7 +10,7 @@ import type { Keyspace } from './keyspaces/keyspace.ts';
 import { listKeyspaces } from './keyspaces/mirrored-keyspaces.ts';
 import { findConflicts } from './read/conflicts.ts';
 import { readCopies } from './read/copies.ts';
-import { find, listSkippedKeys, type FindDeps } from './read/find.ts';
+import { find, findEach, listSkippedKeys, type FindDeps } from './read/find.ts';
 import { get, getEach, getMany, recentEntry, type RecentEntry } from './read/get.ts';
 import { range } from './read/range.ts';
 import { Reader } from './read/reader.ts';
@@ -78,6 +78,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     snapshot: (call, request) => snapshot(writeDeps, call, request),
     range: (call, request) => range(deps, call, request),
     find: (call, request) => find(deps, call, request),
+    findEach: (call, request) => findEach(deps, call, request),
     conflicts: (call, request) => findConflicts(deps, call, request),
     put: (call, request) => writeOne(writeDeps, call, request),
     update: (call, request) => writeOne(writeDeps, call, request),

@@ -18,6 +18,7 @@ const methodOf: Readonly<Record<Kind, keyof Data>> = {
   snapshot: 'read',
   range: 'scan',
   find: 'scan',
+  findEach: 'scan',
   conflicts: 'scan',
   put: 'write',
   update: 'write',

@@ -10,6 +10,7 @@ import type { Claims } from '../rules/rule.ts';
 import type { ClusterStatus } from './cluster/cluster-status.ts';
 import type {
   FindArguments,
+  FindEachArguments,
   Index,
   IndexRef,
   IndexVerification,
@@ -64,6 +65,8 @@ export interface ConsistencyOptions {
   readonly omitValues?: boolean | undefined;
   /** If true, a read at a session level waits for a majority, so that its token need not list the keys. */
   readonly isUnlisted?: boolean | undefined;
+  /** If true, a `getMany` at a majority does not list its keys in a token that already relies on a majority. */
+  readonly prefersUnlisted?: boolean | undefined;
   /** For the change feed, at QUORUM or ALL. The read finishes committed transactions, so its results are all logged. */
   readonly finishesIntents?: boolean | undefined;
 }
@@ -132,13 +135,21 @@ export interface EntryResult extends StoreResult {
 export interface GetManyResult extends StoreResult {
   readonly entries: readonly Entry[];
 }
-export interface RangeResult extends StoreResult {
+export interface Page {
+  readonly receipt: ClientReceipt;
   readonly edges: readonly { readonly entry: Entry; readonly cursor: string }[];
   readonly hasNextPage: boolean;
   readonly hasPreviousPage: boolean;
   /** Set only if the page ended early, after scanning many deleted keys. Otherwise use the edges' cursors. */
   readonly startCursor?: string;
   readonly endCursor?: string;
+}
+export interface RangeResult extends Page, StoreResult {}
+export interface FindEachResult {
+  /** One for each query, in order. */
+  readonly pages: readonly Page[];
+  /** Covers all the pages. */
+  readonly session: string;
 }
 export interface StoreWriteResult extends EntryResult {
   readonly writeId: string;
@@ -332,6 +343,8 @@ interface Scans {
   range: Operation<RangeArguments, RangeResult>;
   /** Throws BAD_USER_INPUT for an unknown index, INDEX_BUILDING, and the errors of `range`. */
   find: Operation<FindArguments, RangeResult>;
+  /** Runs several queries of one index under one deadline. It fails if any of them does. */
+  findEach: Operation<FindEachArguments, FindEachResult>;
   /** Lists the keys that have unreconciled concurrent values. */
   conflicts: Operation<ConflictsArguments, RangeResult>;
 }
@@ -382,7 +395,7 @@ export type ResolveRequest = Request<keyof PastWrites>;
 /** Access to keys and values. The kind of a request is data, so a layer wraps four methods however many kinds exist. */
 export interface Data {
   readonly read: <R extends ReadRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
-  readonly scan: (call: Call, request: ScanRequest) => Promise<RangeResult>;
+  readonly scan: <R extends ScanRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
   readonly write: <R extends WriteRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
   readonly resolve: <R extends ResolveRequest>(call: Call, request: R) => Promise<ResultOf<R>>;
 }

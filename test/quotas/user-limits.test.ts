@@ -146,6 +146,17 @@ describe('one user cannot use up', () => {
     expect(await exhaust(scan)).toEqual(expected);
   });
 
+  test('the replicas with ten long pages in one findEach', async () => {
+    const { request, admission } = createGate({});
+    const scan = meterScans({ scan: async () => ({}) }, admission);
+    const queries = Array(10).fill({ first: 1_000 });
+    const send = async () => {
+      request(ada);
+      await scan({ caller: ada, options: {} }, { kind: 'findEach', queries });
+    };
+    expect(await exhaust(send)).toEqual([4, 'userCostPerSecond']);
+  });
+
   test("the tenant's concurrent requests", async () => {
     const { start } = createGate({ concurrentRequests: 8 });
     const finish = start(ada);

@@ -3,7 +3,7 @@ import { toStore } from '../../src/service/store-layer.ts';
 
 const kindsOf = {
   read: ['get', 'getEach', 'getMany', 'snapshot'],
-  scan: ['range', 'find', 'conflicts'],
+  scan: ['range', 'find', 'findEach', 'conflicts'],
   write: [
     'put',
     'update',

@@ -1,7 +1,11 @@
 import { StoreError } from '../../errors.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
 import { withoutBound } from '../../service/cache/bound.ts';
 import { isInConflict } from '../../service/entry.ts';
+import { joinTokens } from '../../service/join-tokens.ts';
+import { minConcurrentPages } from '../../service/read/find.ts';
 import { requestTimes } from '../../service/request/request-plan.ts';
+import { checkCount } from '../../service/request/validation.ts';
 import { toData } from '../../service/store-layer.ts';
 import type {
   Call,
@@ -12,7 +16,6 @@ import type {
   KeyWrite,
   RangeResult,
   Request,
-  ScanRequest,
   StoreLayer,
 } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
@@ -31,6 +34,8 @@ import { writeKey, writeKeys } from './write-keys.ts';
 
 /** The methods that a USER may call. None passes a request through without a decision, and all others are refused. */
 export type UserStore = Data & Pick<StoreLayer, 'keyspace' | 'joinSessions' | 'contextOf'>;
+
+type PageRequest = Request<'range' | 'find' | 'conflicts'>;
 
 export function createUserStore(deps: AccessDeps): UserStore {
   const { store, signer } = deps;
@@ -64,7 +69,7 @@ function createUserData(deps: AccessDeps): Data {
   const get = withRules(deps, async (request, read: Request<'get'>, options, responses) =>
     responses.entry(await getKey(request, read, options)),
   );
-  const scan = withRules(deps, async (request, page: ScanRequest, options, responses) =>
+  const scan = withRules(deps, async (request, page: PageRequest, options, responses) =>
     responses.range(await scanVisible(request, page, options)),
   );
   const write = withRules(deps, async (request, intended: KeyWrite, options, responses) =>
@@ -92,6 +97,15 @@ function createUserData(deps: AccessDeps): Data {
       ),
     range: scan,
     find: scan,
+    findEach: withRules(deps, async (request, args, options, responses) => {
+      const pages = await findEachVisible(request, args, options);
+      const sessions = pages.map(({ session }) => session);
+      const session = (await joinTokens(store, request.caller, sessions)) ?? options.session ?? '';
+      return {
+        pages: pages.map((page) => responses.range(page)),
+        session: responses.token(session),
+      };
+    }),
     conflicts: scan,
     put: write,
     update: write,
@@ -128,12 +142,33 @@ async function areReadable(request: UserRequest, keys: readonly string[]): Promi
 
 function scanVisible(
   request: UserRequest,
-  args: ScanRequest,
+  args: PageRequest,
   options: ConsistencyOptions,
 ): Promise<RangeResult> {
   if (args.kind === 'find') return findVisible(request, args, options);
   if (args.kind === 'range') return readVisibleRange(request, { args, options });
   return readVisibleRange(request, { args, options: withoutBound(options), filter: isInConflict });
+}
+
+/** Runs each query as a `find` would, with its own lookups and their limits. They share the rules and the deadline. */
+async function findEachVisible(
+  request: UserRequest,
+  { keyspace, index, queries }: Request<'findEach'>,
+  options: ConsistencyOptions,
+): Promise<readonly RangeResult[]> {
+  checkCount(queries.length, 'queries');
+  const pages: RangeResult[] = [];
+  await forEachLimited(queries.entries(), minConcurrentPages, async ([at, query]) => {
+    const args = { ...query, kind: 'find', keyspace, index } as const;
+    pages[at] = await findVisible(request.fork(), args, options);
+  });
+  return pages;
+}
+
+/** Returns the number of items that extend a request's default timeout. */
+function itemsOf(args: Request): number {
+  if (args.kind === 'findEach') return args.queries.length - 1;
+  return args.kind === 'putMany' ? args.items.length : 0;
 }
 
 /** Returns a handler that runs `handle` with the rules of the request's keyspace, and starts the request's timeout. */
@@ -149,8 +184,10 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
   return ({ caller, options }, args) =>
     respond(deps, caller, (responses) => {
       const { clock } = deps.coordinator;
-      const items = args.kind === 'putMany' ? args.items.length : 0;
-      const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, items));
+      const limit = new TimeLimit(
+        clock,
+        requestTimes(options, clock, deps.timeouts, itemsOf(args)),
+      );
       const { refusesStale } = options;
       const request = startUserRequest(deps, caller, args.keyspace, { limit, refusesStale });
       const run = (started: UserRequest) => handle(started, args, options, responses);

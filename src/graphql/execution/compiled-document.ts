@@ -18,12 +18,13 @@ import {
   type OperationDefinitionNode,
   type SelectionSetNode,
 } from 'graphql';
+import { hasBatches } from './batches.ts';
 import { planArguments } from './compiled-arguments.ts';
 import { planVariables, type LeafVariable } from './compiled-variables.ts';
 import { hasJsonVariables } from './json-variables.ts';
 import type { FieldPlan, ObjectPlan, ValuePlan } from './plan.ts';
 import { printerOf } from './printer.ts';
-import { inputsOf } from './resolver-inputs.ts';
+import { batchResolverOf, inputsOf } from './resolver-inputs.ts';
 
 /** An execution plan: everything about an operation that does not depend on variables or data. */
 export interface CompiledOperation {
@@ -143,7 +144,19 @@ class Compiler {
     const args = planArguments(field, node);
     const isSourceOnly = resolve && inputsOf(resolve) === 'source' && field.args.length === 0;
     const read = isSourceOnly ? (resolve as FieldPlan['read']) : undefined;
-    return { key, label: labelOf(key), nodes, field, parent, resolve, read, args, value };
+    return {
+      key,
+      label: labelOf(key),
+      nodes,
+      field,
+      parent,
+      resolve,
+      read,
+      resolveAll: resolve && batchResolverOf(resolve),
+      hasBatches: hasBatches(value),
+      args,
+      value,
+    };
   }
 
   #value(type: GraphQLOutputType, inner: readonly SelectionSetNode[]): ValuePlan {
@@ -164,7 +177,7 @@ function typeNameField(
   const [field] = Object.values<GraphQLField<unknown, unknown>>(parent.getFields());
   if (!field) throw new UnsupportedDocument();
   const value = { kind: 'typeName', name: parent.name } as const;
-  const noResolver = { resolve: undefined, args: undefined };
+  const noResolver = { resolve: undefined, hasBatches: false, args: undefined };
   return { key, label: labelOf(key), nodes, field, parent, ...noResolver, value };
 }
 

@@ -6,6 +6,7 @@ import type {
   GraphQLObjectType,
 } from 'graphql';
 import type { ArgumentsPlan } from './compiled-arguments.ts';
+import type { BatchResolver } from './resolver-inputs.ts';
 
 /** The selection on an object. Fields with the same response key are already merged. */
 export interface ObjectPlan {
@@ -24,6 +25,10 @@ export interface FieldPlan {
   readonly resolve: GraphQLFieldResolver<unknown, unknown> | undefined;
   /** Set for a `sourceOnly` resolver, so that `args` and `info` need not be built. */
   readonly read?: ((source: unknown) => unknown) | undefined;
+  /** Set for a `batched` resolver. */
+  readonly resolveAll?: BatchResolver<unknown, unknown> | undefined;
+  /** Whether there are batched fields to load before the value is completed. */
+  readonly hasBatches: boolean;
   readonly args: ArgumentsPlan | undefined;
   readonly value: ValuePlan;
 }
@@ -39,4 +44,9 @@ export type ValuePlan =
  * Resolves and serializes a value in one step, without building paths or intermediate objects. If it throws, the
  * executor resolves the value again to report each error at its path.
  */
-export type Printer = (value: unknown, context: unknown) => string;
+export type Printer = (value: unknown, scope: PrintScope) => string;
+
+export interface PrintScope {
+  readonly context: unknown;
+  readonly batches: { get(field: FieldPlan, parent: unknown): unknown } | undefined;
+}

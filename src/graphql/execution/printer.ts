@@ -1,5 +1,5 @@
 import type { GraphQLNamedType } from 'graphql';
-import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
+import type { FieldPlan, ObjectPlan, Printer, PrintScope, ValuePlan } from './plan.ts';
 import { stringifyLeaf } from '../../json/raw.ts';
 import { inputsOf } from './resolver-inputs.ts';
 
@@ -7,6 +7,7 @@ import { inputsOf } from './resolver-inputs.ts';
 const printableTypes = new Set([
   'Entry',
   'EntryEdge',
+  'PageInfo',
   'Revision',
   'Sibling',
   'Receipt',
@@ -15,7 +16,7 @@ const printableTypes = new Set([
 
 const printableModels = new WeakSet<GraphQLNamedType>();
 
-/** Marks a tenant's type as printable. Its fields without arguments must have pure and synchronous resolvers. */
+/** Marks a tenant's type as printable. Its fields without a resolver must be plain properties. */
 export function markPrintable(type: GraphQLNamedType): void {
   printableModels.add(type);
 }
@@ -30,29 +31,41 @@ export function printerOf({ type, fields }: ObjectPlan): Printer | undefined {
     return read && print ? { prefix: `${index === 0 ? '{' : ','}${field.label}`, read, print } : [];
   });
   if (members.length < fields.length) return undefined;
-  return (source, context) => {
+  return (source, scope) => {
     let text = '';
     for (const { prefix, read, print } of members)
-      text += prefix + print(read(source, noArgs, context), context);
+      text += prefix + print(read(source, scope), scope);
     return `${text}}`;
   };
 }
 
-type Reader = (source: unknown, args: object, context: unknown) => unknown;
+type Reader = (source: unknown, scope: PrintScope) => unknown;
 
-function readerOf({ field: { name, args }, resolve, value }: FieldPlan): Reader | undefined {
+function readerOf(plan: FieldPlan): Reader | undefined {
+  const { field, resolve, read, value } = plan;
+  const { name } = field;
   if (value.kind === 'typeName') return () => value.name;
-  if (args.length > 0) return undefined;
+  if (plan.resolveAll)
+    return (source, { batches }) => {
+      const loaded = batches?.get(plan, source);
+      if (loaded === undefined) throw new Error('a batched field was not loaded');
+      return loaded;
+    };
+  if (field.args.length > 0) return undefined;
+  if (read) return read;
   if (!resolve) return (source) => (source as Record<string, unknown>)[name];
-  return inputsOf(resolve) === 'all' ? undefined : (resolve as Reader);
+  if (inputsOf(resolve) === 'all') return undefined;
+  const withoutInfo = resolve as (source: unknown, args: object, context: unknown) => unknown;
+  return (source, { context }) => withoutInfo(source, noArgs, context);
 }
 
 function valuePrinter(plan: ValuePlan): Printer | undefined {
   const isNullable = plan.kind !== 'nonNull';
   const print = nonNullPrinter(plan);
   if (!print) return undefined;
-  return (value, context) => {
-    if (value !== null && value !== undefined) return print(value, context);
+  return (value, scope) => {
+    if (typeof value === 'object' && value instanceof Error) throw value;
+    if (value !== null && value !== undefined) return print(value, scope);
     if (isNullable) return 'null';
     throw new Error('null value in a non-null field');
   };
@@ -71,8 +84,13 @@ function nonNullPrinter(plan: ValuePlan): Printer | undefined {
     case 'list': {
       const print = valuePrinter(plan.of);
       if (!print) return undefined;
-      return (items, context) =>
-        `[${(items as readonly unknown[]).map((item) => print(item, context)).join(',')}]`;
+      return (items, scope) => {
+        if (!Array.isArray(items)) throw new Error('a list field did not resolve to an array');
+        let text = '';
+        for (const item of items)
+          text += text === '' ? print(item, scope) : `,${print(item, scope)}`;
+        return `[${text}]`;
+      };
     }
   }
 }

@@ -5,12 +5,14 @@ import {
   type ExecutionResult,
   type GraphQLResolveInfo,
 } from 'graphql';
+import { Batches, isPure } from './batches.ts';
 import { coerceArguments } from './compiled-arguments.ts';
 import type { CompiledOperation } from './compiled-document.ts';
 import { coerceVariables } from './compiled-variables.ts';
 import { PlainResult } from './plain-result.ts';
 import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
 import { RawJson } from '../../json/raw.ts';
+import { abandonedError } from '../../service/request/request-plan.ts';
 import type { RequestContext } from '../request-context.ts';
 
 interface Path {
@@ -24,6 +26,9 @@ interface Execution {
   readonly context: RequestContext;
   readonly variables: Record<string, unknown>;
   readonly errors: GraphQLError[];
+  readonly isAbandoned: (() => boolean) | undefined;
+  /** Created for the first value that has batched fields. */
+  batches: Batches | undefined;
 }
 
 type Data = Record<string, unknown>;
@@ -39,6 +44,8 @@ export function runCompiled(
   request: {
     readonly context: RequestContext;
     readonly variables: Readonly<Record<string, unknown>>;
+    /** Once it returns true, values that arrive are not completed. */
+    readonly isAbandoned?: (() => boolean) | undefined;
   },
 ): ExecutionResult | Promise<ExecutionResult> {
   const { operation, root } = compiled;
@@ -49,6 +56,8 @@ export function runCompiled(
     context: request.context,
     variables: coercion.coerced,
     errors: [],
+    isAbandoned: request.isAbandoned,
+    batches: undefined,
   };
   const isSerial = operation.operation === OperationTypeNode.MUTATION;
   try {
@@ -118,16 +127,33 @@ function executeFields(plan: ObjectPlan, scope: ParentScope): Data | Promise<Dat
 function executeField(field: FieldPlan, scope: ParentScope): unknown {
   const path = { prev: scope.path, key: field.key, typename: field.parent.name };
   try {
-    const resolvedValue = resolveField(field, path, scope);
     const fieldScope = { field, path, execution: scope.execution };
+    const loaded = field.resolveAll && scope.execution.batches?.get(field, scope.source);
+    if (loaded !== undefined) return completeField(loaded, fieldScope);
+    let resolvedValue = resolveField(field, path, scope);
+    if (field.hasBatches && !isPure(field)) resolvedValue = withBatches(resolvedValue, fieldScope);
     if (!isPromise(resolvedValue)) return completeField(resolvedValue, fieldScope);
     return resolvedValue.then(
-      (settled) => completeField(settled, fieldScope),
+      (settled) =>
+        completeField(scope.execution.isAbandoned?.() ? abandonedError() : settled, fieldScope),
       (error: unknown) => handleFieldError(field.value, error, fieldScope),
     );
   } catch (error) {
     return handleFieldError(field.value, error, { field, path, execution: scope.execution });
   }
+}
+
+/** Resolves to the field's value once the batched fields below it are loaded. */
+async function withBatches(resolving: unknown, { field, path, execution }: FieldScope) {
+  const value: unknown = await resolving;
+  execution.batches ??= new Batches((batchedField, parents) => {
+    if (!batchedField.resolveAll) throw new Error('the field has no batch resolver');
+    const info = buildResolveInfo(batchedField, path, execution);
+    const args = argumentsOf(batchedField, execution);
+    return batchedField.resolveAll(parents, args, execution.context, info);
+  });
+  await execution.batches.loadBelow(field, [value]);
+  return value;
 }
 
 /** Returns a promise only if a nested field is asynchronous. */
@@ -253,7 +279,7 @@ function tryPrint(
   execution: Execution,
 ): RawJson | undefined {
   try {
-    return print && new RawJson(print(value, execution.context));
+    return print && new RawJson(print(value, execution));
   } catch {
     return undefined;
   }

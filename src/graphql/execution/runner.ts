@@ -62,9 +62,11 @@ export function createRunner(
     const schema = visible.schemaFor(fullSchema, document, context.principal.role);
     const plan = definition && plans.get(document, definition, schema);
     if (!plan) return execute(argumentsOf(operation));
-    if (!plan.usesJson) return runCompiled(plan, { context, variables });
+    const { isAbandoned } = context.progress;
+    if (!plan.usesJson) return runCompiled(plan, { context, variables, isAbandoned });
     const rawVariables = { parsed: variables, source: context.variablesSource };
-    return runCompiled(plan, { context, variables: withRawJson(schema, definition, rawVariables) });
+    const withJson = withRawJson(schema, definition, rawVariables);
+    return runCompiled(plan, { context, variables: withJson, isAbandoned });
   }
 
   return { argumentsOf, run };

@@ -1,5 +1,5 @@
 import { isIntrospectionType, isObjectType, type GraphQLSchema } from 'graphql';
-import { inputsOf } from '../execution/resolver-inputs.ts';
+import { batchResolverOf, inputsOf } from '../execution/resolver-inputs.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { Resolver } from '../traced-field.ts';
 import type { QuorateContext } from './context.ts';
@@ -45,8 +45,10 @@ export function acceptHostContext(schema: GraphQLSchema, adapted?: GraphQLSchema
     for (const field of Object.values(type.getFields())) {
       if (isObjectType(original) && field.name in original.getFields()) continue;
       if (field.subscribe) field.subscribe = adapt(field.subscribe as Resolver);
-      if (field.resolve && inputsOf(field.resolve) !== 'source')
-        field.resolve = adapt(field.resolve as Resolver);
+      const { resolve } = field;
+      // A batched resolver accepts either context, and a wrapper would hide it from the compiled executor.
+      if (resolve && inputsOf(resolve) !== 'source' && !batchResolverOf(resolve))
+        field.resolve = adapt(resolve as Resolver);
     }
   }
   return schema;

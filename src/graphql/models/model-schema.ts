@@ -1,5 +1,6 @@
 import {
   assertObjectType,
+  isObjectType,
   isTypeDefinitionNode,
   Kind,
   parse,
@@ -10,6 +11,7 @@ import {
 import { StoreError } from '../../errors.ts';
 import type { CompiledSchema, Model } from '../../models/model.ts';
 import { typeNames } from '../../models/names.ts';
+import { markPrintable } from '../execution/printer.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
 import { ruleExtension, type FieldRule } from '../field-rules.ts';
 import { guardModelResolver } from '../guard.ts';
@@ -38,6 +40,8 @@ export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema)
   const schema = extendSharing(base, document);
   const models = new Map(compiled.models.map((model) => [model.name, model]));
   for (const model of compiled.models) attachTypes(schema, model, models);
+  for (const type of Object.values(schema.getTypeMap()))
+    if (isObjectType(type) && !base.getType(type.name)) markPrintable(type);
   const federation = [entitiesField(models), serviceField(base, compiled)];
   attachRoot(schema.getQueryType(), [...compiled.models.flatMap(queryFields), ...federation]);
   // A model with no field that can change has no update mutation.

@@ -1,7 +1,7 @@
 import { pastOf, visibleVersions } from '../../causality/cell.ts';
 import { formatDot } from '../../causality/dot.ts';
 import { currentVersion, isInConflict, omittedValue, revisionOf } from '../../service/entry.ts';
-import type { RangeResult } from '../../service/store.ts';
+import type { Page } from '../../service/store.ts';
 import { entryId } from './global-id.ts';
 import { RawJson } from '../../json/raw.ts';
 import { sourceOnly, withoutInfo } from '../execution/resolver-inputs.ts';
@@ -96,14 +96,29 @@ export const entryResolvers: Pick<
   },
 };
 
-export function pageInfoOf(page: RangeResult) {
-  const { edges, hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
-  return {
-    hasNextPage,
-    hasPreviousPage,
-    startCursor: startCursor ?? edges[0]?.cursor ?? null,
-    endCursor: endCursor ?? edges.at(-1)?.cursor ?? null,
-  };
+export function pageInfoOf(page: Page): PageInfo {
+  return new PageInfo(page);
+}
+
+/** Signs only the cursors that the operation selects. */
+class PageInfo {
+  readonly hasNextPage: boolean;
+  readonly hasPreviousPage: boolean;
+  readonly #page: Page;
+
+  constructor(page: Page) {
+    this.hasNextPage = page.hasNextPage;
+    this.hasPreviousPage = page.hasPreviousPage;
+    this.#page = page;
+  }
+
+  get startCursor(): string | null {
+    return this.#page.startCursor ?? this.#page.edges[0]?.cursor ?? null;
+  }
+
+  get endCursor(): string | null {
+    return this.#page.endCursor ?? this.#page.edges.at(-1)?.cursor ?? null;
+  }
 }
 
 function rawValue(text: string | null | undefined): RawJson | null {

@@ -3,8 +3,9 @@ import { badInput } from '../../errors.ts';
 import type { CompiledSchema } from '../../models/model.ts';
 import { measureItem } from '../documents/document-metrics.ts';
 import { assumedListLength, listRelationsOf, type Sizing } from '../documents/field-sizes.ts';
+import { batched, batchResolverOf } from '../execution/resolver-inputs.ts';
+import { requestContextOf } from '../extensions/host-context.ts';
 import type { RequestContext } from '../request-context.ts';
-import type { Resolver } from '../traced-field.ts';
 
 interface Options {
   readonly sizing: Sizing;
@@ -26,23 +27,21 @@ export function meterListRelations(
   for (const { model, name } of listRelationsOf(compiled)) {
     const type = schema.getType(model);
     const field = isObjectType(type) ? type.getFields()[name] : undefined;
-    if (!field?.resolve) continue;
-    const resolve = field.resolve as Resolver;
-    field.resolve = ((source, args, context, info) => {
+    const resolveAll = field?.resolve && batchResolverOf(field.resolve);
+    if (!resolveAll) continue;
+    field.resolve = batched((parents, args, host: RequestContext, info) => {
+      const scope = { context: requestContextOf(host), info };
       const charge = (items: unknown): unknown => {
         if (!Array.isArray(items) || items.length <= assumedListLength) return items;
         try {
-          chargeItems(items.length - assumedListLength, { context, info }, options);
+          chargeItems(items.length - assumedListLength, scope, options);
+          return items;
         } catch (error) {
-          // Nothing else will wait for the reads that have started.
-          void Promise.allSettled(items);
-          throw error;
+          return error;
         }
-        return items;
       };
-      const result = resolve(source, args, context, info);
-      return result instanceof Promise ? result.then(charge) : charge(result);
-    }) satisfies Resolver;
+      return resolveAll(parents, args, host, info).then((lists) => lists.map(charge));
+    }).resolve;
   }
 }
 

@@ -1,14 +1,8 @@
-import {
-  assertObjectType,
-  type DocumentNode,
-  type GraphQLError,
-  type GraphQLSchema,
-} from 'graphql';
+import type { DocumentNode, GraphQLError, GraphQLSchema } from 'graphql';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import { measureDocument, type DocumentMetrics } from '../documents/document-metrics.ts';
 import { validateDocument } from '../documents/documents.ts';
 import { typedSizing, type Sizing } from '../documents/field-sizes.ts';
-import { markPrintable } from '../execution/printer.ts';
 import { createRunner, type Runner } from '../execution/runner.ts';
 import { acceptHostContext } from '../extensions/host-context.ts';
 import { createModelSchema } from '../models/model-schema.ts';
@@ -73,8 +67,6 @@ export class TenantSchema {
       sizing: this.#sizing,
       maxCost: options.maxCost,
     });
-    for (const { name } of pushed.compiled.models)
-      markPrintable(assertObjectType(this.schema.getType(name)));
     if (options.isExtended) acceptHostContext(this.schema, base);
     this.#schemaBytes = estimateSchemaBytes(this.schema, base, pushed);
     this.#derived = this.#createDerived();

@@ -39,7 +39,13 @@ export interface PageArguments {
   readonly before?: string | undefined;
 }
 
-export interface FindArguments extends IndexRef, Conditions, PageArguments {}
+export interface IndexQuery extends Conditions, PageArguments {}
+
+export interface FindArguments extends IndexRef, IndexQuery {}
+
+export interface FindEachArguments extends IndexRef {
+  readonly queries: readonly IndexQuery[];
+}
 
 export interface SkippedKeysArguments extends IndexRef, Pick<PageArguments, 'first' | 'after'> {
   readonly reason?: SkipReason | undefined;

@@ -8,6 +8,7 @@ import { StoreError } from '../../errors.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
 import { contains, select, selectSkipped, type Selection } from '../../indexing/selection.ts';
 import { skippedTerm, termAt } from '../../indexing/terms.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
 import { asFresh } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
@@ -15,7 +16,9 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type {
   FindArguments,
+  FindEachArguments,
   Index,
+  IndexQuery,
   PageArguments,
   SkippedKeyPage,
   SkippedKeysArguments,
@@ -26,11 +29,26 @@ import type { Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
-import { withLevel } from '../request/request-plan.ts';
+import {
+  abandonedError,
+  requestTimes,
+  withLevel,
+  type ResolvedLevel,
+  type TimeoutRules,
+} from '../request/request-plan.ts';
 import type { RequestScope } from '../request/request-scope.ts';
-import { checkPage } from '../request/validation.ts';
+import { checkCount, checkPage } from '../request/validation.ts';
+import type { Session } from '../sessions/session.ts';
 import type { Signer } from '../signing/signer.ts';
-import type { Call, Caller, Entry, RangeResult } from '../store.ts';
+import type {
+  Call,
+  Caller,
+  ConsistencyOptions,
+  Entry,
+  FindEachResult,
+  Page,
+  RangeResult,
+} from '../store.ts';
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
 import type { Reader, ReadOptions } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
@@ -53,45 +71,117 @@ export async function find(
   { caller, options }: Call,
   args: FindArguments,
 ): Promise<RangeResult> {
-  const { requests, signer, coordinator } = deps;
+  const { requests } = deps;
   const scope = await requests.start(caller, args.keyspace, {
     options,
     path: 'range',
     mayBeStale: true,
   });
-  const { keyspace, resolved } = scope;
-  const selection = select(await resolveIndex(deps, scope, args.index), args);
-  const readOptions = { ...resolved, session: scope.session };
-  const page = await readPage(deps, { keyspace, selection }, { args, readOptions });
+  const read = await startIndexRead(deps, scope, args.index);
+  const page = await readQuery(deps, read, args, options);
+  return requests.finish(scope, await requests.fitSession(scope, sessionAfter(read, [page])), page);
+}
+
+/** Like `find` for each query. The pages are read concurrently, so that their replica calls share statements. */
+export async function findEach(
+  deps: FindDeps & { readonly timeouts: TimeoutRules },
+  { caller, options }: Call,
+  { keyspace, index, queries }: FindEachArguments,
+): Promise<FindEachResult> {
+  const { requests, coordinator, timeouts } = deps;
+  checkCount(queries.length, 'queries');
+  const scope = await requests.start(caller, keyspace, {
+    options,
+    path: 'range',
+    mayBeStale: true,
+    times: requestTimes(options, coordinator.clock, timeouts, queries.length - 1),
+  });
+  const read = await startIndexRead(deps, scope, index);
+  const pages: Page[] = [];
+  const maxRunning = concurrentPages(coordinator.pageBytes / scope.keyspace.maxValueBytes, queries);
+  await forEachLimited(queries.entries(), maxRunning, async ([at, query]) => {
+    if (options.isAbandoned?.()) throw abandonedError();
+    pages[at] = await readQuery(deps, read, query, options);
+  });
+  for (const { receipt } of pages) requests.record(scope, receipt);
+  const session = await requests.fitSession(scope, sessionAfter(read, pages));
+  return requests.finish(scope, session, { pages });
+}
+
+/** The number of full pages that one request may have in flight. */
+export const minConcurrentPages = 8;
+const maxConcurrentPages = 100;
+
+/** Allows more pages if they are short. `rowsPerPage` is the number of the largest values that fill a page. */
+function concurrentPages(rowsPerPage: number, queries: readonly IndexQuery[]): number {
+  const rows = Math.max(1, ...queries.map(({ first, last }) => checkPage(first, last).limit));
+  const fitting = Math.floor((minConcurrentPages * rowsPerPage) / rows);
+  return Math.min(queries.length, maxConcurrentPages, Math.max(minConcurrentPages, fitting));
+}
+
+/** The state that the queries of one request share. */
+interface IndexRead {
+  readonly keyspace: Keyspace;
+  readonly index: Index;
+  readonly readOptions: ReadOptions & ResolvedLevel;
+  /** Reads the keys that the session lists, once. Undefined at a level that ignores the session. */
+  readonly knownCells: (() => Promise<KnownCells | undefined>) | undefined;
+}
+
+async function startIndexRead(
+  deps: FindDeps,
+  scope: RequestScope,
+  name: string,
+): Promise<IndexRead> {
+  const { keyspace, resolved, session } = scope;
+  const index = await resolveIndex(deps, scope, name);
+  const readOptions = { ...resolved, session };
+  let reading: Promise<KnownCells | undefined> | undefined;
+  const knownCells =
+    resolved.level.floor === 'none'
+      ? undefined
+      : () => (reading ??= readSessionKeys(deps, keyspace, withBoundForSession(readOptions)));
+  return { keyspace, index, readOptions, knownCells };
+}
+
+async function readQuery(
+  deps: FindDeps,
+  read: IndexRead,
+  query: IndexQuery,
+  options: ConsistencyOptions,
+): Promise<Page> {
+  const { signer, coordinator } = deps;
+  const { keyspace, readOptions } = read;
+  const selection = select(read.index, query);
+  const page = await readPage(deps, read, selection, query);
   const nowMs = coordinator.clock.nowMs();
   const omitValues = shouldOmitValues(keyspace, options);
-  const reverse = args.last !== undefined;
-  const rows = (reverse ? page.rows.toReversed() : page.rows)
-    .map(({ key, cell, position }) => ({
-      position,
-      entry: toEntry(keyspace, key, { cell, nowMs }),
-    }))
-    .filter(({ entry }) => stillMatches(selection, entry));
-  if (!omitValues) for (const { entry } of rows) options.responseSize?.add(valueBytes(entry.cell));
-  const session = sessionAfterPage(readOptions, {
-    keyspace,
-    bounds: {},
-    rows: rows.map(({ entry }) => entry),
-  });
+  const reverse = query.last !== undefined;
+  const edges: IndexEdge[] = [];
+  for (const { key, cell, position } of reverse ? page.rows.toReversed() : page.rows) {
+    const entry = toEntry(keyspace, key, { cell, nowMs });
+    if (!stillMatches(selection, entry)) continue;
+    if (!omitValues) options.responseSize?.add(valueBytes(cell));
+    edges.push(new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer));
+  }
+  const result = {
+    edges,
+    hasNextPage: reverse ? query.before !== undefined : page.more,
+    hasPreviousPage: reverse ? page.more : query.after !== undefined,
+    receipt: withLevel(keyspace, readOptions, page.receipt),
+  };
   // If rows have expired, the page may have no edge to continue from.
-  const hasLostRows = page.more && rows.length < page.rows.length;
+  const hasLostRows = page.more && edges.length < page.rows.length;
   const upTo = page.upTo ?? (hasLostRows ? page.rows.at(-1)?.position : undefined);
-  const scanCursor = upTo && signPosition(signer, keyspace, upTo);
-  return requests.finish(scope, await requests.fitSession(scope, session), {
-    ...(scanCursor ? { [reverse ? 'startCursor' : 'endCursor']: scanCursor } : {}),
-    edges: rows.map(
-      ({ entry, position }) =>
-        new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer),
-    ),
-    hasNextPage: reverse ? args.before !== undefined : page.more,
-    hasPreviousPage: reverse ? page.more : args.after !== undefined,
-    receipt: withLevel(keyspace, resolved, page.receipt),
-  });
+  if (!upTo) return result;
+  const scanCursor = signPosition(signer, keyspace, upTo);
+  return { ...result, [reverse ? 'startCursor' : 'endCursor']: scanCursor };
+}
+
+function sessionAfter({ keyspace, readOptions }: IndexRead, pages: readonly Page[]): Session {
+  const rows: Entry[] = [];
+  for (const { edges } of pages) for (const { entry } of edges) rows.push(entry);
+  return sessionAfterPage(readOptions, { keyspace, bounds: {}, rows });
 }
 
 /** The version that matched may have expired while the rest of the page was read. */
@@ -109,11 +199,9 @@ export async function listSkippedKeys(
   const isStronger = minimumReadLevel === 'ALL' || minimumReadLevel === 'EACH_QUORUM';
   const options = { level: isStronger ? minimumReadLevel : 'QUORUM' } as const;
   const scope = await deps.requests.start(caller, args.keyspace, { options, path: 'range' });
-  const { keyspace, resolved, session } = scope;
-  const index = await resolveIndex(deps, scope, args.index);
-  const selection = selectSkipped(index, args.reason);
-  const request = { args, readOptions: { ...resolved, session } };
-  const { rows, more, upTo } = await readPage(deps, { keyspace, selection }, request);
+  const read = await startIndexRead(deps, scope, args.index);
+  const { keyspace, index } = read;
+  const { rows, more, upTo } = await readPage(deps, read, selectSkipped(index, args.reason), args);
   const last = upTo ?? rows.at(-1)?.position;
   return {
     nodes: rows.map(({ key, position }) => ({
@@ -143,25 +231,23 @@ async function resolveIndex(
 
 async function readPage(
   deps: FindDeps,
-  { keyspace, selection }: IndexSelection,
-  { args, readOptions }: { args: PageArguments; readOptions: ReadOptions },
+  { keyspace, readOptions, knownCells }: IndexRead,
+  selection: Selection,
+  args: PageArguments,
 ): Promise<FoundPage> {
-  const size = checkPage(args.first, args.last);
+  const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
   const { clock } = deps.coordinator;
   const positionOf = (key: string, cell: Cell): string | undefined =>
     entryPosition(selection, toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }));
-  const scan = { ...size, bounds, positionOf };
+  const scan = { limit, reverse, bounds, positionOf };
   const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
     readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
   const { from, to } = selection.exact ?? selection;
-  const sessionOptions = withBoundForSession(readOptions);
-  const known =
-    readOptions.level.floor === 'none'
-      ? undefined
-      : await readSessionKeys(deps, keyspace, sessionOptions);
+  const known = knownCells && (await knownCells());
   const page = await readCachedPage(deps, {
-    ...size,
+    limit,
+    reverse,
     keyspace,
     readOptions,
     bounds,
@@ -171,7 +257,7 @@ async function readPage(
     read,
   });
   if (!known || reflectsAll(page, { ...scan, known })) return page;
-  const covered = await read(sessionOptions, known);
+  const covered = await read(withBoundForSession(readOptions), known);
   return readOptions.bound ? asFresh(covered) : covered;
 }
 

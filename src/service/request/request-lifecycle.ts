@@ -101,6 +101,7 @@ export class RequestLifecycle {
       session: this.#sessions.verify(caller.tenant, options.session),
       carriesSession: options.session !== undefined,
       isUnlisted: options.isUnlisted,
+      prefersUnlisted: options.prefersUnlisted,
     };
     const opened = this.#openSession(caller, requested, request);
     const { session, tracking } = opened instanceof Promise ? await opened : opened;

@@ -15,7 +15,13 @@ import {
   inheritFromSiblings,
   type TokenSpace,
 } from '../sessions/session-size.ts';
-import { inheritDependencies, markPartial, withStamp, type Session } from '../sessions/session.ts';
+import {
+  inheritDependencies,
+  markPartial,
+  quorumOf,
+  withStamp,
+  type Session,
+} from '../sessions/session.ts';
 import type { Caller, Entry, BatchItemResult } from '../store.ts';
 
 /** The state of a request once its keyspace, level and session are resolved. */
@@ -37,6 +43,8 @@ export interface TrackedRequest {
   readonly carriesSession: boolean;
   /** See `ConsistencyOptions.isUnlisted`. */
   readonly isUnlisted?: boolean | undefined;
+  /** See `ConsistencyOptions.prefersUnlisted`. */
+  readonly prefersUnlisted?: boolean | undefined;
   /** True if the token has no room for the keys, however few they are. */
   readonly isTokenFull?: boolean;
 }
@@ -57,6 +65,10 @@ export function planSessionTracking(
   request: TrackedRequest,
 ): SessionTracking {
   const { path, keys } = request;
+  if (request.prefersUnlisted && isCoveredUnlisted(quorums, { keyspace, resolved }, request)) {
+    const unlisted = { ...resolved, unlistedQuorum: true } as const;
+    return { resolved: unlisted, isListed: false, isUnlistedOnQuorum: true, reserve: noReserve };
+  }
   const needed = keys.length === 0 ? noReserve : reserveFor(keyspace, keys);
   const isListed = needed !== undefined && !request.isTokenFull;
   // A read can shrink its token afterward. A write reserves space first, because it must not fail once applied.
@@ -71,6 +83,18 @@ export function planSessionTracking(
     isUnlistedOnQuorum: !isListed && unlistedQuorum !== undefined,
     reserve,
   };
+}
+
+/** Reports whether a read leaves its keys on a majority of all replicas, which the session already relies on. */
+function isCoveredUnlisted(
+  quorums: SessionQuorums,
+  { keyspace, resolved }: Pick<RequestScope, 'keyspace' | 'resolved'>,
+  { path, keys, session }: TrackedRequest,
+): boolean {
+  const { level, plan, bound } = resolved;
+  if (path !== 'read' || keys.length === 0 || quorumOf(session) !== true) return false;
+  const isPlain = level.route === 'quorum' && level.floor === 'none' && !bound;
+  return isPlain && plan.writeBack && quorums.includes(keyspace, plan, true);
 }
 
 function unlistedPlan(

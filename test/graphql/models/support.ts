@@ -1,6 +1,8 @@
 import { execute, getOperationAST, parse, subscribe, validate } from 'graphql';
 import { assembleAccess } from '../../../src/assembly/access.ts';
 import { rootSource } from '../../../src/json/source.ts';
+import { compile as compileOperation } from '../../../src/graphql/execution/compiled-document.ts';
+import { runCompiled } from '../../../src/graphql/execution/run-compiled.ts';
 import { withRawJson } from '../../../src/graphql/execution/json-variables.ts';
 import { stringifyResult } from '../../../src/json/raw.ts';
 import { publicError } from '../../../src/graphql/mask-errors.ts';
@@ -69,7 +71,7 @@ export function withModels(sdl, body, { validatesWrites = true, ...changes } = {
 export function servicesOf({ assembled, feed }, changes) {
   const signed = withSignedWriteIds(assembled.store, assembled.signer);
   const reads = [];
-  const counted = ['get', 'getEach', 'getMany', 'range', 'find'].map((method) => [
+  const counted = ['get', 'getEach', 'getMany', 'range', 'find', 'findEach'].map((method) => [
     method,
     (caller, args, options) => {
       reads.push({ method, ...args, level: options.level });
@@ -115,6 +117,11 @@ function withSessions(feed, signer) {
   return { ...feed, subscribe };
 }
 
+function executeCompiled({ schema, document, variableValues, contextValue }, { isAbandoned }) {
+  const plan = compileOperation(schema, document, getOperationAST(document));
+  return runCompiled(plan, { context: contextValue, variables: variableValues, isAbandoned });
+}
+
 export function clientOf(schema, services) {
   const prepare = (query, { as = admin, variables = {}, preferences = {} } = {}) => {
     const document = parse(query);
@@ -140,10 +147,12 @@ export function clientOf(schema, services) {
     return { ...reply, text, code: reply.errors?.[0].extensions.code };
   };
   return {
-    /** Returns `{ data, errors, code, text, sessions }`. Options: `as`, `variables` and `preferences`. */
+    /** Returns `{ data, errors, code, text, sessions }`. Options: `as`, `variables`, `preferences` and `compiled`. */
     async run(query, options) {
       const args = prepare(query, options);
-      const reply = toReply(await execute(args));
+      const reply = toReply(
+        await (options?.compiled ? executeCompiled(args, options) : execute(args)),
+      );
       args.contextValue.responseReservation.release();
       return { ...reply, sessions: args.contextValue.outgoing.sessions };
     },

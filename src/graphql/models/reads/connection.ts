@@ -1,24 +1,23 @@
 import type { RecordShape } from '../../../models/model.ts';
 import type { PageArguments } from '../../../service/indexes/index-api.ts';
-import type { RangeResult, StoreResult } from '../../../service/store.ts';
+import type { ClientReceipt, Page } from '../../../service/store.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import { pageInfoOf } from '../../resolvers/entries.ts';
 import { toRecord, type RecordOptions } from '../record.ts';
 import type { Arguments } from './index-conditions.ts';
 
 /** The source object of a model's connection type. */
-export interface Connection extends StoreResult {
-  readonly page: RangeResult;
+export interface Connection {
+  readonly page: Page;
   readonly nodes: readonly ReturnType<typeof toRecord>[];
+  readonly receipt: ClientReceipt;
+  readonly session: string | undefined;
 }
 
-export function toConnection(
-  shape: RecordShape,
-  page: RangeResult,
-  options: RecordOptions,
-): Connection {
+/** `options.session` must cover the page. */
+export function toConnection(shape: RecordShape, page: Page, options: RecordOptions): Connection {
   const nodes = page.edges.map(({ entry }) => toRecord(shape, entry, options));
-  return { page, nodes, receipt: page.receipt, session: page.session };
+  return { page, nodes, receipt: page.receipt, session: options.session };
 }
 
 export function pageArguments(args: Arguments): PageArguments {

@@ -4,7 +4,7 @@ import { checkCount } from '../../../service/request/validation.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { RootField } from '../root-field.ts';
 import type { Arguments } from './index-conditions.ts';
-import { loadRecord, type RelatedRead } from './relations.ts';
+import { loadRecords, type RelatedRead } from './relations.ts';
 
 /** Returns Federation's `_entities`, which takes one `getMany` for each model. An error affects only its own item. */
 export function entitiesField(models: ReadonlyMap<string, Model>): RootField {
@@ -17,7 +17,8 @@ export function entitiesField(models: ReadonlyMap<string, Model>): RootField {
         'representations',
       );
     authorizeKeyspace(read.context.principal, model.name);
-    return loadRecord(model, String(id), read);
+    const [record] = await loadRecords(model, [String(id)], read);
+    return record;
   };
   return {
     name: '_entities',

@@ -3,42 +3,46 @@ import { valueBytes } from '../../../coordinator/range/page-fill.ts';
 import { StoreError } from '../../../errors.ts';
 import { forEachLimited } from '../../../runtime/limiter.ts';
 import { memoize } from '../../../runtime/memoize.ts';
-import type { FindArguments } from '../../../service/indexes/index-api.ts';
+import type { IndexQuery } from '../../../service/indexes/index-api.ts';
+import { joinTokens } from '../../../service/join-tokens.ts';
 import { maxBatchSize } from '../../../service/request/validation.ts';
-import { tokenLimits } from '../../../service/sessions/session-token.ts';
-import type { ConsistencyOptions, Entry, KeyRef, RangeResult } from '../../../service/store.ts';
+import type { ConsistencyOptions, Entry, Page } from '../../../service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { recordSession } from '../../resolvers/sessions.ts';
 
-/** The number of store calls that one batch of relations has in flight, for each keyspace and level. */
-export const maxConcurrentReads = 8;
+/** The number of `getMany` calls that one batch of relations has in flight, for each keyspace and level. */
+const maxConcurrentReads = 8;
 
-interface Request {
+interface Source {
   readonly keyspace: string;
+  /** Set for pages. */
+  readonly index?: string;
   readonly options: ConsistencyOptions;
   /** False in a subscription, which has no response to return a session token with. */
   readonly recordsSession: boolean;
 }
 
-type KeyRequest = Request & KeyRef;
-type PageRequest = Request & { readonly query: Omit<FindArguments, 'keyspace'> };
+/** The keys or queries of one field, for all the parents that the executor has. */
+interface Request<Item> extends Source {
+  readonly items: readonly Item[];
+}
 
-/** `session` covers everything that the batch read, so all records of a level share one token. */
 interface Loaded<Value> {
-  readonly value: Value;
+  /** One for each item, in order. */
+  readonly values: readonly (Value | Error)[];
+  /** Covers everything that the batch read, so all records of a level share one token. */
   readonly session: string | undefined;
 }
 
 interface GroupResult<Value> {
-  /** One for each request, in order. */
-  readonly values: readonly (Value | Error)[];
+  readonly values: Loaded<Value>['values'];
   readonly sessions: readonly string[];
 }
 
-type ReadGroup<R, Value> = (
+type ReadGroup<Item, Value> = (
   context: RequestContext,
-  requests: readonly R[],
-  shared: Request,
+  items: readonly Item[],
+  source: Source,
 ) => Promise<GroupResult<Value>>;
 
 /**
@@ -51,19 +55,22 @@ export const relationLoadersOf = memoize((context: RequestContext) => ({
   pages: createLoader(context, readPages),
 }));
 
-function createLoader<R extends Request, Value>(
+function createLoader<Item, Value>(
   context: RequestContext,
-  readGroup: ReadGroup<R, Value>,
-): DataLoader<R, Loaded<Value>> {
-  const loadBatch = async (requests: readonly R[]) => {
-    const outcomes = new Map<R, Loaded<Value> | Error | undefined>();
+  readGroup: ReadGroup<Item, Value>,
+): DataLoader<Request<Item>, Loaded<Value>> {
+  const loadBatch = async (requests: readonly Request<Item>[]) => {
+    const outcomes = new Map<Request<Item>, Loaded<Value>>();
     const groups = [...Map.groupBy(requests, groupKeyOf).values()];
     await Promise.all(
       groups.map(async (group) => {
-        const loaded = await loadGroup(context, group, readGroup).catch((error: unknown) =>
-          group.map(() => error as Error),
-        );
-        group.forEach((request, index) => outcomes.set(request, loaded[index]));
+        const { values, session } = await loadGroup(context, group, readGroup);
+        let next = 0;
+        for (const request of group) {
+          const start = next;
+          next += request.items.length;
+          outcomes.set(request, { values: values.slice(start, next), session });
+        }
       }),
     );
     return requests.map(
@@ -73,74 +80,75 @@ function createLoader<R extends Request, Value>(
   return new DataLoader(loadBatch, { cache: false });
 }
 
-function groupKeyOf({ keyspace, options }: Request): string {
-  return `${keyspace} ${options.level} ${options.timeoutMs} ${options.maxStalenessMs} ${options.allowsDefaultBound}`;
+function groupKeyOf({ keyspace, index, options }: Source): string {
+  return `${keyspace} ${index} ${options.level} ${options.timeoutMs} ${options.maxStalenessMs} ${options.allowsDefaultBound}`;
 }
 
-async function loadGroup<R extends Request, Value>(
+/** Reads the items of all requests together. A failure becomes the value of each item. */
+async function loadGroup<Item, Value>(
   context: RequestContext,
-  group: readonly R[],
-  readGroup: ReadGroup<R, Value>,
-): Promise<readonly (Loaded<Value> | Error)[]> {
+  group: readonly Request<Item>[],
+  readGroup: ReadGroup<Item, Value>,
+): Promise<Loaded<Value>> {
+  const { store, principal } = context;
   const [first] = group;
-  if (!first) return [];
-  const parentSessions = group.flatMap(({ options }) => options.session ?? []);
-  const before = await joinSessions(context, parentSessions);
-  const shared = { ...first, options: { ...first.options, session: before } };
-  const { values, sessions } = await readGroup(context, group, shared);
-  const session = (await joinSessions(context, sessions)) ?? before;
-  if (first.recordsSession) recordSession({ session }, before, context);
-  return values.map((value) => (value instanceof Error ? value : { value, session }));
+  if (!first) return { values: [], session: undefined };
+  const items = group.length === 1 ? first.items : group.flatMap((request) => request.items);
+  try {
+    const parentSessions = group.flatMap(({ options }) => options.session ?? []);
+    const before = await joinTokens(store, principal, parentSessions);
+    const source = { ...first, options: { ...first.options, session: before } };
+    const { values, sessions } = await readGroup(context, items, source);
+    const session = (await joinTokens(store, principal, sessions)) ?? before;
+    if (first.recordsSession) recordSession({ session }, before, context);
+    return { values, session };
+  } catch (error) {
+    const failure = error instanceof Error ? error : new Error(String(error));
+    return { values: items.map(() => failure), session: undefined };
+  }
 }
 
-/** Joins in steps, because the store accepts only a few tokens in one call. */
-async function joinSessions(
-  { store, principal }: RequestContext,
-  sessions: readonly string[],
-): Promise<string | undefined> {
-  const distinct = [...new Set(sessions)];
-  if (distinct.length < 2) return distinct[0];
-  const tokens = distinct.flatMap((session) => session.split(','));
-  while (tokens.length > 1)
-    tokens.push(await store.joinSessions(principal, tokens.splice(0, tokenLimits.perRequest)));
-  return tokens[0];
+function chunksOf<T>(items: readonly T[]): (readonly T[])[] {
+  return Array.from({ length: Math.ceil(items.length / maxBatchSize) }, (_, index) =>
+    items.slice(index * maxBatchSize, (index + 1) * maxBatchSize),
+  );
 }
 
 async function readPages(
   { store, principal }: RequestContext,
-  requests: readonly PageRequest[],
-  { keyspace, options }: Request,
-): Promise<GroupResult<RangeResult>> {
-  const values: RangeResult[] = [];
-  // A failure stops the group. The remaining queries would most likely fail too, each after its own timeout.
-  await forEachLimited(requests.entries(), maxConcurrentReads, async ([index, { query }]) => {
-    values[index] = await store.find(principal, { keyspace, ...query }, options);
-  });
-  return { values, sessions: values.map(({ session }) => session) };
+  all: readonly IndexQuery[],
+  { keyspace, index = '', options }: Source,
+): Promise<GroupResult<Page>> {
+  const values: Page[] = [];
+  const sessions: string[] = [];
+  // The store limits the pages in flight for each call, so the calls take turns.
+  for (const queries of chunksOf(all)) {
+    const found = await store.findEach(principal, { keyspace, index, queries }, options);
+    values.push(...found.pages);
+    sessions.push(found.session);
+  }
+  return { values, sessions };
 }
 
 async function readEntries(
   context: RequestContext,
-  requests: readonly KeyRequest[],
-  shared: Request,
+  keys: readonly string[],
+  source: Source,
 ): Promise<GroupResult<Entry | undefined>> {
-  const keys = [...new Set(requests.map(({ key }) => key))];
-  const chunks = Array.from({ length: Math.ceil(keys.length / maxBatchSize) }, (_, index) =>
-    keys.slice(index * maxBatchSize, (index + 1) * maxBatchSize),
-  );
+  const chunks = chunksOf([...new Set(keys)]);
   const found = new Map<string, Entry | Error | undefined>();
   const sessions: string[] = [];
-  await forEachLimited(chunks, maxConcurrentReads, async (chunk) => {
-    const result = await readKeys(context, chunk, shared);
+  await forEachLimited(chunks, Math.min(chunks.length, maxConcurrentReads), async (chunk) => {
+    const result = await readKeys(context, chunk, source);
     chunk.forEach((key, index) => found.set(key, result.values[index]));
     sessions.push(...result.sessions);
   });
   const counted = new Set<string>();
-  const values = requests.map(({ key }) => {
+  const values = keys.map((key) => {
     const entry = found.get(key);
     // The store counted each value once, but the response repeats it for every parent.
     if (counted.has(key) && entry && !(entry instanceof Error))
-      shared.options.responseSize?.add(valueBytes(entry.cell));
+      source.options.responseSize?.add(valueBytes(entry.cell));
     counted.add(key);
     return entry;
   });
@@ -154,7 +162,7 @@ async function readEntries(
 async function readKeys(
   { store, principal }: RequestContext,
   keys: readonly string[],
-  { keyspace, options }: Request,
+  { keyspace, options }: Source,
 ): Promise<GroupResult<Entry | undefined>> {
   try {
     const { entries, session } = await store.getMany(principal, { keyspace, keys }, options);

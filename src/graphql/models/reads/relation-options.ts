@@ -31,6 +31,7 @@ export function relationOptions(parent: RecordOptions, field: RelationField): Re
     bypassesCache: parent.bypassesCache,
     horizon: parent.horizon,
     isAbandoned: parent.isAbandoned,
+    prefersUnlisted: true,
     isRelated: true,
   };
   if (field.level) return { ...options, level: field.level };

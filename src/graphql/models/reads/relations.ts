@@ -1,9 +1,10 @@
-import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
+import { OperationTypeNode } from 'graphql';
 import { badInput } from '../../../errors.ts';
 import { indexArguments } from '../../../models/index-arguments.ts';
 import type { Model, Relation } from '../../../models/model.ts';
 import type { LevelName } from '../../../service/levels.ts';
 import { checkKey, maxBatchSize } from '../../../service/request/validation.ts';
+import { batched } from '../../execution/resolver-inputs.ts';
 import { requestContextOf } from '../../extensions/host-context.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { RequestContext } from '../../request-context.ts';
@@ -20,7 +21,12 @@ export interface RelatedRead {
   readonly recordsSession: boolean;
 }
 
-type ReadRelation = (parent: ModelRecord, args: Arguments, read: RelatedRead) => unknown;
+/** Resolves to the value or error of each parent, in order. */
+type ReadRelation = (
+  parents: readonly ModelRecord[],
+  args: Arguments,
+  read: RelatedRead,
+) => Promise<readonly unknown[]>;
 
 export function relationResolvers(
   model: Model,
@@ -32,52 +38,74 @@ export function relationResolvers(
     if (!target) throw new Error(`the relation ${relation.name} has no model`);
     const read =
       kind === 'hasMany' ? hasMany(target, relation.index) : belongsTo(target, relation.field);
-    return (
-      parent: ModelRecord,
-      args: Arguments,
-      host: RequestContext,
-      info: GraphQLResolveInfo,
-    ) => {
+    return batched((parents: readonly ModelRecord[], args, host: RequestContext, info) => {
       const context = requestContextOf(host);
       authorizeKeyspace(context.principal, target.name);
       const level = (args['consistency'] ?? undefined) as LevelName | undefined;
-      const options = relationOptions(parent.options, { kind, target, level, context, info });
+      const field = { kind, target, level, context, info };
+      const options = relationOptions(sharedOptions(parents), field);
       const { operation } = info.operation;
       // The outgoing tokens cover this mutation field and all earlier ones.
       const written = operation === OperationTypeNode.MUTATION ? context.outgoing.sessions : [];
-      return read(parent, args, {
+      return read(parents, args, {
         context,
         options: written.length > 0 ? { ...options, session: written.join(',') } : options,
         recordsSession: operation !== OperationTypeNode.SUBSCRIPTION,
       });
-    };
+    });
   };
-  return Object.fromEntries(model.relations.map((one) => [one.name, { resolve: resolverOf(one) }]));
+  return Object.fromEntries(model.relations.map((one) => [one.name, resolverOf(one)]));
+}
+
+/** The parents of a batch come from one root field by one path, and so from one read. */
+function sharedOptions(parents: readonly ModelRecord[]): RecordOptions {
+  const options = parents[0]?.options;
+  if (options && parents.every((parent) => parent.options === options)) return options;
+  throw new Error('the parents of a relation were read with different options');
 }
 
 function belongsTo(target: Model, field: string): ReadRelation {
-  return ({ values, entry }, _args, read) => {
-    const ids = field === 'id' ? entry.key : values[field];
-    if (!Array.isArray(ids)) return loadRecord(target, ids, read);
-    if (ids.length <= maxBatchSize) return ids.map((id) => loadRecord(target, id, read));
-    throw badInput(
-      `Field "${field}" of ${JSON.stringify(entry.key)} has too many IDs to follow: ${ids.length} (limit ${maxBatchSize}). Use @hasMany, which has pages.`,
-      field,
-      { limit: maxBatchSize, value: ids.length },
-    );
+  const idsOf = ({ values, entry }: ModelRecord) => (field === 'id' ? entry.key : values[field]);
+  return async (parents, _args, read) => {
+    const keys: unknown[] = [];
+    for (const parent of parents) {
+      const ids = idsOf(parent);
+      if (!Array.isArray(ids)) keys.push(ids);
+      else if (ids.length <= maxBatchSize) keys.push(...(ids as unknown[]));
+    }
+    const records = await loadRecords(target, keys, read);
+    let next = 0;
+    return parents.map((parent) => {
+      const ids = idsOf(parent);
+      if (!Array.isArray(ids)) return records[next++];
+      if (ids.length <= maxBatchSize) return ids.map(() => records[next++]);
+      return badInput(
+        `Field "${field}" of ${JSON.stringify(parent.entry.key)} has too many IDs to follow: ${ids.length} (limit ${maxBatchSize}). Use @hasMany, which has pages.`,
+        field,
+        { limit: maxBatchSize, value: ids.length },
+      );
+    });
   };
 }
 
-/** Resolves to null if the record is absent or hidden, or if `key` cannot be an ID. */
-export async function loadRecord(
+/** Resolves to the record or error of each key. It is null if the record is absent or hidden, or the key is no ID. */
+export async function loadRecords(
   { name: keyspace, shape }: Model,
-  key: unknown,
+  keys: readonly unknown[],
   { context, options, recordsSession }: RelatedRead,
-): Promise<ReturnType<typeof toRecord>> {
-  if (!isKey(key)) return null;
+): Promise<readonly (ModelRecord | Error | null)[]> {
+  const items = keys.filter(isKey);
+  if (items.length === 0) return keys.map(() => null);
   const { entries } = relationLoadersOf(context);
-  const { value, session } = await entries.load({ keyspace, key, options, recordsSession });
-  return value ? toRecord(shape, value, { ...options, session }) : null;
+  const { values, session } = await entries.load({ keyspace, items, options, recordsSession });
+  const inherited = { ...options, session };
+  let next = 0;
+  return keys.map((key) => {
+    if (next === items.length || key !== items[next]) return null;
+    const entry = values[next++];
+    if (entry instanceof Error) return entry;
+    return entry ? toRecord(shape, entry, inherited) : null;
+  });
 }
 
 function isKey(key: unknown): key is string {
@@ -90,21 +118,23 @@ function isKey(key: unknown): key is string {
   }
 }
 
-function hasMany(target: Model, indexName: string): ReadRelation {
+function hasMany(target: Model, index: string): ReadRelation {
   const { name: keyspace, shape, indexes } = target;
-  const index = indexes.find(({ name }) => name === indexName);
-  if (!index) throw new Error(`the model ${keyspace} has no index ${indexName}`);
-  const fields = indexArguments(target, index).slice(1);
-  return async ({ entry }, args, { context, options, recordsSession }) => {
+  const definition = indexes.find(({ name }) => name === index);
+  if (!definition) throw new Error(`the model ${keyspace} has no index ${index}`);
+  const fields = indexArguments(target, definition).slice(1);
+  return async (parents, args, { context, options, recordsSession }) => {
     const { equal = [], ...bounds } = toConditions(fields, args);
-    const query = {
-      index: indexName,
+    const shared = { ...bounds, ...pageArguments(args) };
+    const items = parents.map(({ entry }) => ({
+      ...shared,
       equal: [JSON.stringify(entry.key), ...equal],
-      ...bounds,
-      ...pageArguments(args),
-    };
-    const { pages } = relationLoadersOf(context);
-    const { value, session } = await pages.load({ keyspace, query, options, recordsSession });
-    return toConnection(shape, value, { ...options, session });
+    }));
+    const request = { keyspace, index, items, options, recordsSession };
+    const { values, session } = await relationLoadersOf(context).pages.load(request);
+    const inherited = { ...options, session };
+    return values.map((page) =>
+      page instanceof Error ? page : toConnection(shape, page, inherited),
+    );
   };
 }

@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals';
-import { maxConcurrentReads } from '../../../../src/graphql/models/reads/relation-loader.ts';
 import { admin, user, withModels } from '../support.ts';
 import { idsOf, task, withBoard } from './board.ts';
 
@@ -27,32 +26,21 @@ test('tasks with their board and assignee take three reads, whatever the count',
     }
   }));
 
-test('@hasMany runs a bounded number of queries concurrently, and the next level is one read', () =>
-  withBoard(async ({ put, run, reads, services, store }) => {
+test('@hasMany is one read for all parents, and so is the next level', () =>
+  withBoard(async ({ put, run, reads }) => {
     const fill = async (id) => {
       await put('Board', id, { name: id, members: [] });
       await put('Task', id, task({ boardId: id, assigneeId: 'ada' }));
     };
     await Promise.all(Array.from({ length: 40 }, (_, index) => fill(`x${index}`)));
     await put('Task', 'done', task({ boardId: 'x0', status: 'DONE' }));
-    let [running, peak] = [0, 0];
-    const find = (...request) => {
-      peak = Math.max(peak, ++running);
-      return store.find(...request).finally(() => running--);
-    };
-    services.store = { ...store, find };
     const { data, errors, sessions } = await run(`{ boards(prefix: "x", consistency: SESSION) {
       nodes { id tasks(status: OPEN) { nodes { id assignee { name } } } } } }`);
     expect(errors).toBeUndefined();
     expect(data.boards.nodes).toHaveLength(40);
     for (const { id, tasks } of data.boards.nodes)
       expect(tasks.nodes).toEqual([{ id, assignee: { name: 'ada' } }]);
-    expect(peak).toBe(maxConcurrentReads);
-    expect(summary(reads)).toEqual([
-      'range Board',
-      ...Array(40).fill('find Task'),
-      'getMany Person',
-    ]);
+    expect(summary(reads)).toEqual(['range Board', 'findEach Task', 'getMany Person']);
     expect(sessions).toHaveLength(1);
   }));
 
