@@ -1,80 +1,44 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { cpus, tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parseArgs } from 'node:util';
-import { NotInstalledError, type Contender, type Running } from './harness/contender.ts';
+import { isSelected, parseFlags, usage, UsageError, type Flags } from './flags.ts';
+import { floor } from './floor/floor.ts';
+import { NotInstalledError, type Contender } from './harness/contender.ts';
+import { Entrant } from './harness/entrant.ts';
 import { rewrite } from './harness/fill.ts';
 import { WrongResponsesError } from './harness/load.ts';
-import { measure, type Sample } from './harness/measure.ts';
-import { templateOf, workloads, type Workload } from './harness/operations.ts';
+import { ratesTable, ratiosTable } from './harness/markdown.ts';
+import type { Sample } from './harness/measure.ts';
+import { operationsOf, type Workload } from './harness/operations.ts';
 import { plot } from './harness/plot.ts';
-import { readProfile } from './harness/profile.ts';
 import { product } from './harness/product.ts';
+import { readProfile } from './harness/profile.ts';
 import { summarize, table } from './harness/table.ts';
-import { floor } from './floor/floor.ts';
-import { scale } from './scale.ts';
 import { etcd } from './peers/etcd.ts';
 import { mercurius, mercuriusStandbys } from './peers/mercurius.ts';
 import { postgraphile } from './peers/postgraphile.ts';
+import { apiKeys } from './rules/application.ts';
+import { scale } from './scale.ts';
+import { withData } from './with-data.ts';
 
-/**
- * Compares Quorate with its peers. All contenders are started and warmed up, then measured alternately. Only ratios
- * within one run are meaningful.
- *
- * Usage: npm run bench -- [--quick] [--rounds 5] [--seconds 5] [--keys 100000] [--connections 64] [--seed 1] [--only
- * put,get] [--contenders quorate,etcd] [--json] [--profile] [--scale] [--others-rounds 5] [--others-seconds 5]: for
- * workloads that are not part of --quick.
- *   [--before DIRECTORY]: another installed checkout, run as the contender `before`.
- * With `--scale`, `--only` names curves: replicas, keys, subscribers, tenants, workers.
- */
-const { values: flags } = parseArgs({
-  options: {
-    quick: { type: 'boolean', default: false },
-    rounds: { type: 'string' },
-    seconds: { type: 'string' },
-    'others-rounds': { type: 'string' },
-    'others-seconds': { type: 'string' },
-    keys: { type: 'string' },
-    connections: { type: 'string', default: '64' },
-    seed: { type: 'string', default: '1' },
-    only: { type: 'string' },
-    contenders: { type: 'string' },
-    before: { type: 'string' },
-    'data-dir': { type: 'string', default: tmpdir() },
-    json: { type: 'boolean', default: false },
-    profile: { type: 'boolean', default: false },
-    scale: { type: 'boolean', default: false },
-  },
-});
-const isQuick = flags.quick;
-const options = {
-  rounds: Number(flags.rounds ?? (isQuick ? 3 : 5)),
-  seconds: Number(flags.seconds ?? (isQuick ? 2 : 5)),
-  keys: Number(flags.keys ?? (isQuick ? 2_000 : 100_000)),
-  connections: Number(flags.connections),
-  seed: Number(flags.seed),
-};
-const others = {
-  ...options,
-  rounds: Number(flags['others-rounds'] ?? options.rounds),
-  seconds: Number(flags['others-seconds'] ?? options.seconds),
-};
+// Compares Quorate with its peers. `flags.ts` has the usage.
+
+const flags = readFlags();
+const { options, others } = flags;
 const results = new URL('./results/', import.meta.url).pathname;
-const allContenders: readonly Contender[] = [
-  product(),
-  product({ name: 'uncompiled', env: { QUORATE_FAST_LANE: 'off' } }),
-  product({
-    name: 'through-yoga',
-    env: { QUORATE_HTTP_SHORTCUT: 'off' },
-    onlyAims: true,
-  }),
-  product({
-    name: 'through-yoga-uncompiled',
-    env: { QUORATE_HTTP_SHORTCUT: 'off', QUORATE_FAST_LANE: 'off' },
-    onlyAims: true,
-  }),
-  ...(flags.before === undefined ? [] : [await productIn(flags.before)]),
+const contenders: readonly Contender[] = [
+  ...[
+    product({ apiKeys }),
+    product({ apiKeys, name: 'uncompiled', env: { QUORATE_FAST_LANE: 'off' } }),
+    product({ name: 'through-yoga', env: { QUORATE_HTTP_SHORTCUT: 'off' }, onlyQuick: true }),
+    product({
+      name: 'through-yoga-uncompiled',
+      env: { QUORATE_HTTP_SHORTCUT: 'off', QUORATE_FAST_LANE: 'off' },
+      onlyQuick: true,
+    }),
+    ...(flags.before === undefined ? [] : [await productIn(flags.before)]),
+  ].map(withData),
   floor,
   postgraphile,
   mercurius,
@@ -83,57 +47,64 @@ const allContenders: readonly Contender[] = [
 ];
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
-const wanted = flags.contenders?.split(',');
-const contenders = allContenders.filter(({ name }) => wanted?.includes(name) ?? true);
-const names = flags.only?.split(',');
-const chosen = workloads.filter((item) => names?.includes(item.name) ?? (!isQuick || item.quick));
-if (contenders.length === 0 || (chosen.length === 0 && !flags.scale))
-  throw new Error('No contender or workload matches --contenders and --only.');
-
+const samples: Sample[] = [];
 /** Rounds with wrong responses. They are reported but not counted. */
 const spoiled: { contender: string; round: string }[] = [];
 /** Value size of preloaded keys. */
 const filledBytes = 100;
-const workDirectory = mkdtempSync(join(flags['data-dir'], 'quorate-bench-'));
-const started: { contender: Contender; running: Running; directory: string }[] = [];
+const workDirectory = mkdtempSync(join(flags.dataDirectory, 'quorate-bench-'));
+chmodSync(workDirectory, 0o755); // under root, Postgres runs as another user
+const entrants: Entrant[] = [];
 process.setMaxListeners(50); // each server adds an exit listener
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
   process.once(signal, () => process.exit(130));
 try {
-  log(
-    JSON.stringify({
-      ...options,
-      others: { rounds: others.rounds, seconds: others.seconds },
-      cpus: cpus().length,
-      cpu: cpus()[0]?.model,
-      node: process.version,
-    }),
-  );
-  if (flags.scale)
-    await scale({ ...options, quick: isQuick, only: names, dataDirectory: flags['data-dir'] });
-  else await compareAll();
+  const machine = { cpus: cpus().length, cpu: cpus()[0]?.model, node: process.version };
+  log(JSON.stringify({ ...options, others, ...machine }));
+  const { quick, only, dataDirectory } = flags;
+  if (flags.scale) await scale({ ...options, quick, only, dataDirectory });
+  // A failure does not discard the rounds before it.
+  else await compareAll().finally(report);
 } finally {
-  for (const { running } of started) await running.stop();
+  for (const { running } of entrants) await running.stop();
   if (flags.profile) showProfiles();
   rmSync(workDirectory, { recursive: true, force: true });
+}
+log(`finished in ${Math.round(process.uptime())} s`);
+
+/** Exits after `--help` or a usage error. */
+function readFlags(): Flags {
+  try {
+    const parsed = parseFlags(process.argv.slice(2));
+    if (!parsed.help) return parsed;
+    console.log(usage);
+    process.exit(0);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    console.error(`${error.message} Run "npm run bench -- --help" for the usage.`);
+    process.exit(2);
+  }
 }
 
 /** Loads another checkout's own harness, which knows that version's settings. */
 async function productIn(checkout: string): Promise<Contender> {
   const harness = pathToFileURL(join(checkout, 'bench/harness/product.ts')).href;
   const other = (await import(harness)) as { product: typeof product };
-  return other.product({ name: 'before' });
+  return other.product({ name: 'before', apiKeys });
+}
+
+function takesPart({ name, onlyQuick }: Contender, workload: Workload): boolean {
+  return isSelected(flags, name, workload) && (workload.quick === true || !onlyQuick);
 }
 
 async function compareAll(): Promise<void> {
   for (const contender of contenders) await start(contender);
-  const samples: Sample[] = [];
+  log(`set up in ${Math.round(process.uptime())} s`);
   let valueBytes: number = filledBytes;
-  for (const workload of chosen) {
+  for (const workload of flags.workloads) {
     if (workload.valueBytes !== valueBytes) await rewriteAll((valueBytes = workload.valueBytes));
-    samples.push(...(await compare(workload)));
+    await compare(workload);
   }
-  report(samples);
 }
 
 /** Prints the CPU profiles that the gateways wrote on exit. */
@@ -143,14 +114,17 @@ function showProfiles(): void {
 }
 
 async function start(contender: Contender): Promise<void> {
+  const operations = flags.workloads
+    .filter((workload) => takesPart(contender, workload))
+    .flatMap(operationsOf);
+  if (operations.length === 0) return;
   const directory = join(workDirectory, contender.name.replaceAll(/\W+/g, '-'));
   mkdirSync(directory);
   log(`starting ${contender.name}: ${contender.description}`);
   try {
     const profile = flags.profile ? results : undefined;
-    const operations = chosen.flatMap(({ mix }) => Object.keys(mix).map(templateOf));
     const running = await contender.start({ directory, keys: options.keys, profile, operations });
-    started.push({ contender, running, directory });
+    entrants.push(new Entrant(contender, running, directory));
   } catch (error) {
     if (!(error instanceof NotInstalledError)) throw error;
     log(`SKIPPED ${contender.name}: ${error.message}`);
@@ -158,50 +132,44 @@ async function start(contender: Contender): Promise<void> {
 }
 
 async function rewriteAll(valueBytes: number): Promise<void> {
-  for (const { contender, running, directory } of started) {
-    if (contender.onlyAims) continue;
+  for (const { contender, running, directory } of entrants) {
+    if (contender.onlyQuick) continue;
     log(`writing values of ${valueBytes} bytes at ${contender.name}`);
     await rewrite(running, { valueBytes, keys: options.keys, directory });
   }
 }
 
-/** Runs an uncounted warm-up round of double length, then alternates between contenders. */
-async function compare(workload: Workload): Promise<readonly Sample[]> {
+/** Runs an uncounted warm-up round, then the counted ones. */
+async function compare(workload: Workload): Promise<void> {
   const { rounds, seconds } = workload.quick ? options : others;
-  const able = started.filter(
-    ({ contender, running }) =>
-      (workload.quick || !contender.onlyAims) &&
-      Object.keys(workload.mix).every((name) => templateOf(name) in running.operations),
+  const able = entrants.filter(
+    (entrant) => takesPart(entrant.contender, workload) && entrant.canRun(workload),
   );
-  const samples: Sample[] = [];
   for (let round = 0; round <= rounds; round += 1) {
-    for (const { contender, running, directory } of able) {
-      const sample = await measure(
-        running,
-        { contender: contender.name, workload, round },
-        { ...options, seconds: round === 0 ? 2 * seconds : seconds, directory },
-      ).catch((error: unknown) => {
-        if (error instanceof WrongResponsesError) return error;
-        throw new Error(`${workload.name} at ${contender.name}`, { cause: error });
-      });
-      const mark = round === 0 ? 'warm' : `${round}/${rounds}`;
+    const length = round === 0 ? (flags.warmUpSeconds ?? 2 * seconds) : seconds;
+    // Alternate the direction, so that a trend in the machine's speed favors no contender.
+    for (const entrant of round > 0 && round % 2 === 0 ? able.toReversed() : able) {
+      const contender = entrant.contender.name;
+      const title = `${workload.name}  ${round === 0 ? 'warm' : `${round}/${rounds}`}  ${contender}`;
+      const sample = await entrant.run(workload, round, { ...options, seconds: length });
       if (sample instanceof WrongResponsesError) {
-        const line = `${workload.name}  ${mark}  ${contender.name}  ${sample.message}`;
-        spoiled.push({ contender: contender.name, round: line });
-        log(`INVALID ${line}`);
+        spoiled.push({ contender, round: `${title}  ${sample.message}` });
+        log(`INVALID ${title}  ${sample.message}`);
         continue;
       }
-      const { perSecond, ownUs } = sample;
-      log(
-        `${workload.name}  ${mark}  ${contender.name}  ${Math.round(perSecond)}/s  ${Math.round(ownUs)} µs`,
-      );
+      log(`${title}  ${describe(sample)}`);
       if (round > 0) samples.push(sample);
     }
   }
-  return samples;
 }
 
-function report(samples: readonly Sample[]): void {
+function describe({ perSecond, ownUs, hitShare, cacheMb = 0 }: Sample): string {
+  const cost = `${Math.round(perSecond)}/s  ${Math.round(ownUs)} µs`;
+  if (hitShare === undefined) return cost;
+  return `${cost}  ${Math.round(100 * hitShare)}% hits  ${cacheMb.toFixed(1)} MB cached`;
+}
+
+function report(): void {
   const summaries = summarize(samples);
   mkdirSync(results, { recursive: true });
   const title = `Requests per second, ${options.connections} connections, medians of ${options.rounds} rounds of ${options.seconds} s, seed ${options.seed}`;
@@ -212,9 +180,13 @@ function report(samples: readonly Sample[]): void {
     console.log(JSON.stringify({ options, summaries, samples, spoiled }, null, 2));
     return;
   }
-  for (const { contender } of started) console.log(`${contender.name}: ${contender.description}`);
+  for (const { contender } of entrants) console.log(`${contender.name}: ${contender.description}`);
   console.log(`seed ${options.seed}\n`);
   console.log(table(summaries, 'quorate'));
+  console.log(`\n${title}. CPU microseconds per request are in parentheses.\n`);
+  console.log(ratesTable(samples));
+  console.log("\nQuorate's rate divided by the other contender's in the same round:\n");
+  console.log(`${ratiosTable(samples, flags.workloads)}\n`);
   for (const { round } of spoiled) console.log(`INVALID, not counted: ${round}`);
-  console.log(`\nplot: bench/results/bench.svg`);
+  console.log('plot: bench/results/bench.svg');
 }

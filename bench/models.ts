@@ -5,7 +5,8 @@ import { measureTenants } from './models/tenants.ts';
 import { compareUpdates, measureRegions } from './models/writes.ts';
 
 /**
- * Measures typed models. See `runParts` for the options.
+ * Measures typed models. `npm run bench` compares their lists and updates with PostGraphile. See
+ * `runParts` for the options.
  *
  * Usage: npm run bench:models -- [--only requests,updates,regions,imports,tenants] [--match get]
  */

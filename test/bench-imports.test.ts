@@ -22,7 +22,7 @@ function exportsOf(path: string): string[] {
 }
 
 test('every name that the benchmarks import exists', () => {
-  const files = globSync('bench/{.,floor,harness,peers,rules,transactions}/*.ts');
+  const files = globSync('bench/{.,floor,harness,indexes,models,peers,rules,transactions}/*.ts');
   expect(files).toEqual(expect.arrayContaining(['bench/main.ts', 'bench/floor/server.ts']));
   expect(files.flatMap((path) => missingIn(path))).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { valueBytes, type Options } from './options.ts';
 export interface Case {
   readonly name: string;
   /** `transfer` has no request template, so it needs `run`. */
-  readonly operation: Operation | 'transfer';
+  readonly operation: Operation;
   readonly run?: MeasureOptions['run'];
   readonly running: Running;
   readonly keys: number;

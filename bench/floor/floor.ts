@@ -1,34 +1,36 @@
 import { join } from 'node:path';
-import type { Contender, Running, Template } from '../harness/contender.ts';
+import type { Contender, Running } from '../harness/contender.ts';
 import { startPostgres } from '../harness/postgres.ts';
 import { startServer } from '../harness/process.ts';
 import { installPeers } from '../peers/install.ts';
+import { entryRequest } from '../peers/entry-request.ts';
 
-const pair = '"key":"([^"]+)","value":"([^"]+)"';
-const make = (query: string, variables: string, pairs = 1): Template => ({
-  path: '/graphql',
-  body: `{"query":${JSON.stringify(query)},"variables":${variables}}`,
-  answer: { pair, pairs },
-});
-const get = make('query Get($k: String!) { get(key: $k) { key value } }', '{"k":"{{key}}"}');
-const put = make(
+const get = entryRequest(
+  'query Get($k: String!) { get(key: $k) { key value } }',
+  '{"k":"{{key}}"}',
+);
+const put = entryRequest(
   'mutation Put($k: String!, $v: String!) { put(key: $k, value: $v) { key value } }',
   '{"k":"{{key}}","v":"{{value}}"}',
 );
-const putLeader = make(
+const putLeader = entryRequest(
   'mutation Put($k: String!, $v: String!) { putLeader(key: $k, value: $v) { key value } }',
   '{"k":"{{key}}","v":"{{value}}"}',
 );
 const many = Array.from({ length: 20 }, () => '"{{key}}"').join(',');
-const getMany = make(
+const getMany = entryRequest(
   'query Many($k: [String!]!) { getMany(keys: $k) { key value } }',
   `{"k":[${many}]}`,
   20,
 );
-const range = make(
-  'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
-  '{"k":"{{key}}"}',
-);
+const range = {
+  ...entryRequest(
+    'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
+    '{"k":"{{key}}"}',
+    50,
+  ),
+  span: 50,
+};
 const operations: Running['operations'] = { get, put, putLeader, getMany, range };
 
 /**

@@ -1,3 +1,4 @@
+import type { Bank } from '../transactions/banks.ts';
 import type { Operation } from './operations.ts';
 
 /** Options for starting a contender. */
@@ -19,9 +20,15 @@ export interface Template {
   /**
    * Each `{{key}}` and `{{value}}` is replaced on every request. In a header, `{{secret}}` becomes the credential of
    * the key's tenant or user. `{{user}}` becomes the name of the key's user, and `{{unique}}` a number that no other
-   * request has.
+   * request has. `{{end}}` becomes the first key after the `span`. The keys of one request are distinct.
    */
   readonly body: string;
+  /** The number of keys to draw from. Default: the workload's. */
+  readonly keys?: number;
+  /** The number of consecutive keys that the request reads. They all exist. Default: 1. */
+  readonly span?: number;
+  /** Credentials that replace the contender's for this request. */
+  readonly secrets?: readonly string[];
   /**
    * Lua patterns that validate the response. `pair` captures a key and its value, which must start with the key, and
    * must match at least `pairs` times. All `marks` must match.
@@ -46,7 +53,19 @@ export interface Running {
   readonly secrets?: readonly string[];
   /** Processes to measure, including their children. */
   readonly pids: () => readonly number[];
+  /** Sends transactions, if the contender has them. */
+  readonly bank?: Bank | undefined;
+  /** Starts a second server on the same databases, whose read cache has this size. It also stops with the first. */
+  readonly withCacheOf?: (bytes: number) => Promise<Running>;
+  /** Returns the read cache's counters, if the contender has one. */
+  readonly readCache?: () => Promise<CacheCounters>;
   stop(): Promise<void>;
+}
+
+export interface CacheCounters {
+  readonly lookups: number;
+  readonly hits: number;
+  readonly bytes: number;
 }
 
 export interface Contender {
@@ -54,7 +73,7 @@ export interface Contender {
   /** Description printed above the table. */
   readonly description: string;
   /** Limits the contender to the `quick` workloads. */
-  readonly onlyAims?: true;
+  readonly onlyQuick?: true;
   start(workplace: StartOptions): Promise<Running>;
 }
 

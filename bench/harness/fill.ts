@@ -105,11 +105,9 @@ export async function rewrite(
 ): Promise<void> {
   const { valueBytes, ...options } = args;
   const each = { name: 'rewrite', mix: { put: 1 }, draw: 'each', valueBytes } as const;
-  // Requests in flight at the end of a pass are cut off, so the next pass repeats them.
-  const connections = 64;
-  for (let done = 0; done < options.keys + connections;) {
-    const start = Math.max(0, done - connections);
-    const fixed = { connections, seconds: 2, seed: 1, firstFresh: start };
-    done = start + (await load(running, each, { ...options, ...fixed })).requests;
+  for (let done = 0; done <= options.keys;) {
+    // wrk draws one key that it does not send, so each pass starts a key early.
+    const fixed = { connections: 64, seconds: 2, seed: 1, firstFresh: Math.max(0, done - 1) };
+    done += (await load(running, each, { ...options, ...fixed })).requests;
   }
 }

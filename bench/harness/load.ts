@@ -2,10 +2,11 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Running, Template } from './contender.ts';
-import { templateOf, type Workload } from './operations.ts';
+import { templateOf, tricklePerSecond, type Workload } from './operations.ts';
 
 /** Result of one round of load. */
 export interface Load {
+  /** Excludes the trickle of writes. */
   readonly requests: number;
   readonly perSecond: number;
   readonly p50Ms: number;
@@ -35,6 +36,11 @@ export function keyAt(number: number): string {
   return `key${String(number).padStart(9, '0')}`;
 }
 
+/** Returns `keyAt` as a SQL expression. */
+export function keySql(number: string): string {
+  return `'key' || lpad((${number})::text, 9, '0')`;
+}
+
 export function userAt(number: number): string {
   return `user${String(number).padStart(9, '0')}`;
 }
@@ -49,7 +55,12 @@ const secretPrefix = 'a-secret-of-a-bench-';
 /** Responses were wrong or missing, so the measurement is invalid. */
 export class WrongResponsesError extends Error {}
 
-/** Runs `wrk` against a contender. Rejects with `WrongResponsesError` if `load.lua` finds a wrong response. */
+const timeoutSeconds = 10;
+
+/**
+ * Runs `wrk` against a contender, and waits for the requests in flight. Rejects with `WrongResponsesError` if a
+ * response is wrong or missing.
+ */
 export async function load(
   running: Running,
   workload: Workload,
@@ -58,15 +69,18 @@ export async function load(
   const planFile = join(options.directory, 'plan.lua');
   writeFileSync(planFile, planOf(running, workload, options));
   const script = new URL('./load.lua', import.meta.url).pathname;
-  const flags = ['-t1', `-c${options.connections}`, `-d${options.seconds}s`, '--timeout', '10s'];
+  const limit = `-d${Math.ceil(options.seconds) + timeoutSeconds}s`;
+  const flags = ['-t1', `-c${options.connections}`, limit, '--timeout', `${timeoutSeconds}s`];
   const printed = await run('wrk', [...flags, '-s', script, running.origin, '--', planFile]);
   const stats = /RESULT ([\d ]+)/.exec(printed)?.[1]?.split(' ').map(Number);
   if (!stats) throw new Error(`wrk printed no result:\n${printed}`);
-  const [requests = 0, durationUs = 1, p50Us = 0, p99Us = 0, wrong = 0, broken = 0] = stats;
-  if (wrong + broken > 0 || requests === 0) {
+  const [responses = 0, durationUs = 1, p50Us = 0, p99Us = 0, wrong = 0, broken = 0, trickled = 0] =
+    stats;
+  const requests = responses - trickled;
+  if (wrong + broken > 0 || requests <= 0) {
     const example = /WRONG (.*)/.exec(printed)?.[1] ?? '';
     throw new WrongResponsesError(
-      `${wrong} of ${requests} responses were wrong, ${broken} broken: ${example}`,
+      `${wrong} of ${responses} responses were wrong, ${broken} broken: ${example}`,
     );
   }
   return {
@@ -78,57 +92,61 @@ export async function load(
 }
 
 function planOf(running: Running, workload: Workload, options: LoadOptions): string {
+  const { mix, trickle, valueBytes } = workload;
+  const parts = [...Object.entries(mix), ...(trickle ? [[trickle, 0] as const] : [])];
   let upTo = 0;
-  const operations = Object.entries(workload.mix).map(([name, share]) => {
+  const operations = parts.map(([name, share]) => {
     const template = running.operations[templateOf(name)];
     if (!template) throw new Error(`the contender has no operation ${name}`);
     upTo += share;
-    const isNew = name === 'putNew';
-    return operationOf(template, { upTo, isNew, running, valueBytes: workload.valueBytes });
+    const { keys = workload.keys ?? options.keys, span = 1, secrets = running.secrets } = template;
+    const step = workload.alignsPages ? span : 1;
+    const pieces = wire(template, running, valueBytes).split(/(\{\{[a-z]+\}\})/);
+    const { pair, pairs = 1, marks = [] } = template.answer;
+    return {
+      upTo,
+      draw: name === 'putNew' ? 'fresh' : workload.draw,
+      choices: Math.max(1, Math.floor((keys - span) / step) + 1),
+      step,
+      span,
+      many: pieces.filter((piece) => piece === '{{key}}').length > 1,
+      parts: pieces.map((piece) => gaps[piece] ?? piece),
+      secrets,
+      marks,
+      pairs,
+      pair,
+    };
   });
-  return `return {
-  seed = ${options.seed}, keys = ${options.keys}, firstFresh = ${options.firstFresh},
-  draw = ${quoted(workload.draw)}, filler = ${quoted(filler(workload.valueBytes))},
-  base64 = ${String(running.encoding === 'base64')}, tenants = ${running.tenants ?? 1}, secret = ${quoted(secretPrefix)},
-  secrets = ${running.secrets ? `{ ${running.secrets.map(quoted).join(', ')} }` : 'nil'},
-  operations = {
-${operations.join(',\n')}
-  }
-}
-`;
+  return `return ${toLua({
+    seed: options.seed,
+    seconds: options.seconds,
+    connections: options.connections,
+    firstFresh: options.firstFresh,
+    filler: filler(valueBytes),
+    base64: running.encoding === 'base64',
+    tenants: running.tenants ?? 1,
+    secret: secretPrefix,
+    trickle: trickle && tricklePerSecond,
+    operations,
+  })}\n`;
 }
 
-function operationOf(
-  template: Template,
-  {
-    upTo,
-    isNew,
-    running,
-    valueBytes,
-  }: {
-    upTo: number;
-    isNew: boolean;
-    running: Running;
-    valueBytes: number;
-  },
-): string {
-  const parts = wire(template, running, valueBytes).split(
-    /(\{\{(?:key|value|secret|user|unique)\}\})/,
-  );
-  const lua = parts.map((part) => gaps[part] ?? quoted(part));
-  const { pair, pairs = 1, marks = [] } = template.answer;
-  const isMany = parts.filter((part) => part === '{{key}}').length > 1;
-  return `    { upTo = ${upTo}, isNew = ${isNew}, many = ${isMany}, parts = { ${lua.join(', ')} },
-      marks = { ${marks.map(quoted).join(', ')} }, pairs = ${pairs}, pair = ${pair === undefined ? 'nil' : quoted(pair)} }`;
+function toLua(value: unknown): string {
+  if (value === undefined) return 'nil';
+  if (Array.isArray(value)) return `{ ${value.map(toLua).join(', ')} }`;
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  const fields = Object.entries(value).map(([name, field]) => `${name} = ${toLua(field)}`);
+  return `{ ${fields.join(', ')} }`;
 }
 
 /** Placeholder codes for `load.lua`. */
-const gaps: Readonly<Record<string, string>> = {
-  '{{key}}': '1',
-  '{{value}}': '2',
-  '{{secret}}': '3',
-  '{{user}}': '4',
-  '{{unique}}': '5',
+const gaps: Readonly<Record<string, number>> = {
+  '{{key}}': 1,
+  '{{value}}': 2,
+  '{{secret}}': 3,
+  '{{user}}': 4,
+  '{{unique}}': 5,
+  '{{end}}': 6,
 };
 
 /** Returns the raw request. Keys and values have fixed lengths, so Content-Length is constant. */
@@ -138,7 +156,7 @@ function wire({ path, headers, body }: Template, running: Running, valueBytes: n
   const filled = body
     .replaceAll('{{user}}', userAt(0))
     .replaceAll('{{unique}}', '0'.repeat(uniqueLength))
-    .replaceAll('{{key}}', encoded(keyAt(0)))
+    .replaceAll(/\{\{(?:key|end)\}\}/g, encoded(keyAt(0)))
     .replaceAll('{{value}}', encoded(keyAt(0) + filler(valueBytes)));
   const lines = Object.entries({
     Host: new URL(running.origin).host,
@@ -148,10 +166,6 @@ function wire({ path, headers, body }: Template, running: Running, valueBytes: n
     ...headers,
   }).map(([name, value]) => `${name}: ${value}`);
   return [`POST ${path} HTTP/1.1`, ...lines, '', body].join('\r\n');
-}
-
-function quoted(text: string): string {
-  return JSON.stringify(text).replaceAll('\\/', '/');
 }
 
 function run(program: string, args: readonly string[]): Promise<string> {

@@ -18,6 +18,9 @@ export interface Sample {
   /** The server's part of `ownUs`. The databases use the rest. */
   readonly serverUs: number;
   readonly residentMb: number;
+  /** The share of the read cache's lookups that were served from memory. Undefined if there were none. */
+  readonly hitShare?: number | undefined;
+  readonly cacheMb?: number | undefined;
 }
 
 export interface MeasureOptions {
@@ -43,6 +46,7 @@ export async function measure(
   roundCount += 1;
   const [server = 0] = running.pids();
   const before = {
+    cache: await running.readCache?.(),
     machine: machineMs(),
     own: usageOf(running.pids()),
     server: usageOf([server]),
@@ -54,6 +58,11 @@ export async function measure(
       firstFresh: roundCount * freshKeysPerRound,
     }));
   const own = usageOf(running.pids());
+  const machine = machineMs();
+  const serverMs = usageOf([server]).cpuMs;
+  const cache = await running.readCache?.();
+  const added = (counter: 'hits' | 'lookups'): number =>
+    (cache?.[counter] ?? 0) - (before.cache?.[counter] ?? 0);
   const perRequest = (spentMs: number): number => (spentMs * 1_000) / stats.requests;
   return {
     contender: args.contender,
@@ -62,9 +71,11 @@ export async function measure(
     perSecond: stats.perSecond,
     p50Ms: stats.p50Ms,
     p99Ms: stats.p99Ms,
-    machineUs: perRequest(machineMs() - before.machine),
+    machineUs: perRequest(machine - before.machine),
     ownUs: perRequest(own.cpuMs - before.own.cpuMs),
-    serverUs: perRequest(usageOf([server]).cpuMs - before.server.cpuMs),
+    serverUs: perRequest(serverMs - before.server.cpuMs),
     residentMb: own.residentBytes / 1_048_576,
+    hitShare: added('lookups') > 0 ? added('hits') / added('lookups') : undefined,
+    cacheMb: cache && cache.bytes / 1_048_576,
   };
 }

@@ -27,3 +27,11 @@ export function postJson(
     sent.end(JSON.stringify(body));
   });
 }
+
+/**
+ * Returns a Lua pattern for a response to the first field of `query`. In a mix of operations, it prevents a page with
+ * too few rows from passing as the response to a write.
+ */
+export function rootField(query: string): string {
+  return `^{"data":{"${/\{\s*(\w+)/.exec(query)?.[1] ?? ''}":`;
+}

@@ -6,11 +6,12 @@ import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
 import { viewFromRegion } from '../../src/local-cluster/regions.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import type { Role } from '../../src/tenancy/principal.ts';
-import type { Contender, Running, Template } from './contender.ts';
+import type { CacheCounters, Contender, Running, StartOptions, Template } from './contender.ts';
 import { fill, send } from './fill.ts';
 import { secretAt } from './load.ts';
+import { rootField } from './post.ts';
 import { startPostgres } from './postgres.ts';
-import { startServer } from './process.ts';
+import { startServer, type Server } from './process.ts';
 
 export interface ProductOptions {
   readonly name?: string;
@@ -24,7 +25,7 @@ export interface ProductOptions {
   readonly tenants?: number;
   /** Preloads only the LWW keyspace. */
   readonly onlyNewest?: true;
-  readonly onlyAims?: true;
+  readonly onlyQuick?: true;
   /** Connections from the gateway to each replica. */
   readonly pool?: { readonly readConnections: number; readonly writeConnections: number };
   /** More API keys for the first tenant. */
@@ -42,34 +43,16 @@ const thisCheckout = new URL('../..', import.meta.url).pathname;
 
 /** Runs one `quorate serve` gateway over Postgres with N=3 and an API key on every request. */
 export function product(options: ProductOptions = {}): Contender {
-  const { name = 'quorate', replicas = 3, workers = 1, tenants = 1, env = {} } = options;
+  const { name = 'quorate', replicas = 3, workers = 1, tenants = 1 } = options;
   return {
     name,
-    ...(options.onlyAims ? { onlyAims: true } : {}),
+    ...(options.onlyQuick ? { onlyQuick: true } : {}),
     description: `quorate serve${workers > 1 ? ` --workers ${workers}` : ''}, ${replicas} Postgres, N=3`,
     async start(workplace) {
       const databases = await startReplicas(join(workplace.directory, 'data'), options);
-      const config = join(workplace.directory, 'quorate.json');
-      writeFileSync(config, configText(databases.replicas, options));
-      const profile = workplace.profile
-        ? ['--cpu-prof', `--cpu-prof-dir=${workplace.profile}`]
-        : [];
-      const more = workers > 1 ? ['--workers', String(workers)] : [];
-      const asDeployed = '--max-semi-space-size=16';
-      const command = [
-        process.execPath,
-        asDeployed,
-        ...profile,
-        join(options.checkout ?? thisCheckout, 'src/main.ts'),
-        'serve',
-        '--config',
-        config,
-        ...more,
-      ];
-      const server = await startServer(command as [string, ...string[]], {
-        ready: /ready at (http:\S+)/,
-        env,
-      });
+      const config = configOf(databases.replicas, options);
+      const server = await serve(config, options, workplace);
+      const servers = [server];
       const origin = server.captured;
       const keyspaces = options.onlyNewest ? ['newest'] : ['newest', 'versions'];
       await fill({ origin, keyspaces, tenants, keys: workplace.keys });
@@ -82,17 +65,55 @@ export function product(options: ProductOptions = {}): Contender {
           level: 'LINEARIZABLE',
         });
       await send(origin, 0, { query: createRegisters });
-      return {
-        origin,
+      const runningOf = ({ captured, pid }: Server): Running => ({
+        origin: captured,
         tenants,
-        operations: templates({ authorization: 'Bearer {{secret}}' }),
-        pids: () => [server.pid, ...databases.pids()],
+        operations: productTemplates,
+        pids: () => [pid, ...databases.pids()],
+        readCache: () => scrapeReadCache(captured),
+        async withCacheOf(readCacheBytes) {
+          const other = await serve({ ...config, limits: { readCacheBytes } }, options, workplace);
+          servers.push(other);
+          return { ...runningOf(other), stop: () => other.stop() };
+        },
         async stop() {
-          await server.stop();
+          for (const each of servers) await each.stop();
           await databases.stop();
         },
-      };
+      });
+      return runningOf(server);
     },
+  };
+}
+
+/** Starts a gateway, which has read its configuration file when this returns. */
+function serve(
+  config: object,
+  { workers = 1, env = {}, checkout = thisCheckout }: ProductOptions,
+  { directory, profile }: StartOptions,
+): Promise<Server> {
+  const file = join(directory, 'quorate.json');
+  writeFileSync(file, JSON.stringify(config));
+  const asDeployed = '--max-semi-space-size=16';
+  const profiling = profile ? ['--cpu-prof', `--cpu-prof-dir=${profile}`] : [];
+  const command = [join(checkout, 'src/main.ts'), 'serve', '--config', file];
+  if (workers > 1) command.push('--workers', String(workers));
+  return startServer([process.execPath, asDeployed, ...profiling, ...command], {
+    ready: /ready at (http:\S+)/,
+    env,
+  });
+}
+
+async function scrapeReadCache(origin: string): Promise<CacheCounters> {
+  const lines = (await (await fetch(`${origin}/metrics`)).text()).split('\n');
+  const sum = (series: RegExp): number =>
+    lines
+      .filter((line) => series.test(line))
+      .reduce((total, line) => total + Number(line.split(' ').at(-1)), 0);
+  return {
+    lookups: sum(/^quorate_read_cache_lookups_total/),
+    hits: sum(/^quorate_read_cache_lookups_total.*result="(validated|hit)"/),
+    bytes: sum(/^quorate_read_cache_bytes/),
   };
 }
 
@@ -127,10 +148,10 @@ async function startReplicas(directory: string, { replicas = 3, regions }: Produ
   return { replicas: view.replicas, pids: databases.pids, stop };
 }
 
-function configText(
+function configOf(
   replicas: readonly LocalReplica[],
   { tenants = 1, regions, pool, apiKeys: moreKeys = [] }: ProductOptions,
-): string {
+): object {
   const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
   const apiKeys = Array.from({ length: tenants }, (_, number) => ({
     tenant: number === 0 ? 'bench' : `bench-${number}`,
@@ -139,7 +160,7 @@ function configText(
   }));
   for (const { secret, role } of moreKeys)
     apiKeys.push({ tenant: 'bench', secretHash: hashOf(secret), role });
-  return JSON.stringify({
+  return {
     region: regions?.names[0],
     replicas,
     signingKeys: [randomBytes(32).toString('hex')],
@@ -152,8 +173,10 @@ function configText(
       { tenant: 'bench', name: 'versions', conflicts: 'SIBLINGS' },
       { tenant: 'bench', name: 'led', replication: 'LEADER' },
     ],
-  });
+  };
 }
+
+export const productTemplates = templates({ authorization: 'Bearer {{secret}}' });
 
 function templates(headers: Readonly<Record<string, string>>): Running['operations'] {
   const pair = '"key":"([^"]+)","current":{"value":"([^"]+)"';
@@ -161,7 +184,7 @@ function templates(headers: Readonly<Record<string, string>>): Running['operatio
     path: '/graphql',
     headers,
     body: `{"query":${JSON.stringify(query)},"variables":${variables}}`,
-    answer: { pair, pairs },
+    answer: { pair, pairs, marks: [rootField(query)] },
   });
   const getWith = (options: string): Template =>
     make(
@@ -182,10 +205,14 @@ function templates(headers: Readonly<Record<string, string>>): Running['operatio
       `{"k":[${many}]}`,
       20,
     ),
-    range: make(
-      `query Range($k: String!) { range(keyspace: "newest", from: $k, first: 50, ${options}) { nodes { key current { value } } } }`,
-      '{"k":"{{key}}"}',
-    ),
+    range: {
+      ...make(
+        `query Range($k: String!) { range(keyspace: "newest", from: $k, first: 50, ${options}) { nodes { key current { value } } } }`,
+        '{"k":"{{key}}"}',
+        50,
+      ),
+      span: 50,
+    },
   });
   const cached = reads('maxStalenessMs: 1000');
   return {

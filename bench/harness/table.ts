@@ -14,6 +14,7 @@ export interface Summary {
   readonly ownUs: number;
   readonly serverUs: number;
   readonly residentMb: number;
+  readonly hitShare: number | undefined;
 }
 
 export function median(values: readonly number[]): number {
@@ -29,6 +30,7 @@ export function summarize(samples: readonly Sample[]): readonly Summary[] {
   return [...groups.values()].map((group) => {
     const of = (pick: (sample: Sample) => number): number => median(group.map(pick));
     const rates = group.map(({ perSecond }) => perSecond);
+    const hitShares = group.flatMap(({ hitShare }) => hitShare ?? []);
     const [{ contender, workload } = { contender: '', workload: '' }] = group;
     return {
       contender,
@@ -43,6 +45,7 @@ export function summarize(samples: readonly Sample[]): readonly Summary[] {
       ownUs: of((item) => item.ownUs),
       serverUs: of((item) => item.serverUs),
       residentMb: of((item) => item.residentMb),
+      hitShare: hitShares.length > 0 ? median(hitShares) : undefined,
     };
   });
 }
@@ -87,6 +90,6 @@ export function table(summaries: readonly Summary[], first: string): string {
     .join('\n');
 }
 
-function whole(value: number): string {
+export function whole(value: number): string {
   return Math.round(value).toLocaleString('en');
 }

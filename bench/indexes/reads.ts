@@ -1,12 +1,12 @@
 import { chmodSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { valueBytes, type Options } from '../comparison/options.ts';
+import type { Options } from '../comparison/options.ts';
 import { compare, type Case } from '../comparison/rounds.ts';
 import type { Running } from '../harness/contender.ts';
-import { filler } from '../harness/load.ts';
+import { findTodos } from '../peers/mercurius.ts';
 import { peerOnPostgres } from '../peers/on-postgres.ts';
 import { startGateway } from '../rules/application.ts';
-import { createTasks, pageSize, reading, stride } from './tasks.ts';
+import { createTasks, page, pageQuery, pageSize, todosSql } from './tasks.ts';
 
 /** Compares `find` with `range` and with a plain SQL query, at two sizes. Each size has databases of its own. */
 export async function compareReads(options: Options): Promise<void> {
@@ -24,9 +24,13 @@ export async function compareReads(options: Options): Promise<void> {
       keys: keys - pageSize,
       baseline: `${isLarge ? name : 'range'}, ${options.keys} keys`,
     });
+    const reading = (field: 'range' | 'find'): Running => ({
+      ...gateway,
+      operations: { range: page(pageQuery('tasks', field)) },
+    });
     cases.push(
-      caseOf('range', reading(gateway, 'tasks', 'range')),
-      caseOf('find', reading(gateway, 'tasks', 'find')),
+      caseOf('range', reading('range')),
+      caseOf('find', reading('find')),
       caseOf('Mercurius', peer),
     );
   }
@@ -37,20 +41,7 @@ export async function compareReads(options: Options): Promise<void> {
 function startPeer(options: Options, keys: number): Promise<Running> {
   const directory = mkdtempSync(join(options.directory, 'peer-'));
   chmodSync(directory, 0o755);
-  const keyAt = (number: string): string => `'key' || lpad((${number})::text, 9, '0')`;
-  const sql = `
-    create table tasks (key text collate "C" primary key, value jsonb not null);
-    insert into tasks select ${keyAt('n')}, jsonb_build_object('status', 'open',
-      'due', ${keyAt(`n::int8 * ${stride} % ${keys}`)}, 'text', ${keyAt('n')} || '${filler(valueBytes)}')
-    from generate_series(0, ${keys - 1}) n;
-    create index on tasks ((value->>'status'), (value->>'due') collate "C", key);
-    analyze tasks`;
-  const query = `query Page($due: String!) { tasks(status: "open", due: $due, first: ${pageSize}) { key value } }`;
-  const range = {
-    path: '/graphql',
-    body: JSON.stringify({ query, variables: { due: '{{key}}' } }),
-    answer: { pair: '"key":"([^"]+)","value":{.-"text":"([^"]+)"', pairs: pageSize },
-  };
+  const [sql, range] = [todosSql(keys), page(findTodos)];
   const peer = { name: 'mercurius', description: '', server: 'mercurius.mjs' };
   return peerOnPostgres({ ...peer, sql, operations: { range } }).start({ directory, keys: 0 });
 }

@@ -2,13 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { valueBytes } from '../comparison/options.ts';
 import type { Running, Template } from '../harness/contender.ts';
 import { send } from '../harness/fill.ts';
-import { filler, keyAt } from '../harness/load.ts';
-import { post } from '../harness/post.ts';
+import { filler, keyAt, keySql } from '../harness/load.ts';
+import { listRows } from '../harness/operations.ts';
+import { post, rootField } from '../harness/post.ts';
 import { createKeyspace, putAll } from '../rules/application.ts';
 
 export const pageSize = 20;
 /** A prime, so that multiplying by it permutes the keys and neighbors in the index are far apart in the table. */
-export const stride = 7_919;
+const stride = 7_919;
 const keysPerStep = 600;
 const loadConcurrency = 3;
 
@@ -45,6 +46,16 @@ function taskAt(number: number, keys: number): object {
   return { key, value: { status: 'open', due, text: key + filler(valueBytes) } };
 }
 
+/** Returns SQL that creates the same tasks in a peer's table `todos`, with a b-tree index. */
+export function todosSql(keys: number): string {
+  return `
+    create table todos (key text collate "C" primary key, value jsonb not null);
+    insert into todos select ${keySql('n')}, jsonb_build_object('status', 'open',
+      'due', ${keySql(`n::int8 * ${stride} % ${keys}`)}, 'text', ${keySql('n')} || '${filler(valueBytes)}')
+    from generate_series(0, ${keys - 1}) n;
+    create index on todos ((value->>'status'), (value->>'due') collate "C", key)`;
+}
+
 async function createIndex(
   { origin }: Running,
   keyspace: string,
@@ -63,21 +74,36 @@ function template(query: string, variables: object, pairs: number): Template {
     path: '/graphql',
     headers: { authorization: 'Bearer {{secret}}' },
     body: JSON.stringify({ query, variables }),
-    answer: { pair: '"key":"([^"]+)","current":{"value":{.-"text":"([^"]+)"', pairs },
+    answer: { pair: '"key":"([^"]+)",.-"text":"([^"]+)"', pairs, marks: [rootField(query)] },
   };
 }
 
-/** Returns a gateway whose `range` operation reads a page by key or by the index. */
-export function reading(gateway: Running, keyspace: string, field: 'range' | 'find'): Running {
-  const [type, selection] =
-    field === 'find' ? ['JSON', 'index: "by", equal: ["open"], '] : ['String', ''];
-  const query = `query Page($from: ${type}) { ${field}(keyspace: "${keyspace}", ${selection}from: $from, first: ${pageSize}, consistency: QUORUM) { nodes { ${entry} } } }`;
-  return { ...gateway, operations: { range: template(query, { from: '{{key}}' }, pageSize) } };
+/** Returns a request for the page of tasks that starts at `$from`. */
+export function page(query: string): Template {
+  return template(query, { from: '{{key}}' }, pageSize);
 }
 
-/** Returns a gateway whose `put` keeps a task's status and gives it a new due date: each `{{key}}` is drawn anew. */
+/** Like `page`, among `listRows` tasks. Writes move tasks in the index, so the last ten pages might not stay full. */
+export function indexedPage(query: string): Template {
+  return { ...page(query), keys: listRows - 10 * pageSize, span: pageSize };
+}
+
+/** Returns a write that keeps a task's status and gives it a new due date: each `{{key}}` is drawn anew. */
+export function indexedPut(query: string): Template {
+  return template(query, { text: '{{value}}', key: '{{key}}', due: '{{key}}' }, 1);
+}
+
+export function pageQuery(keyspace: string, field: 'range' | 'find'): string {
+  const [type, selection] =
+    field === 'find' ? ['JSON', 'index: "by", equal: ["open"], '] : ['String', ''];
+  return `query Page($from: ${type}) { ${field}(keyspace: "${keyspace}", ${selection}from: $from, first: ${pageSize}, consistency: QUORUM) { nodes { ${entry} } } }`;
+}
+
+export function putQuery(keyspace: string): string {
+  return `mutation Put($text: JSON!, $key: String!, $due: JSON!) { put(keyspace: "${keyspace}", key: $key, value: { status: "open", due: $due, text: $text }, consistency: QUORUM) { entry { ${entry} } } }`;
+}
+
+/** Returns a gateway whose `put` moves a task in the index. */
 export function writing(gateway: Running, keyspace: string): Running {
-  const query = `mutation Put($text: JSON!, $key: String!, $due: JSON!) { put(keyspace: "${keyspace}", key: $key, value: { status: "open", due: $due, text: $text }, consistency: QUORUM) { entry { ${entry} } } }`;
-  const variables = { text: '{{value}}', key: '{{key}}', due: '{{key}}' };
-  return { ...gateway, operations: { put: template(query, variables, 1) } };
+  return { ...gateway, operations: { put: indexedPut(putQuery(keyspace)) } };
 }

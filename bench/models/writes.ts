@@ -6,8 +6,6 @@ import { send } from '../harness/fill.ts';
 import { filler, keyAt, userAt } from '../harness/load.ts';
 import { post } from '../harness/post.ts';
 import { median } from '../harness/table.ts';
-import { arePeersInstalled } from '../peers/install.ts';
-import { startPostGraphile } from '../peers/postgraphile.ts';
 import { putAll, signIn, startGateway, writerSecrets } from '../rules/application.ts';
 
 const users = 100;
@@ -41,7 +39,7 @@ function pushSchema({ origin }: Running): Promise<void> {
   return send(origin, 0, { query, variables: { sdl } });
 }
 
-/** Compares the rate of a USER's update with an API key's and PostGraphile's. Ours have an idempotency key, as the client's do. */
+/** Compares the rate of a USER's update with an API key's. Updates have an idempotency key, as the client's do. */
 export async function compareUpdates(options: Options): Promise<void> {
   await using running = new AsyncDisposableStack();
   const gateway = running.adopt(await startGateway(options), (item) => item.stop());
@@ -60,12 +58,6 @@ export async function compareUpdates(options: Options): Promise<void> {
     updateCase('API key, no directives', caller('Plain', apiKeys), 'API key'),
     updateCase('USER, no directives', caller('Plain', tokens), 'USER'),
   ];
-  if (!arePeersInstalled())
-    console.log('Skipping PostGraphile. To install it, run "npm ci" in bench/peers.');
-  else if (options.match.test('update, PostGraphile')) {
-    const peer = running.adopt(await startPeer(options), (item) => item.stop());
-    cases.push(updateCase('PostGraphile', peer, 'USER'));
-  }
   await compare(cases, options);
 }
 
@@ -106,20 +98,6 @@ function updateTemplate(query: string): Template {
     body: JSON.stringify({ query, variables }),
     answer: { pair: '"key":"([^"]+)","title":"([^"]+)"' },
   };
-}
-
-/** PostGraphile checks no credential and no owner. */
-function startPeer(options: Options): Promise<Running> {
-  const key = `'key' || lpad(n::text, 9, '0')`;
-  const sql = `
-    create table tasks (key text collate "C" primary key, owner_id text not null, title text not null);
-    insert into tasks select ${key}, 'user' || n % ${users}, ${key} || '${filler(valueBytes)}'
-      from generate_series(0, ${records - 1}) n;
-    analyze`;
-  const put = updateTemplate(
-    'mutation ($k: String!, $title: String!) { updateTaskByKey(input: { key: $k, taskPatch: { title: $title } }) { task { key title } } }',
-  );
-  return startPostGraphile(options, sql, { put });
 }
 
 interface Timed {

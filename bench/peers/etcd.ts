@@ -7,7 +7,9 @@ import {
   type Template,
 } from '../harness/contender.ts';
 import { filler, keyAt } from '../harness/load.ts';
+import { postJson } from '../harness/post.ts';
 import { startServer, type Server } from '../harness/process.ts';
+import { etcdBank } from '../transactions/banks.ts';
 import { findFreePorts } from '../../src/local-cluster/free-port.ts';
 
 /** Keys have 12 characters, so a key's base64 is a prefix of its value's. */
@@ -18,7 +20,10 @@ const make = (path: string, body: string, answer: Template['answer']): Template 
   answer,
 });
 const get = make('/v3/kv/range', '{"key":"{{key}}"}', { pair });
-const put = make('/v3/kv/put', '{"key":"{{key}}","value":"{{value}}"}', { marks: ['"revision"'] });
+const put = make('/v3/kv/put', '{"key":"{{key}}","value":"{{value}}"}', {
+  marks: ['^{"header":%b{}}%s*$'],
+});
+const many = Array.from({ length: 20 }, () => '{"request_range":{"key":"{{key}}"}}').join(',');
 const operations: Running['operations'] = {
   get,
   getLinearizable: get,
@@ -29,7 +34,12 @@ const operations: Running['operations'] = {
   putLinearizable: put,
   putRegister: put,
   putLeader: put,
-  range: make('/v3/kv/range', '{"key":"{{key}}","range_end":"AA==","limit":"50"}', { pair }),
+  getMany: make('/v3/kv/txn', `{"success":[${many}]}`, { pair, pairs: 20 }),
+  // etcd counts every key up to `range_end`, whatever the limit, so the range ends where the page does.
+  range: {
+    ...make('/v3/kv/range', '{"key":"{{key}}","range_end":"{{end}}"}', { pair, pairs: 50 }),
+    span: 50,
+  },
 };
 
 /** Three etcd nodes behind the HTTP/JSON gateway. All requests go to the leader, which saves etcd a hop. */
@@ -73,6 +83,7 @@ function running(origin: string, nodes: readonly Server[]): Running {
     origin,
     operations,
     encoding: 'base64',
+    bank: etcdBank(origin),
     pids: () => nodes.map(({ pid }) => pid),
     async stop() {
       await Promise.all(nodes.map((node) => node.stop()));
@@ -91,15 +102,14 @@ async function leader(origins: readonly string[]): Promise<string> {
 
 async function fill(origin: string, keys: number): Promise<void> {
   const code = (text: string): string => Buffer.from(text).toString('base64');
-  const put = async (number: number): Promise<void> => {
-    const key = keyAt(number);
-    const body = JSON.stringify({ key: code(key), value: code(key + filler(100)) });
-    const response = await fetch(`${origin}/v3/kv/put`, { method: 'POST', body });
-    if (!response.ok) throw new Error(`cannot fill: ${await response.text()}`);
-    await response.arrayBuffer();
-  };
-  for (let from = 0; from < keys; from += 64) {
-    const count = Math.min(64, keys - from);
-    await Promise.all(Array.from({ length: count }, (_, index) => put(from + index)));
+  const putAt = (number: number): object => ({
+    request_put: { key: code(keyAt(number)), value: code(keyAt(number) + filler(100)) },
+  });
+  const maxOperations = 128; // etcd's default limit for a transaction
+  for (let from = 0; from < keys; from += maxOperations) {
+    const length = Math.min(maxOperations, keys - from);
+    const success = Array.from({ length }, (_, index) => putAt(from + index));
+    const text = await postJson(`${origin}/v3/kv/txn`, { success });
+    if (!text.includes('"succeeded":true')) throw new Error(`cannot fill: ${text}`);
   }
 }

@@ -1,29 +1,36 @@
 import { join } from 'node:path';
-import type { Running, Template } from '../harness/contender.ts';
+import type { Running } from '../harness/contender.ts';
+import { listRows } from '../harness/operations.ts';
 import { startWithStandbys } from '../harness/postgres.ts';
+import { indexedPage, indexedPut, todosSql } from '../indexes/tasks.ts';
+import { mercuriusBank } from '../transactions/banks.ts';
 import { peerOnPostgres } from './on-postgres.ts';
+import { entryRequest } from './entry-request.ts';
 
-const pair = '"key":"([^"]+)","value":"([^"]+)"';
-const make = (query: string, variables: string, pairs = 1): Template => ({
-  path: '/graphql',
-  body: `{"query":${JSON.stringify(query)},"variables":${variables}}`,
-  answer: { pair, pairs },
-});
-
-const get = make('query Get($k: String!) { get(key: $k) { key value } }', '{"k":"{{key}}"}');
-const put = make(
+const get = entryRequest(
+  'query Get($k: String!) { get(key: $k) { key value } }',
+  '{"k":"{{key}}"}',
+);
+const put = entryRequest(
   'mutation Put($k: String!, $v: String!) { put(key: $k, value: $v) { key value } }',
   '{"k":"{{key}}","v":"{{value}}"}',
 );
 const many = Array.from({ length: 20 }, () => '"{{key}}"').join(',');
-const getMany = make(
+const getMany = entryRequest(
   'query Many($k: [String!]!) { getMany(keys: $k) { key value } }',
   `{"k":[${many}]}`,
+  20,
 );
-const range = make(
-  'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
-  '{"k":"{{key}}"}',
-);
+const range = {
+  ...entryRequest(
+    'query Range($k: String!) { range(from: $k, first: 50) { key value } }',
+    '{"k":"{{key}}"}',
+    50,
+  ),
+  span: 50,
+};
+export const findTodos =
+  'query Page($from: String!) { todos(status: "open", due: $from, first: 20) { key value } }';
 const operations: Running['operations'] = {
   get,
   getOne: get,
@@ -38,8 +45,17 @@ const operations: Running['operations'] = {
   getCached: get,
   getManyCached: getMany,
   rangeCached: range,
+  find: indexedPage(findTodos),
+  putIndexed: indexedPut(
+    'mutation Put($text: String!, $key: String!, $due: String!) { putTodo(key: $key, due: $due, text: $text) { key value } }',
+  ),
 };
-const server = { server: 'mercurius.mjs', operations } as const;
+const server = {
+  server: 'mercurius.mjs',
+  operations,
+  sql: todosSql(listRows),
+  bank: mercuriusBank,
+} as const;
 
 /** A typical custom server: Fastify, Mercurius with JIT, a pg pool and prepared statements. */
 export const mercurius = peerOnPostgres({

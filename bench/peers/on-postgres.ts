@@ -5,6 +5,7 @@ import type { Contender, Running, StartOptions } from '../harness/contender.ts';
 import { filler } from '../harness/load.ts';
 import { startPostgres, type Databases } from '../harness/postgres.ts';
 import { startServer } from '../harness/process.ts';
+import type { Bank } from '../transactions/banks.ts';
 import { installPeers } from './install.ts';
 
 interface PeerOptions {
@@ -15,6 +16,7 @@ interface PeerOptions {
   readonly operations: Running['operations'];
   /** Extra setup SQL that the peer's documentation recommends. */
   readonly sql?: string;
+  readonly bank?: (origin: string) => Bank;
   readonly databases?: (directory: string) => Promise<Databases>;
 }
 
@@ -37,6 +39,7 @@ export function peerOnPostgres(options: PeerOptions): Contender {
       return {
         origin: server.captured,
         operations: options.operations,
+        bank: options.bank?.(server.captured),
         pids: () => [server.pid, ...databases.pids()],
         async stop() {
           await server.stop();
@@ -57,7 +60,7 @@ async function fill(url: string, sql: string, { keys }: StartOptions): Promise<v
       `insert into entries select 'key' || lpad(n::text, 9, '0'), 'key' || lpad(n::text, 9, '0') || $2::text from generate_series(0, $1::int - 1) n`,
       [keys, filler(100)],
     );
-    await client.query('vacuum analyze entries');
+    await client.query('vacuum analyze');
   } finally {
     await client.end();
   }

@@ -1,18 +1,15 @@
-import { chmodSync, mkdtempSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Options } from '../comparison/options.ts';
-import type { Running, Template } from '../harness/contender.ts';
+import type { Running } from '../harness/contender.ts';
+import { listRows } from '../harness/operations.ts';
+import { indexedPage, indexedPut, todosSql } from '../indexes/tasks.ts';
+import { boardsSql, postgraphileBoards } from '../models/boards.ts';
 import { peerOnPostgres } from './on-postgres.ts';
+import { entryRequest } from './entry-request.ts';
 
-const pair = '"key":"([^"]+)","value":"([^"]+)"';
-const make = (query: string, variables: string, pairs = 1): Template => ({
-  path: '/graphql',
-  body: `{"query":${JSON.stringify(query)},"variables":${variables}}`,
-  answer: { pair, pairs },
-});
-
-const get = make('query ($k: String!) { entryByKey(key: $k) { key value } }', '{"k":"{{key}}"}');
-const put = make(
+const get = entryRequest(
+  'query ($k: String!) { entryByKey(key: $k) { key value } }',
+  '{"k":"{{key}}"}',
+);
+const put = entryRequest(
   'mutation ($k: String!, $v: String!) { putEntry(input: { k: $k, v: $v }) { result { key value } } }',
   '{"k":"{{key}}","v":"{{value}}"}',
 );
@@ -26,14 +23,26 @@ const operations: Running['operations'] = {
   putLinearizable: put,
   putRegister: put,
   putLeader: put,
-  getMany: make(
+  getMany: entryRequest(
     'query ($k: [String!]!) { entriesOf(keys: $k) { nodes { key value } } }',
     `{"k":[${many}]}`,
+    20,
   ),
-  range: make(
-    'query ($k: String!) { entriesFrom(k: $k, first: 50) { nodes { key value } } }',
-    '{"k":"{{key}}"}',
+  range: {
+    ...entryRequest(
+      'query ($k: String!) { entriesFrom(k: $k, first: 50) { nodes { key value } } }',
+      '{"k":"{{key}}"}',
+      50,
+    ),
+    span: 50,
+  },
+  find: indexedPage(
+    'query ($from: String!) { todosFrom(due: $from, first: 20) { nodes { key value } } }',
   ),
+  putIndexed: indexedPut(
+    'mutation ($text: String!, $key: String!, $due: String!) { putTodo(input: { k: $key, due: $due, words: $text }) { result { key value } } }',
+  ),
+  ...postgraphileBoards,
 };
 
 /**
@@ -52,17 +61,13 @@ export const postgraphile = peerOnPostgres({
       $$ select * from entries where key = any (keys) $$;
     create function entries_from(k text) returns setof entries language sql stable as
       $$ select * from entries where key >= k order by key $$;
+    ${todosSql(listRows)};
+    create function todos_from(due text) returns setof todos language sql stable as
+      $$ select * from todos where value->>'status' = 'open' and (value->>'due') collate "C" >= due
+         order by (value->>'due') collate "C", key $$;
+    create function put_todo(k text, due text, words text) returns todos language sql volatile as
+      $$ insert into todos values (k, jsonb_build_object('status', 'open', 'due', due, 'text', words))
+         on conflict (key) do update set value = excluded.value returning * $$;
+    ${boardsSql};
   `,
 });
-
-/** Starts PostGraphile on the tables that `sql` creates and fills. */
-export function startPostGraphile(
-  options: Options,
-  sql: string,
-  templates: Running['operations'],
-): Promise<Running> {
-  const directory = mkdtempSync(join(options.directory, 'peer-'));
-  chmodSync(directory, 0o755);
-  const peer = { name: 'postgraphile', description: '', server: 'postgraphile.mjs' };
-  return peerOnPostgres({ ...peer, sql, operations: templates }).start({ directory, keys: 0 });
-}

@@ -10,6 +10,11 @@ import { valueBytes, type Options } from '../comparison/options.ts';
 
 export const writerSecret = 'the-secret-of-a-bench-writer';
 const operatorSecret = 'the-secret-of-a-bench-operator';
+/** The keys that `signIn` and `writerSecrets` need. */
+export const apiKeys = [
+  { secret: writerSecret, role: 'WRITER' },
+  { secret: operatorSecret, role: 'OPERATOR' },
+] as const;
 export const pageSize = 10;
 /** Keeps a document under the limit of 1,000 tokens. */
 const tokensPerRequest = 40;
@@ -43,10 +48,6 @@ export async function startGateway(
 ): Promise<Running> {
   const directory = mkdtempSync(join(options.directory, 'cluster-'));
   chmodSync(directory, 0o755);
-  const apiKeys = [
-    { secret: writerSecret, role: 'WRITER' },
-    { secret: operatorSecret, role: 'OPERATOR' },
-  ] as const;
   const contender = product({ onlyNewest: true, apiKeys, ...variant });
   return contender.start({ directory, keys: 0, profile: options.profile });
 }

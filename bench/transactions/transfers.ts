@@ -5,16 +5,11 @@ import { product } from '../harness/product.ts';
 import { median } from '../harness/table.ts';
 import { etcd } from '../peers/etcd.ts';
 import { mercurius, mercuriusStandbys } from '../peers/mercurius.ts';
-import { etcdBank, mercuriusBank, quorateBank, type Bank } from './banks.ts';
+import { quorateBank, type Bank } from './banks.ts';
 import { contend, openPutting, openTransferring, type Contention } from './clients.ts';
 import { startContender } from './start-contender.ts';
 
-const contenders = [
-  { contender: product(), connect: quorateBank },
-  { contender: etcd, connect: etcdBank },
-  { contender: mercurius, connect: mercuriusBank },
-  { contender: mercuriusStandbys, connect: mercuriusBank },
-];
+const contenders = [product(), etcd, mercurius, mercuriusStandbys];
 
 interface Started {
   readonly name: string;
@@ -29,13 +24,13 @@ interface Started {
 export async function compareTransfers(options: Options): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const started: Started[] = [];
-  for (const { contender, connect } of contenders) {
+  for (const contender of contenders) {
     const { name } = contender;
     if (!options.match.test(name)) continue;
     try {
       const running = await startContender(contender, options, { keys: 0 });
       stack.defer(() => running.stop());
-      started.push({ name, running, bank: connect(running.origin) });
+      started.push({ name, running, bank: running.bank ?? quorateBank(running.origin) });
     } catch (error) {
       if (!(error instanceof NotInstalledError)) throw error;
       console.error(`SKIPPED ${name}: ${error.message}`);

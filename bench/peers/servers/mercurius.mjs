@@ -31,9 +31,9 @@ async function transfer(postings) {
 const schema = `
   type Entry { key: String! value: String! }
   scalar JSON
-  type Task { key: String! value: JSON! }
+  type Todo { key: String! value: JSON! }
   type Query {
-    tasks(status: String!, due: String!, first: Int!): [Task!]!
+    todos(status: String!, due: String!, first: Int!): [Todo!]!
     get(key: String!): Entry
     getMany(keys: [String!]!): [Entry!]!
     range(from: String!, first: Int!): [Entry!]!
@@ -41,6 +41,7 @@ const schema = `
   input Posting { key: String! expected: Int! balance: Int! }
   type Mutation {
     put(key: String!, value: String!): Entry!
+    putTodo(key: String!, due: String!, text: String!): Todo!
     transfer(postings: [Posting!]!): Boolean!
   }
 `;
@@ -50,10 +51,10 @@ const resolvers = {
       (await query('get', 'select key, value from entries where key = $1', [key]))[0],
     getMany: (_, { keys }) =>
       query('many', 'select key, value from entries where key = any ($1)', [keys]),
-    tasks: (_, { status, due, first }) =>
+    todos: (_, { status, due, first }) =>
       query(
-        'tasks',
-        `select key, value from tasks where value->>'status' = $1 and (value->>'due') collate "C" >= $2
+        'todos',
+        `select key, value from todos where value->>'status' = $1 and (value->>'due') collate "C" >= $2
          order by (value->>'due') collate "C", key limit $3`,
         [status, due, first],
       ),
@@ -65,6 +66,14 @@ const resolvers = {
   },
   Mutation: {
     transfer: (_, { postings }) => transfer(postings),
+    putTodo: async (_, { key, due, text }) =>
+      (
+        await query(
+          'putTodo',
+          'insert into todos values ($1, $2) on conflict (key) do update set value = excluded.value returning key, value',
+          [key, { status: 'open', due, text }],
+        )
+      )[0],
     put: async (_, { key, value }) =>
       (
         await query(

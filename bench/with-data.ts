@@ -1,0 +1,35 @@
+import type { Contender, Running } from './harness/contender.ts';
+import { listRows, type Operation } from './harness/operations.ts';
+import { productTemplates } from './harness/product.ts';
+import { createTasks, indexedPage, indexedPut, pageQuery, putQuery } from './indexes/tasks.ts';
+import { boardCount, createBoards, createTeams, quorateBoards } from './models/boards.ts';
+import { signIn } from './rules/application.ts';
+import { quorateBank } from './transactions/banks.ts';
+
+/**
+ * Adds the indexed, typed and transactional workloads to a Quorate contender. It uses only the public API, so another
+ * checkout gets the same data and requests. It loads only the data that will be measured.
+ */
+export function withData(contender: Contender): Contender {
+  return {
+    ...contender,
+    async start(workplace) {
+      const gateway = await contender.start(workplace);
+      const needs = (...names: Operation[]): boolean =>
+        names.some((name) => workplace.operations?.includes(name));
+      if (needs('find'))
+        await createTasks(gateway, { name: 'todos', keys: listRows, fields: ['/status', '/due'] });
+      // Every typed workload has an update, at least as its trickle.
+      if (needs('updateTask', 'updateTaskAsUser')) await createBoards(gateway);
+      if (needs('teamBoards')) await createTeams(gateway);
+      const hasUsers = needs('tasksAsUser', 'updateTaskAsUser');
+      const added: Running['operations'] = {
+        ...productTemplates,
+        find: indexedPage(pageQuery('todos', 'find')),
+        putIndexed: indexedPut(putQuery('todos')),
+        ...quorateBoards(hasUsers ? await signIn(gateway, boardCount) : []),
+      };
+      return { ...gateway, operations: added, bank: quorateBank(gateway.origin) };
+    },
+  };
+}

@@ -1,0 +1,104 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { describe, expect, test } from '@jest/globals';
+import { isSelected, parseFlags, usage } from '../bench/flags.ts';
+import { keyAt, load, WrongResponsesError } from '../bench/harness/load.ts';
+import { ratiosTable } from '../bench/harness/markdown.ts';
+import { workloads } from '../bench/harness/operations.ts';
+import { entryRequest } from '../bench/peers/entry-request.ts';
+
+describe('options', () => {
+  test.each([
+    [['--round', '3'], "Unknown option '--round'."],
+    [['--rounds', 'many'], '--rounds must be an integer of at least 1; got "many".'],
+    [['--only', 'get,gte'], 'Unknown workload "gte".'],
+    [['--contenders', 'etc'], 'Unknown contender "etc".'],
+    [['--contenders', 'before'], 'The contender "before" needs --before DIRECTORY.'],
+  ])('%j is refused', (args, message) => {
+    expect(() => parseFlags(args)).toThrow(message);
+  });
+
+  test('the usage names every workload', () => {
+    expect(workloads.filter(({ name }) => !usage.includes(name))).toEqual([]);
+  });
+
+  test('--aims runs a workload beside its rivals only', () => {
+    const flags = parseFlags(['--aims', '--only', 'tasks']);
+    const names = ['quorate', 'before', 'postgraphile', 'etcd'];
+    const selected = names.filter((name) => isSelected(flags, name, flags.workloads[0]));
+    expect(selected).toEqual(['quorate', 'postgraphile']);
+  });
+});
+
+test('a ratio compares the rounds that both contenders completed', () => {
+  const rates = { quorate: { 1: 70, 3: 210 }, postgraphile: { 1: 100, 2: 5, 3: 300 } };
+  const samples = Object.entries(rates).flatMap(([contender, rounds]) =>
+    Object.entries(rounds).map(([round, perSecond]) => ({
+      workload: 'boards',
+      contender,
+      round,
+      perSecond,
+    })),
+  );
+  expect(ratiosTable(samples, workloads)).toMatch(
+    /\| boards +\| postgraphile +\| 0.70 +\| 0.70–0.70 \| 0.80, missed \|$/,
+  );
+});
+
+const hasWrk = !spawnSync('wrk', ['--version']).error;
+
+(hasWrk ? describe : describe.skip)('the load generator', () => {
+  const operations = {
+    range: { ...entryRequest('{ range }', '{"from":"{{key}}","to":"{{end}}"}', 5), span: 5 },
+    getMany: entryRequest('{ getMany }', '{"keys":["{{key}}","{{key}}","{{key}}"]}', 3),
+    put: entryRequest('mutation { put }', '{"keys":["{{key}}"]}'),
+  };
+  const allKeys = Array.from({ length: 21 }, (_, number) => keyAt(number));
+
+  /** Runs a round over 20 keys against a server whose reads return `alter(entries)`. */
+  async function run(workload, alter = (entries) => entries) {
+    const received = { range: [], getMany: [], put: [] };
+    const server = createServer(async (request, response) => {
+      const { query, variables } = await json(request);
+      const field = /\{ (\w+)/.exec(query)[1];
+      const { from, to, keys = allKeys.filter((key) => key >= from && key < to) } = variables;
+      received[field].push(keys);
+      const entries = [...new Set(keys)].map((key) => ({ key, value: key }));
+      response.end(
+        JSON.stringify({ data: { [field]: field === 'put' ? entries : alter(entries) } }),
+      );
+    });
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-test-'));
+    try {
+      const { requests } = await load(
+        { origin: `http://127.0.0.1:${server.address().port}`, operations },
+        { draw: 'zipfian', valueBytes: 100, trickle: 'put', ...workload },
+        { connections: 4, seconds: 0.2, seed: 1, keys: 20, firstFresh: 0, directory },
+      );
+      return { requests, received };
+    } finally {
+      server.close();
+      rmSync(directory, { recursive: true });
+    }
+  }
+
+  test('counts every read, and sends the trickle without counting it', async () => {
+    const mix = { range: 0.5, getMany: 0.5 };
+    const { requests, received } = await run({ mix, alignsPages: true });
+    expect(requests).toBe(received.range.length + received.getMany.length);
+    expect(received.put).toHaveLength(4);
+    expect(received.range.filter(([first]) => allKeys.indexOf(first) % 5 !== 0)).toEqual([]);
+  });
+
+  test.each([
+    ['a short page', (entries) => entries.slice(1)],
+    ["another key's value", (entries) => entries.map(({ key }) => ({ key, value: keyAt(99) }))],
+  ])('control: rejects %s', async (_, alter) => {
+    await expect(run({ mix: { range: 1 } }, alter)).rejects.toThrow(WrongResponsesError);
+  });
+});
