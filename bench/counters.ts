@@ -23,7 +23,7 @@ const put: Writer = {
   keyspace: 'whole',
   async write({ store }, context) {
     const args = { keyspace: 'whole', key: 'one', value: '{"likes":1}', context };
-    return store.contextOf((await store.put(me, args, {})).entry);
+    return store.contextOf((await store.put(me, args, {})).entry, me);
   },
 };
 const increment: Writer = {
@@ -60,7 +60,7 @@ async function rateOf({ keyspace, write }: Writer): Promise<number> {
   const untilMs = performance.now() + seconds * 1_000;
   const client = async (gateway: AssembledStore): Promise<void> => {
     const { entry } = await gateway.store.get(me, { keyspace, key: 'one' }, {});
-    for (let context = gateway.store.contextOf(entry); performance.now() < untilMs;) {
+    for (let context = gateway.store.contextOf(entry, me); performance.now() < untilMs;) {
       const startedMs = performance.now();
       try {
         context = await write(gateway, context);

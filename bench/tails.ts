@@ -51,7 +51,11 @@ const kinds = {
   'put QUORUM': async () => {
     const where = at();
     const { entry } = await store.get(me, where, { level: 'QUORUM' });
-    return store.put(me, { ...where, value, context: store.contextOf(entry) }, { level: 'QUORUM' });
+    return store.put(
+      me,
+      { ...where, value, context: store.contextOf(entry, me) },
+      { level: 'QUORUM' },
+    );
   },
   'get LINEARIZABLE': () => store.get(me, at(), { level: 'LINEARIZABLE' }),
 } as const;
