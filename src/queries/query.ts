@@ -1,0 +1,75 @@
+/** A value of a scalar or enum field. A DateTime is its ISO 8601 text in UTC, with milliseconds. */
+export type Scalar = string | number | boolean;
+
+/** The names that lead from a record to a field, through embedded types. `['id']` is the record's key. */
+export type Path = readonly string[];
+
+interface OnField {
+  readonly path: Path;
+  /** If true, strings are compared after `foldCase`. Always set for a `@caseInsensitive` field. */
+  readonly ignoreCase?: boolean;
+}
+
+/**
+ * A condition on a record. Logic has two values: a missing value satisfies only `isNull`, so `ne` and `notIn` are the
+ * negation of `in`, and `none` is the negation of `related`.
+ */
+export type Filter =
+  | { readonly kind: 'and' | 'or'; readonly filters: readonly Filter[] }
+  | { readonly kind: 'not'; readonly filter: Filter }
+  | { readonly kind: 'isNull'; readonly path: Path }
+  | FieldFilter
+  | RelatedFilter;
+
+export type FieldFilter = OnField &
+  (
+    | { readonly kind: 'in'; readonly values: readonly Scalar[] }
+    | { readonly kind: 'lt' | 'lte' | 'gt' | 'gte'; readonly value: string | number }
+    | { readonly kind: 'startsWith' | 'contains'; readonly value: string }
+    /** The field is a list with this element. */
+    | { readonly kind: 'has'; readonly value: Scalar }
+  );
+
+/** At least one record of a `@belongsTo` or `@hasMany` exists, is visible, and matches. */
+export interface RelatedFilter {
+  readonly kind: 'related';
+  readonly relation: string;
+  readonly filter: Filter;
+}
+
+export const everything: Filter = { kind: 'and', filters: [] };
+
+/** Missing values come first in ascending order. Ties sort by ID, in the direction of the last field. */
+export interface Order extends OnField {
+  readonly direction: 'ASC' | 'DESC';
+}
+
+/** The records of one model that match a filter, in an order. Without one, they sort by ID. */
+export interface Query {
+  readonly model: string;
+  readonly filter: Filter;
+  readonly order: readonly Order[];
+}
+
+export interface Aggregate {
+  readonly operator: 'sum' | 'avg' | 'min' | 'max';
+  readonly path: Path;
+}
+
+/** The numbers to compute over all matches of a query. The count is always included. */
+export interface SummaryRequest {
+  readonly aggregates: readonly Aggregate[];
+  /** If set, there is also one summary for each combination of these fields' values. A list counts each element. */
+  readonly groupBy?: readonly Path[] | undefined;
+}
+
+export interface Summary {
+  readonly count: number;
+  /** One for each aggregate, in order. Missing values are skipped, and the result is null if there are no others. */
+  readonly values: readonly (Scalar | null)[];
+}
+
+export interface Group extends Summary {
+  /** One for each field of `groupBy`, in order. */
+  readonly key: readonly (Scalar | null)[];
+}
