@@ -9,6 +9,7 @@ export const layers: readonly (readonly string[])[] = [
   ['coordinator'],
   ['repair', 'gossip'],
   ['replica', 'local-cluster'],
+  ['queries'],
   ['indexing'],
   ['transactions', 'models'],
   ['paxos', 'merging', 'rules'],
