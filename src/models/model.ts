@@ -29,6 +29,8 @@ export interface Field {
   readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
   /** From `@check`. */
   readonly check?: FieldCheck;
+  /** From `@caseInsensitive`: filters, order and indexes use the `foldCase` of a string, or of each string in a list. */
+  readonly isCaseInsensitive?: true;
 }
 
 /** Both limits are inclusive. */
