@@ -57,8 +57,8 @@ export class CacheEntry<T = unknown> implements Charged {
   readonly bytes: number;
   readonly expiresAtMs: number;
   readonly sentMs: number;
-  /** When the value arrived, in monotonic time. */
-  readonly receivedMs: number;
+  /** When the value arrived. A page omits the rows that had expired by then. */
+  readonly received: Moment;
   logPosition: number;
   isBounded: boolean;
   /** Set while the entry is watched. */
@@ -69,12 +69,7 @@ export class CacheEntry<T = unknown> implements Charged {
   readonly #owner: EntryOwner;
   #start: Moment;
 
-  constructor(
-    owner: EntryOwner,
-    content: EntryContent<T>,
-    origin: EntryOrigin,
-    receivedMs: number,
-  ) {
+  constructor(owner: EntryOwner, content: EntryContent<T>, origin: EntryOrigin, received: Moment) {
     this.#owner = owner;
     this.name = content.name;
     this.value = content.value;
@@ -84,7 +79,7 @@ export class CacheEntry<T = unknown> implements Charged {
     this.sentMs = origin.sentMs;
     this.logPosition = origin.logPosition;
     this.isBounded = origin.isBounded;
-    this.receivedMs = receivedMs;
+    this.received = received;
   }
 
   get tenant(): string {

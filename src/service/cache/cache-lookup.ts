@@ -113,8 +113,10 @@ export class CacheLookup<T, R> {
   }
 
   /** Returns the entry's witnesses if their polls have confirmed it, apart from its `changedRows`. */
-  confirmed({ witnesses, expiresAtMs }: CacheEntry): Witnesses | undefined {
-    if (expiresAtMs !== Infinity && this.#deps.clock.nowMs() >= expiresAtMs) return undefined;
+  confirmed({ witnesses, received, expiresAtMs }: CacheEntry): Witnesses | undefined {
+    const nowMs = this.#deps.clock.nowMs();
+    // If the clock has been set back, rows that had expired may be live again.
+    if (nowMs < received.wallMs || nowMs >= expiresAtMs) return undefined;
     const isConfirmed = (span: Span): boolean => span.tail.isOpen(span) && this.#isChecked(span);
     return witnesses?.spans.every(isConfirmed) ? witnesses : undefined;
   }
@@ -129,7 +131,7 @@ export class CacheLookup<T, R> {
     this.use(entry);
     this.cache.payoff.add(entry.bytes / rowBytes);
     const { horizon } = this.#request.reuse;
-    if (horizon) horizon.sinceMs = Math.max(horizon.sinceMs, entry.receivedMs);
+    if (horizon) horizon.sinceMs = Math.max(horizon.sinceMs, entry.received.monotonicMs);
     let receipt = this.#receipts.get(witnesses);
     if (!receipt) this.#receipts.set(witnesses, (receipt = this.#validatedReceipt(witnesses)));
     return receipt;

@@ -10,7 +10,7 @@ import {
   type EntryOwner,
   type Witnesses,
 } from './cache-entry.ts';
-import type { Moment } from './moment.ts';
+import { momentOf, type Moment } from './moment.ts';
 import { costs, Payoff, rowBytes } from './payoff.ts';
 import type { TenantLogs } from './tenant-logs.ts';
 import { Watcher } from './watcher.ts';
@@ -163,7 +163,7 @@ export class KeyspaceCache implements Charged {
     if (before) budget.release(before);
     const isWorthWatching = witnesses && filled.bytes <= maxWatchedShare * budget.maxItemBytes;
     if (!isBounded && !isWorthWatching) return undefined;
-    const entry = new CacheEntry(table, filled, origin, clock.monotonicMs());
+    const entry = new CacheEntry(table, filled, origin, momentOf(clock));
     entry.isBounded = isBounded;
     table.entries.set(entry.name, entry);
     if (witnesses && filled.basis) this.#watcher?.add(entry, witnesses, filled.basis.dependencies);

@@ -108,6 +108,29 @@ describe.each(kinds)('a %s', (kind) => {
     expect((await rejectionOf(read(kind))).code).toBe('QUORUM_UNAVAILABLE');
   });
 
+  test('shows a row again that had expired only by a clock that was ahead', async () => {
+    const { read, warm, there, clock } = await openGroups();
+    await there.put('c', { group: 1 }, { ttlSeconds: 10 });
+    await clock.advance(100);
+    clock.skewMs = 20_000;
+    await warm(kind);
+    clock.skewMs = 0;
+    expect(rowsOf(await read(kind)).rows[1]).toEqual(['c', { group: 1 }]);
+  });
+
+  test('finds nothing in a keyspace that is created again', async () => {
+    const { read, warm, there, clock, run } = await openGroups();
+    await warm(kind);
+    await run(there.store.dropKeyspace(me, 'app'));
+    await run(there.store.createKeyspace(me, 'app', {}));
+    await run(there.store.createIndex(me, 'app', { name: 'byGroup', fields: ['/group'] }));
+    await clock.advance(10_000);
+    // The gateway refreshes its directory in the background.
+    await read(kind);
+    await clock.advance(100);
+    expect(rowsOf(await read(kind)).rows.filter(([, value]) => value)).toEqual([]);
+  });
+
   test('is read again after a minute', async () => {
     const { read, warm, clock } = await openGroups();
     await warm(kind);
