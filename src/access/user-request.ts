@@ -8,6 +8,7 @@ import type { Claims, Operation } from '../rules/rule.ts';
 import type { LookupResult, Requester } from '../rules/scope.ts';
 import { keyspaceNotFound } from '../service/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
+import { levels } from '../service/levels.ts';
 import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
@@ -56,9 +57,11 @@ export class UserRequest implements Requester {
   #lastInput: JsonInput | undefined;
   #keptChars = 0;
   #horizon: ReadHorizon | undefined;
+  #refusesStale: boolean;
 
   constructor(deps: AccessDeps, caller: Caller, keyspace: Keyspace, options: RequestOptions = {}) {
     this.#options = options;
+    this.#refusesStale = options.refusesStale === true;
     this.deps = deps;
     this.caller = caller;
     this.keyspace = keyspace;
@@ -92,9 +95,20 @@ export class UserRequest implements Requester {
     this.#horizon = horizon;
   }
 
+  /**
+   * Like `sharePolls`. A model's list that polls a majority anyway also gets current lookups. The client may attach it to
+   * a subscription that began after a removal, and so has no gap to send.
+   */
+  startList(options: ConsistencyOptions): void {
+    const { model, defaultReadLevel, defaultMaxStalenessMs } = this.keyspace;
+    const { horizon, level = defaultReadLevel, maxStalenessMs = defaultMaxStalenessMs } = options;
+    const readsMajority = !maxStalenessMs && levels[level].strength >= levels.QUORUM.strength;
+    if (model && horizon && readsMajority) this.#refusesStale = true;
+    this.sharePolls(options);
+  }
+
   loadLookups(): Promise<void> {
-    const { refusesStale } = this.#options;
-    const loading = this.lookups.load({ refusesStale, horizon: this.#horizon });
+    const loading = this.lookups.load({ refusesStale: this.#refusesStale, horizon: this.#horizon });
     return this.#options.limit?.wait(loading) ?? loading;
   }
 
@@ -156,8 +170,7 @@ export class UserRequest implements Requester {
   settle<T>(evaluate: () => T, isDenial: (result: T) => boolean): T | Promise<T> {
     const result = evaluate();
     const { lookups } = this;
-    const needsReread =
-      lookups.hasCached && (this.#options.refusesStale === true || isDenial(result));
+    const needsReread = lookups.hasCached && (this.#refusesStale || isDenial(result));
     if (!lookups.hasMissing && !needsReread) return result;
     const { version, hasMissing } = lookups;
     return this.loadLookups().then(() =>

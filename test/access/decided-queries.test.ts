@@ -99,6 +99,26 @@ test('a list that refuses stale lookups waits for one round of polls, and sees a
     expect(keysOf(await find(ada, query('team')))).toEqual(['k']);
   }));
 
+test.each([
+  ['QUORUM', []],
+  ['ONE', ['k']],
+])("just after a removal, a model's list at %s shows %j", (level, keys) => {
+  const fields = [{ name: 'owner', type: { kind: 'scalar', name: 'ID' }, isRequired: true }];
+  const model = { name: 'app', fields, enums: {}, objects: {} };
+  return withOwners({ conflicts: 'MERGE', rules: byMembership, model }, async (cluster) => {
+    const { there, find, world } = cluster;
+    await there.join('team/ada');
+    await there.put(admin, 'k', { owner: 'team' }, all);
+    const list = () => {
+      const startMs = world.gateways[0].assembled.deps.clock.monotonicMs();
+      return find(ada, query('team'), { level, horizon: { startMs, sinceMs: startMs } });
+    };
+    expect(keysOf(await list())).toEqual(['k']);
+    await there.leave('team/ada');
+    expect(keysOf(await list())).toEqual(keys);
+  });
+});
+
 test('a query that the rules deny is still validated', () =>
   withOwners({ rules: byOwner }, async ({ find }) => {
     expect(await codeOf(find(bob, query('ada', { after: 'nonsense' })))).toBe('BAD_USER_INPUT');

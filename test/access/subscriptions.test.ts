@@ -46,7 +46,40 @@ describe('under key rules', () => {
     }));
 });
 
+test('after the opening bookmark, no gateway reads under earlier rules', () =>
+  withAccess(async ({ world, here, there }) => {
+    const read = (gateway) => codeOf(gateway.get(ada, 'boards/1/a', { refusesStale: true }));
+    await here.join('1/ada');
+    await world.sleep(2_000);
+    expect(await read(there)).toBe('OK');
+    await here.store.updateKeyspace(admin, 'app', { rules: rules.slice(0, 1) });
+    expect([await read(here), await read(there)]).toEqual(['FORBIDDEN', 'OK']);
+    await follow(here, ada, {});
+    expect(await read(there)).toBe('FORBIDDEN');
+  }));
+
 describe('under a lookup', () => {
+  test.each([
+    ['leave', 'join'],
+    ['join', 'leave'],
+  ])('a %s that is undone between two polls gives a gap', (change, undo) =>
+    withAccess(async ({ world, here, there }) => {
+      await there.put(admin, 'tasks/a', { board: '1' });
+      await there[undo]('1/ada');
+      const take = await follow(here, ada, { prefix: 'tasks/' });
+      // Each round starts at another point between two polls.
+      for (let round = 0; round < 4; round++) {
+        await world.sleep(5_000);
+        take();
+        await there[change]('1/ada');
+        await world.sleep(100);
+        await there[undo]('1/ada');
+        await world.sleep(2_000);
+        expect(take()).toContain('gap');
+      }
+    }),
+  );
+
   test.each([
     ['a key', 'boards/1/', {}],
     ['a value', 'tasks/', {}],

@@ -1,5 +1,7 @@
+import { crc32 } from 'node:zlib';
 import type { ChangeEvent, Feed } from '../../feed/change-event.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { currentVersion } from '../../service/entry.ts';
 import type { Lookup } from '../lookups/lookup-reader.ts';
 
 /** How often a lookup is reread if the keyspace's feed is unavailable, and as a backstop if it is live. */
@@ -8,6 +10,16 @@ const rereadMs = { withoutFeed: 750, withFeed: 60_000 };
 const replicationMs = 1_000;
 const retentionMs = 10_000;
 const resubscribeMs = 5_000;
+/** A view may not notice a state that lasts less than this. */
+const briefMs = 1_500;
+
+/** The latest reported state of a key. */
+interface Change {
+  readonly atMs: number;
+  readonly checksum: number;
+  /** When it replaced another state that was reported only briefly before, or -Infinity. */
+  readonly endedBriefAtMs: number;
+}
 
 /**
  * Follows the change feed of a keyspace that rules look up, to tell which lookups are worth rereading. Rereading all of
@@ -17,7 +29,7 @@ export class ChangeHints {
   readonly #clock: Clock;
   readonly #subscribe: () => ReturnType<Feed['subscribe']>;
   /** Oldest first. */
-  readonly #changedAtMs = new Map<string, number>();
+  readonly #changes = new Map<string, Change>();
   #events: AsyncIterableIterator<ChangeEvent> | undefined;
   /** No change since this time has been missed. Infinity while the feed is not live. */
   #completeSinceMs = Infinity;
@@ -33,9 +45,9 @@ export class ChangeHints {
   /** Subscribes if necessary, and discards old changes. Call it periodically. */
   maintain(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [key, atMs] of this.#changedAtMs) {
+    for (const [key, { atMs }] of this.#changes) {
       if (nowMs - atMs < retentionMs) break;
-      this.#changedAtMs.delete(key);
+      this.#changes.delete(key);
     }
     if (nowMs >= this.#retryAtMs) void this.#follow();
   }
@@ -43,7 +55,7 @@ export class ChangeHints {
   shouldReread({ key, readMs, expiresAtMs }: Lookup): boolean {
     const ageMs = this.#clock.monotonicMs() - readMs;
     if (readMs < this.#completeSinceMs) return ageMs > rereadMs.withoutFeed;
-    const changedAtMs = this.#changedAtMs.get(key) ?? -Infinity;
+    const changedAtMs = this.#changes.get(key)?.atMs ?? -Infinity;
     const hasExpired = expiresAtMs <= this.#clock.nowMs();
     return readMs < changedAtMs + replicationMs || hasExpired || ageMs > rereadMs.withFeed;
   }
@@ -51,6 +63,13 @@ export class ChangeHints {
   /** Returns whether any key of the keyspace may have changed since that time. */
   mayHaveChangedSince(atMs: number): boolean {
     return atMs < this.#completeSinceMs || atMs <= this.#lastChangeMs;
+  }
+
+  /** Returns whether the key has come back to the lookup's value since that time, after briefly having another. */
+  hasReturnedSince({ key, result }: Lookup, atMs: number): boolean {
+    const change = this.#changes.get(key);
+    if (!change || change.endedBriefAtMs < atMs || 'error' in result) return false;
+    return change.checksum === crc32(result.value?.text ?? '');
   }
 
   close(): void {
@@ -76,8 +95,13 @@ export class ChangeHints {
     const nowMs = this.#clock.monotonicMs();
     if (event.__typename === 'FeedGap') this.#completeSinceMs = nowMs;
     if (event.__typename !== 'EntryChanged') return;
-    this.#changedAtMs.delete(event.entry.key);
-    this.#changedAtMs.set(event.entry.key, nowMs);
+    const { key } = event.entry;
+    const checksum = crc32(currentVersion(event.entry)?.value ?? '');
+    const before = this.#changes.get(key);
+    const endsBrief = before && before.checksum !== checksum && nowMs - before.atMs < briefMs;
+    const endedBriefAtMs = endsBrief ? nowMs : (before?.endedBriefAtMs ?? -Infinity);
+    this.#changes.delete(key);
+    this.#changes.set(key, { atMs: nowMs, checksum, endedBriefAtMs });
     this.#lastChangeMs = nowMs;
   }
 }

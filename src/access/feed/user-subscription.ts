@@ -2,6 +2,7 @@ import type { KeyBounds } from '../../placement/key-bounds.ts';
 import type { ChangeEvent, ChangesArguments, Feed } from '../../feed/change-event.ts';
 import { EventQueue } from '../../feed/subscription/event-queue.ts';
 import type { Cancel } from '../../runtime/clock.ts';
+import { rulesCacheMs } from '../../service/keyspaces/directory.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Caller } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
@@ -38,6 +39,8 @@ interface Source {
 
 /** The source has the real queue. This one holds a few checked events, and has room for a gap after them. */
 const queueLimits = { maxLength: 8, maxSize: Infinity };
+/** Every gateway has new rules this long after their change, which is dated before it is committed. */
+const rulesSpreadMs = rulesCacheMs + 500;
 
 /**
  * Subscribes to the changes that a user may see. Throws FORBIDDEN if the keys alone deny all that `args` selects or, as
@@ -115,12 +118,19 @@ class UserSubscription implements Watcher {
     this.#isInSnapshot = opened.args.snapshot === true;
   }
 
-  /** Holds the opening bookmark until the view is seeded, so that it knows every key that the client reads later. */
+  /**
+   * Holds the opening bookmark until the view is seeded, so that it knows every key that the client reads later. It also
+   * waits until no gateway has earlier rules, because no gap would correct a read under those.
+   */
   async start(needsGap: boolean): Promise<void> {
     await this.view.seed().catch((error: unknown) => {
       this.#close();
       throw error;
     });
+    const { clock } = this.#deps.coordinator;
+    const { rulesChangedAtMs = -Infinity } = this.view.request.keyspace;
+    const waitMs = rulesSpreadMs - Math.max(0, clock.nowMs() - rulesChangedAtMs);
+    if (waitMs > 0) await clock.sleep(waitMs);
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     const { after } = this.#opened.args;
     this.#push({
@@ -142,6 +152,11 @@ class UserSubscription implements Watcher {
     }
     const reason = this.#gaps.due(nowMs);
     if (reason !== undefined) this.#pushGap(reason);
+  }
+
+  onInterrupted(): void {
+    this.#gaps.repeatAfter(this.#deps.coordinator.clock.monotonicMs());
+    this.#pushGap(gapReasons.changed);
   }
 
   async #pump(): Promise<void> {

@@ -12,6 +12,8 @@ export interface Watcher {
   readonly view: View;
   /** Called after every poll. `mayHaveChanged` reports changes to a looked-up keyspace since the previous one. */
   onPolled(mayHaveChanged: (keyspace: string) => boolean): void;
+  /** Called if a lookup has changed and changed back. The client may have read in between. */
+  onInterrupted(): void;
 }
 
 const pollMs = 400;
@@ -76,7 +78,10 @@ class KeyspacePoll {
     this.#lastPollMs = coordinator.clock.monotonicMs();
     const latest = byId(reads);
     const mayHaveChanged = (other: string) => this.#hintsOf(other).mayHaveChangedSince(sinceMs);
+    const hasReturned = (lookup: Lookup) =>
+      this.#hintsOf(lookup.keyspace).hasReturnedSince(lookup, sinceMs);
     for (const watcher of this.watchers) {
+      if (watcher.view.request.lookups.values().some(hasReturned)) watcher.onInterrupted();
       // The feed itself reports a dropped keyspace.
       if (keyspace) watcher.view.compare(keyspace, latest);
       watcher.onPolled(mayHaveChanged);

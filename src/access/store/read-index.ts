@@ -27,7 +27,7 @@ export async function findVisible(
   const { deps } = request;
   const { limit, reverse } = checkPage(args.first, args.last);
   const fields = new QueryFields(request, args);
-  request.sharePolls(options);
+  request.startList(options);
   const verdict = await request.settle(
     () => planQuery(request, fields),
     (planned) => planned === 'NO_KEY' || planned === 'DENY',

@@ -48,7 +48,7 @@ export async function readVisibleRange(
   const { limit, reverse } = checkPage(args.first, args.last);
   const requested = rangeBounds(args);
   const bounds = applyCursors(requested, deps.signer, keyspace, args);
-  request.sharePolls(options);
+  request.startList(options);
   const allowed = await allowedCandidates(request, requested, read);
   if (allowsEveryKey(allowed) && !isForDeletion && !filter)
     return deps.store.scan(request.call(options), { ...args, kind: 'range' });

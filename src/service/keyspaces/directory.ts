@@ -16,6 +16,7 @@ import {
   applyChanges,
   settingsWithDefaults,
   addDroppedGeneration,
+  withRulesTime,
   type KeyspaceRecord,
 } from './keyspace-record.ts';
 import {
@@ -283,7 +284,8 @@ export class Directory {
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (!before || before.dropped) return undefined;
       const settings = applyTo(keyspaceOf(tenant, name, before), before.settings);
-      return { ...before, version: before.version + 1, settings } as KeyspaceRecord;
+      const after = { ...before, version: before.version + 1, settings } as KeyspaceRecord;
+      return withRulesTime(before, after, this.#deps.clock.nowMs());
     });
     return record ? this.#keyspaceOf(tenant, name, record) : this.require(tenant, name);
   }
@@ -311,7 +313,9 @@ export class Directory {
     name: string,
     modify: (before: KeyspaceRecord | undefined) => KeyspaceRecord,
   ): Promise<Keyspace | undefined> {
-    const record = await this.#records.change(keyOf(tenant, name), modify);
+    const record = await this.#records.change(keyOf(tenant, name), (before) =>
+      withRulesTime(before, modify(before), this.#deps.clock.nowMs()),
+    );
     return record && this.#keyspaceOf(tenant, name, record);
   }
 

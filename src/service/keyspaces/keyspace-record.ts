@@ -94,6 +94,7 @@ const recordSchema = z.object({
   /** Set while a restore is filling the keyspace. */
   restoring: z.literal(true).optional(),
   settings: settingsSchema,
+  rulesChangedAtMs: z.number().optional(),
   /** Absent until the first index is created, so that the record stays as older gateways write it. */
   catalog: z.object({ version: z.int(), indexes: z.array(indexSchema).readonly() }).optional(),
   /** The fencing token of the last schema push that wrote this record. */
@@ -138,7 +139,7 @@ export function decodeKeyspaceRecord(cell: Cell): KeyspaceRecord | undefined {
 export function keyspaceOf(
   tenant: string,
   name: string,
-  { generation, version, settings, restoring, catalog }: KeyspaceRecord,
+  { generation, version, settings, restoring, catalog, rulesChangedAtMs }: KeyspaceRecord,
 ): Keyspace {
   return {
     tenant,
@@ -148,7 +149,18 @@ export function keyspaceOf(
     version,
     ...(catalog && { indexes: catalog.indexes, indexVersion: catalog.version }),
     ...(restoring && { isBeingRestored: true }),
+    ...(rulesChangedAtMs !== undefined && { rulesChangedAtMs }),
   };
+}
+
+/** Returns `after`, with the time if it replaces the rules of a live keyspace. */
+export function withRulesTime(
+  before: KeyspaceRecord | undefined,
+  after: KeyspaceRecord,
+  nowMs: number,
+): KeyspaceRecord {
+  const isSame = JSON.stringify(before?.settings.rules) === JSON.stringify(after.settings.rules);
+  return !before || before.dropped || isSame ? after : { ...after, rulesChangedAtMs: nowMs };
 }
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;

@@ -34,6 +34,8 @@ export interface Keyspace {
   readonly isKeptByOldReplicas?: true;
   /** Set while a restore is in progress. Clients are rejected until it finishes. */
   readonly isBeingRestored?: true;
+  /** When the rules were last replaced, in Unix milliseconds. Undefined if they never were, or if an older release has written the record since. */
+  readonly rulesChangedAtMs?: number;
   readonly conflicts: PolicyName;
   /** The rule that picks the value of a key in conflict. Applies only to SIBLINGS. */
   readonly resolve: ResolveRule;
@@ -65,7 +67,14 @@ export interface Keyspace {
 
 export type KeyspaceSettings = Omit<
   Keyspace,
-  'tenant' | 'name' | 'storageName' | 'version' | 'isBeingRestored' | 'indexes' | 'indexVersion'
+  | 'tenant'
+  | 'name'
+  | 'storageName'
+  | 'version'
+  | 'isBeingRestored'
+  | 'rulesChangedAtMs'
+  | 'indexes'
+  | 'indexVersion'
 >;
 export type KeyspaceChanges = Partial<
   Omit<
@@ -100,6 +109,7 @@ export function toSettings({
   name: _name,
   storageName: _storageName,
   isBeingRestored: _isBeingRestored,
+  rulesChangedAtMs: _rulesChangedAtMs,
   version: _version,
   indexes: _indexes,
   indexVersion: _indexVersion,
