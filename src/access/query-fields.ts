@@ -84,10 +84,13 @@ function toField(path = '', text: string, recordType: Type | undefined): QueryFi
   if (rest.length > 0 && !isList) return undefined;
   const value: unknown = JSON.parse(text);
   if (value !== null) return isDistinct(value) ? { name, value, isList } : undefined;
-  // Null also matches a missing field or an empty list. Only this kind of field reads as null if it is missing.
+  // Null also matches a missing field or an empty list.
+  return !isList && isNullIfMissing(recordType, name) ? { name, value, isList } : undefined;
+}
+
+function isNullIfMissing(recordType: Type | undefined, name: string): boolean {
   const type = recordType?.fields?.get(name);
-  const readsAsNull = !isList && type?.presence === 'optional' && !type.hasDefault;
-  return readsAsNull ? { name, value, isList } : undefined;
+  return type?.presence === 'optional' && !type.hasDefault;
 }
 
 /** All spellings of a number give the same double, except that 0 also matches -0. JSON cannot hold Infinity. */

@@ -43,10 +43,6 @@ export function toProgram(node: ASTNode, variable?: string): Program {
     case '==':
     case '!=':
       return equality(node.op === '==', node.args, variable);
-    case 'in':
-      return node.args[1].op === '.'
-        ? membership(node.args[0], node.args[1], variable)
-        : callProgram(node, variable);
     case '?:': {
       const [test, then, otherwise] = node.args.map(compile) as [Program, Program, Program];
       return (scope, item) => (toBool(test(scope, item)) ? then : otherwise)(scope, item);
@@ -187,6 +183,8 @@ function optionalPath(node: ASTNode, variable: string | undefined): Program<Valu
 }
 
 function callProgram(node: ASTNode, variable: string | undefined): Program {
+  if (node.op === 'in' && node.args[1].op === '.')
+    return membership(node.args[0], node.args[1], variable);
   const name = calleeOf(node);
   const children = childrenOf(node);
   const [first] = children;
