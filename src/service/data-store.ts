@@ -17,7 +17,7 @@ import { Reader } from './read/reader.ts';
 import { RequestLifecycle } from './request/request-lifecycle.ts';
 import { requestTimes, type TimeoutRules } from './request/request-plan.ts';
 import { SessionManager } from './sessions/session-manager.ts';
-import { signContext } from './signing/signed-values.ts';
+import { openQueryCursor, signContext, signQueryCursor } from './signing/signed-values.ts';
 import type { Signer } from './signing/signer.ts';
 import { toData, toStore } from './store-layer.ts';
 import type { Catalog, ConsistencyOptions, IndexAdministration, KeyRef, Store } from './store.ts';
@@ -104,6 +104,10 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     joinSessions: ({ tenant }, tokens, options) =>
       sessions.join(tenant, tokens, timeouts.requestMs, options),
     contextOf: (entry) => signContext(signer, entry),
+    signQueryCursor: ({ tenant }, scope, payload) =>
+      signQueryCursor(signer, { tenant, scope }, payload),
+    openQueryCursor: ({ tenant }, scope, cursor) =>
+      openQueryCursor(signer, { tenant, scope }, cursor),
   });
   const recent: DataStore['recentEntry'] = (tenant, { keyspace: name, key }, optionsFor) => {
     const keyspace = base.directory.getFresh(tenant, name);

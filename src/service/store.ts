@@ -61,6 +61,8 @@ export interface ConsistencyOptions {
   readonly isLookup?: boolean | undefined;
   /** Counts the values that are read toward the operation's response size limit. */
   readonly responseSize?: ResponseSizeMeter | undefined;
+  /** Called with the number of rows on each page of a range or `find`, before rules hide any. It may throw. */
+  readonly onScanned?: ((rows: number) => void) | undefined;
   /** True if the client selected no values. They are then discarded early and do not count toward the response size. */
   readonly omitValues?: boolean | undefined;
   /** If true, a read at a session level waits for a majority, so that its token need not list the keys. */
@@ -443,6 +445,10 @@ export interface Tokens {
   ) => Promise<string>;
   /** Returns the signed causal context to pass to the next put or delete of the entry's key. */
   readonly contextOf: (entry: Entry, caller: Caller) => string;
+  /** Returns a cursor for a query that runs above the store. It is valid only for this tenant and `scope`. */
+  readonly signQueryCursor: (caller: Caller, scope: string, payload: string) => string;
+  /** Returns the payload, or undefined if the cursor is not valid. */
+  readonly openQueryCursor: (caller: Caller, scope: string, cursor: string) => string | undefined;
 }
 
 /** The interface of each layer: a plain object whose methods do not use `this`, so that a layer can spread another. */

@@ -31,6 +31,10 @@ export function protectStore(deps: AccessDeps): Store {
     joinSessions: (caller, tokens, options) =>
       storeOf(caller).joinSessions(caller, tokens, options),
     contextOf: (entry, caller) => storeOf(caller).contextOf(entry, caller),
+    signQueryCursor: (caller, scope, payload) =>
+      storeOf(caller).signQueryCursor(caller, scope, payload),
+    openQueryCursor: (caller, scope, cursor) =>
+      storeOf(caller).openQueryCursor(caller, scope, cursor),
     keyspace: (caller, name) => storeOf(caller).keyspace(caller, name),
     keyspaces: unlessUser(store.keyspaces),
     async createKeyspace(caller, name, settings) {

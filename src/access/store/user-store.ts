@@ -17,6 +17,7 @@ import type {
   RangeResult,
   Request,
   StoreLayer,
+  Tokens,
 } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import { quorumLevelOf } from '../lookups/lookup-reader.ts';
@@ -33,7 +34,7 @@ import { transactKeys } from './transact-keys.ts';
 import { writeKey, writeKeys } from './write-keys.ts';
 
 /** The methods that a USER may call. None passes a request through without a decision, and all others are refused. */
-export type UserStore = Data & Pick<StoreLayer, 'keyspace' | 'joinSessions' | 'contextOf'>;
+export type UserStore = Data & Tokens & Pick<StoreLayer, 'keyspace'>;
 
 type PageRequest = Request<'range' | 'find' | 'conflicts'>;
 
@@ -56,6 +57,9 @@ export function createUserStore(deps: AccessDeps): UserStore {
       const visible = entry.cell.siblings.length === 0 ? absentEntry(entry) : entry;
       return signer.encrypt(store.contextOf(visible, caller));
     },
+    signQueryCursor: (caller, scope, payload) =>
+      signer.encrypt(store.signQueryCursor(caller, scope, payload)),
+    openQueryCursor: (caller, scope, cursor) => store.openQueryCursor(caller, scope, cursor),
   };
 }
 

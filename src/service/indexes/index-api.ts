@@ -39,7 +39,21 @@ export interface PageArguments {
   readonly before?: string | undefined;
 }
 
-export interface IndexQuery extends Conditions, PageArguments {}
+/** A place in an index. With a key it is exclusive, and without one it includes all entries that have the values. */
+export interface IndexPlace {
+  /** The leading fields, as JSON texts. With a key, all fields. */
+  readonly values: readonly string[];
+  readonly key?: string | undefined;
+}
+
+export interface IndexQuery extends Conditions, PageArguments {
+  /** Like `after`. If the values are too long for an index entry, the page may start earlier. */
+  readonly lower?: IndexPlace | undefined;
+  /** Like `before`, and like `lower` for long values. */
+  readonly upper?: IndexPlace | undefined;
+  /** If true, a key in conflict is matched and placed only by the version that a typed client sees. */
+  readonly ignoresSiblings?: boolean | undefined;
+}
 
 export interface FindArguments extends IndexRef, IndexQuery {}
 

@@ -1,12 +1,12 @@
 import { badInput } from '../../errors.ts';
-import type { Selection } from '../../indexing/selection.ts';
-import { skippedTerm, valuePrefix } from '../../indexing/terms.ts';
+import { select, type Selection } from '../../indexing/selection.ts';
+import { positionOf, skippedTerm, valuePrefix } from '../../indexing/terms.ts';
 import { keyAfter } from '../../placement/key-bounds.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Signer } from '../signing/signer.ts';
 import type { Entry } from '../store.ts';
-import type { PageArguments } from './index-api.ts';
+import type { IndexPlace, IndexQuery } from './index-api.ts';
 
 /** Signs its cursor lazily, like `Edge`. */
 export class IndexEdge {
@@ -39,13 +39,13 @@ export function verifyPosition(
 }
 
 /**
- * Narrows a selection to the positions between the `after` and `before` cursors. Throws BAD_USER_INPUT if one is not
- * from this index.
+ * Narrows a selection to the positions between the `after` and `before` cursors, and between `lower` and `upper`.
+ * Throws BAD_USER_INPUT if a cursor is not from this index.
  */
 export function boundsBetween(
   signer: Signer,
   { keyspace, selection }: { keyspace: Keyspace; selection: Selection },
-  cursors: Pick<PageArguments, 'after' | 'before'>,
+  cursors: Pick<IndexQuery, 'after' | 'before' | 'lower' | 'upper'>,
 ): Pick<Selection, 'from' | 'to'> {
   const { index } = selection;
   const [after, before] = (['after', 'before'] as const).map((field) => {
@@ -60,7 +60,22 @@ export function boundsBetween(
   let { from, to } = selection;
   if (after !== undefined && compareKeys(after, from) >= 0) from = keyAfter(after);
   if (before !== undefined && compareKeys(before, to) < 0) to = before;
+  const lower = cursors.lower && boundsAround(selection, cursors.lower).from;
+  const upper = cursors.upper && boundsAround(selection, cursors.upper).to;
+  if (lower !== undefined && compareKeys(lower, from) > 0) from = lower;
+  if (upper !== undefined && compareKeys(upper, to) < 0) to = upper;
   return { from, to };
+}
+
+/** Returns the bounds of a page that starts at the place, and of one that ends there. */
+function boundsAround(
+  { index }: Selection,
+  { values, key }: IndexPlace,
+): Pick<Selection, 'from' | 'to'> {
+  const all = select(index, { equal: values });
+  if (key === undefined || all.exact) return all;
+  const position = positionOf(all.from, key);
+  return { from: keyAfter(position), to: position };
 }
 
 function bindingOf({ tenant, storageName }: Keyspace): readonly string[] {

@@ -13,13 +13,12 @@ import { asFresh } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
+import { currentVersion, shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type {
   FindArguments,
   FindEachArguments,
   Index,
   IndexQuery,
-  PageArguments,
   SkippedKeyPage,
   SkippedKeysArguments,
 } from '../indexes/index-api.ts';
@@ -154,13 +153,14 @@ async function readQuery(
   const { keyspace, readOptions } = read;
   const selection = select(read.index, query);
   const page = await readPage(deps, read, selection, query);
+  options.onScanned?.(page.rows.length);
   const nowMs = coordinator.clock.nowMs();
   const omitValues = shouldOmitValues(keyspace, options);
   const reverse = query.last !== undefined;
   const edges: IndexEdge[] = [];
   for (const { key, cell, position } of reverse ? page.rows.toReversed() : page.rows) {
     const entry = toEntry(keyspace, key, { cell, nowMs });
-    if (!stillMatches(selection, entry)) continue;
+    if (!stillMatches(selection, entry, query)) continue;
     if (!omitValues) options.responseSize?.add(valueBytes(cell));
     edges.push(new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer));
   }
@@ -185,9 +185,15 @@ function sessionAfter({ keyspace, readOptions }: IndexRead, pages: readonly Page
 }
 
 /** The version that matched may have expired while the rest of the page was read. */
-function stillMatches(selection: Selection, entry: Entry): boolean {
+function stillMatches(selection: Selection, entry: Entry, query: IndexQuery): boolean {
   const mayExpire = entry.cell.siblings.some(({ expiresAtMs }) => expiresAtMs !== undefined);
-  return !mayExpire || entryPosition(selection, entry) !== undefined;
+  return !mayExpire || placeEntry(selection, entry, query) !== undefined;
+}
+
+function placeEntry(selection: Selection, entry: Entry, query: IndexQuery): string | undefined {
+  if (!query.ignoresSiblings || entry.live.length < 2) return entryPosition(selection, entry);
+  const current = currentVersion(entry);
+  return entryPosition(selection, { ...entry, live: current ? [current] : entry.live.slice(0, 1) });
 }
 
 export async function listSkippedKeys(
@@ -233,17 +239,19 @@ async function readPage(
   deps: FindDeps,
   { keyspace, readOptions, knownCells }: IndexRead,
   selection: Selection,
-  args: PageArguments,
+  args: IndexQuery,
 ): Promise<FoundPage> {
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
   const { clock } = deps.coordinator;
   const positionOf = (key: string, cell: Cell): string | undefined =>
-    entryPosition(selection, toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }));
+    placeEntry(selection, toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }), args);
   const scan = { limit, reverse, bounds, positionOf };
   const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
     readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
   const { from, to } = selection.exact ?? selection;
+  const { merges, isLww } = policies[keyspace.conflicts];
+  const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
   const known = knownCells && (await knownCells());
   const page = await readCachedPage(deps, {
     limit,
@@ -252,7 +260,7 @@ async function readPage(
     readOptions,
     bounds,
     index: selection.index,
-    variant: `${from}\0${to}`,
+    variant: `${from}\0${to}${placement}`,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
     read,
   });

@@ -26,6 +26,7 @@ export async function range(
     keyspace,
     { args, readOptions, omitValues },
   );
+  options.onScanned?.(page.edges.length);
   if (!omitValues)
     for (const { entry } of page.edges) options.responseSize?.add(valueBytes(entry.cell));
   return requests.finish(scope, await requests.fitSession(scope, session), {

@@ -1,5 +1,6 @@
 import { seenNothing, seenOf, type Seen } from '../../causality/cell.ts';
 import { decodeVector, encodeVector } from '../../causality/version-vector.ts';
+import { StoreError } from '../../errors.ts';
 import { noFingerprints, type DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { documentFingerprints } from '../../merging/merged-cell.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -55,6 +56,28 @@ export function verifyCursor(
     target.token,
     target.field,
   );
+}
+
+interface QueryScope {
+  readonly tenant: string;
+  readonly scope: string;
+}
+
+export function signQueryCursor(signer: Signer, query: QueryScope, payload: string): string {
+  return signer.sign('cursor', [query.tenant, query.scope, 'query'], payload);
+}
+
+export function openQueryCursor(
+  signer: Signer,
+  query: QueryScope,
+  token: string,
+): string | undefined {
+  try {
+    return signer.verify('cursor', [query.tenant, query.scope, 'query'], token, 'after');
+  } catch (error) {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
 }
 
 /** Signs a write ID so that it can be resolved only for this key. */
