@@ -61,6 +61,7 @@ export function openQuotas(deps: {
     clock,
     budget,
     timeouts: assembled.timeouts,
+    queryLimits: config.limits,
     maxSockets: config.limits.socketsMax,
     quotaOf: (tenant) => tenants.tenants.quotaOf(tenant),
     onRequest: idle.onRequest,

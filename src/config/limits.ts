@@ -20,6 +20,11 @@ export const limitsSchema = z
     answerBytes: count(1_073_741_824)
       .default(16 * 1_048_576)
       .describe('Maximum total size of the values in the response to one operation.'),
+    scannedRecords: count(1_000_000)
+      .default(50_000)
+      .describe(
+        'Maximum number of records that the filters, sorts and counts of one operation examine.',
+      ),
     readCacheBytes: z
       .int()
       .min(0)

@@ -48,9 +48,15 @@ export function valueAt({ id, values }: Row, path: Path): unknown {
 
 /** Compares two values of one field as an index does: null first, false before true, and strings by their bytes. */
 export function compareValues(a: Scalar | null, b: Scalar | null): number {
-  if (a === null || b === null) return Number(b === null) - Number(a === null);
   if (typeof a === 'string' && typeof b === 'string') return compareKeys(a, b);
-  return Math.sign(Number(a) - Number(b));
+  return Math.sign(rankOf(a) - rankOf(b) || Number(a) - Number(b));
+}
+
+/** Only a record that does not fit its model has a value of another type than its field. */
+function rankOf(value: Scalar | null): number {
+  if (value === null) return 0;
+  if (typeof value === 'boolean') return 1;
+  return typeof value === 'number' ? 2 : 3;
 }
 
 function matchesField(filter: FieldFilter, stored: unknown): boolean {
@@ -64,9 +70,9 @@ function matchesField(filter: FieldFilter, stored: unknown): boolean {
     case 'has':
       return (stored as readonly unknown[]).some((item) => fold(item) === fold(filter.value));
     case 'startsWith':
-      return String(value).startsWith(String(fold(filter.value)));
+      return typeof value === 'string' && value.startsWith(String(fold(filter.value)));
     case 'contains':
-      return String(value).includes(String(fold(filter.value)));
+      return typeof value === 'string' && value.includes(String(fold(filter.value)));
     default:
       return bounds[filter.kind](compareValues(value, fold(filter.value)));
   }

@@ -126,6 +126,15 @@ export class Account {
     return undefined;
   }
 
+  /** Charges work that has been done already. It can only delay later requests. */
+  addDebt(cost: number, nowMs: number): void {
+    const costs = this.#rates.costPerSecond;
+    // This records the demand and refills the bucket.
+    costs?.waitMs(cost, nowMs);
+    costs?.take(cost);
+    this.totals.cost += cost;
+  }
+
   leave(): void {
     this.counts.concurrentRequests.remove();
   }

@@ -23,9 +23,16 @@ interface AdmissionDeps extends UserAccountsOptions {
   readonly budget?: GatewayBudget;
   /** The store's timeouts, which also bound how long a request waits to run. */
   readonly timeouts?: TimeoutRules;
+  readonly queryLimits?: QueryLimits;
   /** Called on every tenant request. */
   readonly onRequest?: () => void;
   readonly maxAccounts?: number;
+}
+
+/** The settings of the same names in `limits`. */
+interface QueryLimits {
+  readonly scannedRecords: number;
+  readonly pageBytes: number;
 }
 
 const maxEvictionCandidates = 32;
@@ -40,6 +47,7 @@ export class Admission {
   readonly budget: GatewayBudget;
   readonly users: UserAccounts;
   readonly timeouts: TimeoutRules;
+  readonly queryLimits: QueryLimits;
   /** Number of live gateways, including this one. */
   gateways = 1;
   /** Open sockets and subscriptions at this gateway, across all tenants. */
@@ -52,6 +60,7 @@ export class Admission {
     this.budget = deps.budget ?? new GatewayBudget();
     this.users = new UserAccounts(deps);
     this.timeouts = deps.timeouts ?? { requestMs: 2_000, requestMaxMs: 30_000 };
+    this.queryLimits = deps.queryLimits ?? { scannedRecords: 50_000, pageBytes: 4 * 1_048_576 };
   }
 
   /** Returns the account for a tenant's stored name, updated with its current quota. */
@@ -106,6 +115,12 @@ export class Admission {
   /** Charges a USER for more work of a request that was admitted. The debt delays that user's next requests. */
   chargeUserCost(caller: Caller, cost: number): void {
     this.#userOf(caller)?.charge('costPerSecond', cost);
+  }
+
+  /** Like `chargeUserCost`, and charges the tenant too. */
+  chargeScan(caller: Caller, cost: number): void {
+    this.of(caller.tenant).addDebt(cost, this.#deps.clock.monotonicMs());
+    this.chargeUserCost(caller, cost);
   }
 
   /**

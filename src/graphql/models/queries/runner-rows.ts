@@ -1,0 +1,34 @@
+import { StoreError } from '../../../errors.ts';
+import type { Field, RecordShape } from '../../../models/model.ts';
+import type { Row } from '../../../queries/matches.ts';
+import { currentVersion } from '../../../service/entry.ts';
+import type { Entry } from '../../../service/store.ts';
+import { decodeValues, Misfit } from '../reads/decode-values.ts';
+import { toValues } from '../record.ts';
+
+/**
+ * Returns the version of a record that its client sees. If it does not fit the model, each field counts as an index
+ * would list it, so the record keeps its place in lists and counts, and shows its error there.
+ */
+export function toRow(shape: RecordShape, entry: Entry): Row {
+  const { key: id, live } = entry;
+  const version = currentVersion(entry) ?? live[0];
+  if (!version) return { id, values: {} };
+  const values = toValues(shape, id, version);
+  if (!(values instanceof StoreError)) return { id, values };
+  const text = version.value ?? 'null';
+  const fields = shape.fields.map((field) => [field.name, salvage(shape, field, text)] as const);
+  return { id, values: Object.fromEntries(fields) };
+}
+
+function salvage(shape: RecordShape, field: Field, text: string): unknown {
+  try {
+    return decodeValues({ ...shape, fields: [field] }, text)[field.name];
+  } catch (error) {
+    if (!(error instanceof Misfit)) throw error;
+  }
+  const stored = (JSON.parse(text) as Row['values'] | null)?.[field.name];
+  const isScalar = (value: unknown): boolean => /^(string|number|boolean)$/.test(typeof value);
+  if (field.type.kind === 'list') return Array.isArray(stored) ? stored.filter(isScalar) : null;
+  return isScalar(stored) ? stored : null;
+}

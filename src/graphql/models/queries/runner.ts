@@ -1,0 +1,315 @@
+import { valueBytes } from '../../../coordinator/range/page-fill.ts';
+import { StoreError } from '../../../errors.ts';
+import { keyspaceFor } from '../../../models/model-keyspace.ts';
+import type { Model, ModelIndex } from '../../../models/model.ts';
+import { joinOf, relationsIn } from '../../../queries/joins.ts';
+import { orderings, planQuery } from '../../../queries/plan.ts';
+import type { Filter, Group, Query, Summary, SummaryRequest } from '../../../queries/query.ts';
+import { SortOrder } from '../../../queries/sort-order.ts';
+import { Summarizer } from '../../../queries/summarizer.ts';
+import { memoize } from '../../../runtime/memoize.ts';
+import type { Random } from '../../../runtime/random.ts';
+import type { Index, PageArguments } from '../../../service/indexes/index-api.ts';
+import { checkInteger, checkPage } from '../../../service/request/validation.ts';
+import type { ConsistencyOptions, RangeResult, StoreResult } from '../../../service/store.ts';
+import { authorizeKeyspace } from '../../guard.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { Exhausted, ScanBudget } from './runner-budget.ts';
+import { QueryCursors } from './runner-cursors.ts';
+import {
+  Execution,
+  forEachMatch,
+  type Planned,
+  type PlanReport,
+  type Task,
+} from './runner-execution.ts';
+import { maxHeldBytes, PageTask, type PageRequest } from './runner-page.ts';
+import { IndexUnavailable, QueryReads, type ReadDeps } from './runner-reads.ts';
+import { toRow } from './runner-rows.ts';
+
+export interface QueryRunnerDeps extends ReadDeps {
+  readonly caller: RequestContext['principal'];
+  readonly models: ReadonlyMap<string, Model>;
+  readonly maxScannedRecords: number;
+  readonly pageBytes: number;
+  readonly random: Random;
+  /** Charges the caller's quotas for records that were examined. */
+  readonly charge?: (cost: number) => void;
+}
+
+export type SummaryResult = Summary & { groups?: readonly Group[] } & StoreResult;
+
+/**
+ * Runs typed queries over the caller's store. The queries of one call must have the same model and order. They are read
+ * together, and their results share a receipt and a session.
+ */
+export interface QueryRunner {
+  /** With `last`, the offset counts from the end. */
+  pages(
+    queries: readonly Query[],
+    page: PageArguments & { offset?: number | undefined },
+    options: ConsistencyOptions,
+  ): Promise<readonly RangeResult[]>;
+  summaries(
+    queries: readonly Query[],
+    request: SummaryRequest,
+    options: ConsistencyOptions,
+  ): Promise<readonly SummaryResult[]>;
+  readonly plans: readonly Readonly<PlanReport>[];
+}
+
+/** Creates a runner with its own budget. Use one for each operation, or for each event of a subscription. */
+export function queryRunnerFor(
+  context: Pick<RequestContext, 'store' | 'principal' | 'clock' | 'random' | 'admission'>,
+  models: QueryRunnerDeps['models'],
+): QueryRunner {
+  const { store, principal: caller, clock, random, admission } = context;
+  const { timeouts, queryLimits } = admission;
+  return createQueryRunner({
+    store,
+    caller,
+    clock,
+    random,
+    timeouts,
+    models,
+    maxScannedRecords: queryLimits.scannedRecords,
+    pageBytes: queryLimits.pageBytes,
+    charge(cost) {
+      admission.chargeScan(caller, cost);
+    },
+  });
+}
+
+export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
+  const { caller, maxScannedRecords, charge } = deps;
+  const random = caller.role === 'USER' ? deps.random : undefined;
+  const plans: PlanReport[] = [];
+  const operation = { deps, plans, budget: new ScanBudget({ maxScannedRecords, charge, random }) };
+  return {
+    plans,
+    pages: (queries, page, options) =>
+      attempt(operation, queries, options, (run) => readPages(run, queries, page)),
+    summaries: (queries, request, options) =>
+      attempt(operation, queries, options, (run) => readSummaries(run, queries, request)),
+  };
+}
+
+interface Operation {
+  readonly deps: QueryRunnerDeps;
+  readonly budget: ScanBudget;
+  readonly plans: PlanReport[];
+}
+
+interface Run {
+  readonly deps: QueryRunnerDeps;
+  readonly budget: ScanBudget;
+  readonly model: Model;
+  readonly options: ConsistencyOptions;
+  readonly reads: QueryReads;
+  readonly execution: Execution;
+  /** The model's indexes, as its keyspace has them. */
+  readonly stored: readonly Index[];
+  readonly indexes: readonly ModelIndex[];
+}
+
+/** Runs `work`, and runs it again without each index that turns out to be unavailable. */
+async function attempt<Result>(
+  { deps, budget, plans }: Operation,
+  queries: readonly Query[],
+  options: ConsistencyOptions,
+  work: (run: Run) => Promise<readonly Result[]>,
+): Promise<readonly Result[]> {
+  const { store, caller, models } = deps;
+  const [first] = queries;
+  if (!first) return [];
+  const model = models.get(first.model);
+  if (!model) throw new Error(`there is no model ${first.model}`);
+  authorize(deps, model, first.filter);
+  const reads = new QueryReads(deps, budget, options);
+  const unavailable: IndexUnavailable[] = [];
+  const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
+  const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
+    usableIndexes(of, stored).filter(({ name }) =>
+      unavailable.every((one) => one.model !== of.name || one.index !== name),
+    );
+  const stored = await storedOf(model);
+  for (;;) {
+    const indexes = usable(model, stored);
+    const execution = new Execution({
+      models,
+      reads,
+      budget,
+      indexesOf: async (of) => (of === model ? indexes : usable(of, await storedOf(of))),
+      // The store charges a USER for larger pages, which would count them twice.
+      maxPageSize: caller.role === 'USER' ? 500 : 1_000,
+      report: (plan) => plans.push(plan),
+    });
+    try {
+      return await work({ deps, budget, model, options, reads, execution, stored, indexes });
+    } catch (error) {
+      if (error instanceof Exhausted) throw limitError(deps, model, error, unavailable);
+      if (!(error instanceof IndexUnavailable)) throw error;
+      unavailable.push(error);
+    }
+  }
+}
+
+/** Checks every model before anything is read, so that a refusal does not depend on the data. */
+function authorize(deps: QueryRunnerDeps, model: Model, filter: Filter): void {
+  authorizeKeyspace(deps.caller, model.name);
+  for (const related of relationsIn(filter))
+    authorize(deps, joinOf(deps.models, model, related).target, related.filter);
+}
+
+const declaredIndexes = memoize((model: Model) => keyspaceFor(model).indexes);
+
+/** During a push, a keyspace can lack an index of the model, or have another one under its name. */
+function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIndex[] {
+  return model.indexes.filter(({ name }, at) => {
+    const [index, declared] = [stored.find((one) => one.name === name), declaredIndexes(model)[at]];
+    return index && declared && !index.failure && definitionOf(index) === definitionOf(declared);
+  });
+}
+
+function definitionOf(
+  index: Pick<Index, 'fields'> & { caseInsensitiveFields?: readonly string[] | undefined },
+): string {
+  return `${index.fields.join()} ${index.caseInsensitiveFields?.join() ?? ''}`;
+}
+
+async function readPages(
+  run: Run,
+  queries: readonly Query[],
+  args: Parameters<QueryRunner['pages']>[1],
+): Promise<readonly RangeResult[]> {
+  const { deps, model, execution, reads, options } = run;
+  const request = await toPageRequest(run, queries[0]?.order ?? [], args);
+  const planned = await execution.plan(model, queries, 'preferred');
+  // A sort suits a small selection. For a large one, a wider scan that is already in order does less work.
+  const maxSorted = Math.ceil(deps.maxScannedRecords / 10);
+  const inOrder = planned.map((one) => orderedAlternative(run, one));
+  let tasks = planned.map((one, at) => new PageTask(one, request, inOrder[at] && maxSorted));
+  let exhausted = new Exhausted();
+  try {
+    await execution.run(model, tasks);
+    const before = tasks;
+    tasks = tasks.map((task, at) =>
+      task.hasGivenUp ? new PageTask(inOrder[at] ?? task, request) : task,
+    );
+    await execution.run(
+      model,
+      tasks.filter((task, at) => task !== before[at]),
+    );
+  } catch (error) {
+    if (!(error instanceof Exhausted)) throw error;
+    exhausted = error;
+  }
+  const pages = tasks.map((task) => task.result());
+  if (!pages.every((page) => page !== undefined)) throw exhausted;
+  if (!options.omitValues)
+    for (const { edges } of pages)
+      for (const { entry } of edges) options.responseSize?.add(valueBytes(entry.cell));
+  const shared = await reads.finish(model);
+  return pages.map((page) => Object.assign(page, shared));
+}
+
+function orderedAlternative(
+  { model, indexes }: Run,
+  { query, plan }: Planned,
+): Planned | undefined {
+  if (plan.ordering === orderings.complete) return undefined;
+  const ordered = planQuery(model, query, { indexes, order: 'required' });
+  if (ordered.ordering !== orderings.complete) return undefined;
+  return { query, plan: ordered, order: 'preferred' };
+}
+
+async function toPageRequest(
+  { deps, model, reads, stored }: Run,
+  fields: Query['order'],
+  args: Parameters<QueryRunner['pages']>[1],
+): Promise<PageRequest> {
+  const { limit, reverse } = checkPage(args.first, args.last);
+  const offset = checkInteger('offset', args.offset, { min: 0, max: deps.maxScannedRecords }) ?? 0;
+  const order = new SortOrder(fields, reverse);
+  const cursors = new QueryCursors(deps.store, deps.caller, model.name, order);
+  const readKey = async (id: string) => {
+    const context = { model, isRelated: false, omitValues: false };
+    const [batch] = await reads.read([{ kind: 'keys', keys: [id] }], context);
+    const entry = batch?.edges[0]?.entry;
+    return entry && order.keyOf(toRow(model.shape, entry));
+  };
+  const { after, before } = args;
+  const lower = after === undefined ? undefined : await cursors.open(after, 'after', readKey);
+  const upper = before === undefined ? undefined : await cursors.open(before, 'before', readKey);
+  return {
+    order,
+    cursors,
+    size: { offset, limit, bytes: deps.pageBytes },
+    start: reverse ? upper : lower,
+    end: reverse ? lower : upper,
+    isLate: () => reads.isLate,
+    indexIdOf: (name) => stored.find((index) => index.name === name)?.id,
+    held: { bytes: 0 },
+  };
+}
+
+/** A count that needs no values may pass more records: most if it need not even remember their IDs. */
+const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
+
+async function readSummaries(
+  { model, execution, reads, budget, options }: Run,
+  queries: readonly Query[],
+  request: SummaryRequest,
+): Promise<readonly SummaryResult[]> {
+  const isCount = request.aggregates.length === 0 && !request.groupBy;
+  const parts = (await execution.plan(model, queries, 'ignored')).map((planned) => {
+    const { scans } = planned.plan;
+    const summarizer = new Summarizer(model.shape, request, (key) => {
+      options.responseSize?.add(JSON.stringify(key).length);
+    });
+    // Otherwise a record can be in two scans, or move ahead of one.
+    const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
+    const all = forEachMatch(planned, (row) => {
+      if (seen?.has(row.id)) return;
+      seen?.add(row.id);
+      const groups = summarizer.add(row);
+      if (groups < 2) return;
+      budget.spend(groups - 1);
+      if (budget.left < 0) throw new Exhausted();
+    });
+    const needsValues = !isCount || scans.some(({ isExact }) => !isExact);
+    const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
+    const task: Task = needsValues ? all : { ...all, keyWeight };
+    return { task, summarizer };
+  });
+  await execution.run(
+    model,
+    parts.map(({ task }) => task),
+  );
+  const shared = await reads.finish(model);
+  return parts.map(({ summarizer }) => ({ ...summarizer.result(), ...shared }));
+}
+
+/** The message has no counts, because a USER may see it. */
+function limitError(
+  { maxScannedRecords }: QueryRunnerDeps,
+  { name }: Model,
+  { resource, advice }: Exhausted,
+  unavailable: readonly IndexUnavailable[],
+): StoreError {
+  const limit = resource === 'records' ? maxScannedRecords : maxHeldBytes;
+  const problem =
+    resource === 'records'
+      ? `would examine too many records (limit ${limit} for one operation)`
+      : `would sort too much data (limit ${limit} bytes)`;
+  const remedies = [
+    ...unavailable.map(({ model, index }) => `Index "${index}" of ${model} is not available now.`),
+    ...advice,
+  ];
+  const remedy = remedies.join(' ') || 'Narrow "where" with a condition on an indexed field.';
+  return new StoreError('LIMIT_EXCEEDED', `The query of ${name} ${problem}. ${remedy}`, {
+    keyspace: name,
+    limit,
+    retryable: unavailable.length > 0,
+  });
+}

@@ -1,0 +1,90 @@
+import type { Mark, SortOrder } from './sort-order.ts';
+
+export interface Sortable {
+  readonly id: string;
+  readonly key: Mark;
+  readonly bytes: number;
+}
+
+export interface PageSize {
+  readonly offset: number;
+  readonly limit: number;
+  /** The page ends with the record that reaches this size. */
+  readonly bytes: number;
+}
+
+/**
+ * Builds a page from matches that arrive in any order, and keeps only those that can still be on it. This is the ordered
+ * union if the frontier advances with the scans, and a top-k sort if it moves only at their end.
+ */
+export class PageCollector<Item extends Sortable> {
+  /** The start of the page, which is final. */
+  readonly items: Item[] = [];
+  readonly #order: SortOrder;
+  /** Two scans can both list a record, and one scan can meet it again after it has moved. */
+  readonly #ids = new Set<string>();
+  #pending: Item[] = [];
+  #toSkip: number;
+  #toTake: number;
+  #bytesLeft: number;
+
+  constructor(order: SortOrder, { offset, limit, bytes }: PageSize) {
+    this.#order = order;
+    this.#toSkip = offset;
+    this.#toTake = limit;
+    this.#bytesLeft = bytes;
+  }
+
+  /** The number of matches that the offset and the page still need. */
+  get missing(): number {
+    return this.#toSkip + this.#toTake;
+  }
+
+  get isPastOffset(): boolean {
+    return this.#toSkip === 0;
+  }
+
+  get hasPending(): boolean {
+    return this.#pending.length > 0;
+  }
+
+  get pendingBytes(): number {
+    return this.#pending.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** The key at which the page would end if no more matches arrived. Undefined if there are too few to fill it. */
+  get lastCandidate(): Mark | undefined {
+    return this.#pending[this.missing - 1]?.key;
+  }
+
+  add(item: Item): void {
+    if (this.#ids.has(item.id)) return;
+    this.#ids.add(item.id);
+    this.#pending.push(item);
+  }
+
+  /** Moves matches into the page. All those up to `frontier` must have been added, or all if it is undefined. */
+  advance(frontier: Mark | undefined): void {
+    const sorted = this.#pending.sort((a, b) => this.#order.compare(a.key, b.key));
+    let passed = 0;
+    for (const item of sorted) {
+      if (this.missing === 0 || (frontier && this.#order.compare(item.key, frontier) > 0)) break;
+      passed += 1;
+      this.#pass(item);
+    }
+    // One more shows that there is a next page.
+    const end = passed + this.missing + 1;
+    for (const { id } of sorted.slice(end)) this.#ids.delete(id);
+    this.#pending = sorted.slice(passed, end);
+  }
+
+  #pass(item: Item): void {
+    if (this.#toSkip > 0) {
+      this.#toSkip -= 1;
+      return;
+    }
+    this.items.push(item);
+    this.#bytesLeft -= item.bytes;
+    this.#toTake = this.#bytesLeft > 0 ? this.#toTake - 1 : 0;
+  }
+}

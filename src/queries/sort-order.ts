@@ -1,0 +1,64 @@
+import { foldCase } from '../indexing/fold-case.ts';
+import { compareValues, valueAt, type Row } from './matches.ts';
+import type { Order, Path, Scalar } from './query.ts';
+
+/**
+ * A place in a sort order. A complete mark has a value for each sort field, and is the key of one record. A shorter one
+ * lies at the near edge of the records that start with its values, so the empty mark precedes all records.
+ */
+export type Mark = readonly (Scalar | null)[];
+
+export const isId = (path: Path): boolean => path.length === 1 && path[0] === 'id';
+
+/** Returns the fields that decide an order. The last one is always the ID. */
+export function sortFieldsOf(order: readonly Order[]): readonly Order[] {
+  const end = order.findIndex(({ path, ignoreCase }) => isId(path) && !ignoreCase);
+  if (end >= 0) return order.slice(0, end + 1);
+  return [...order, { path: ['id'], direction: order.at(-1)?.direction ?? 'ASC' }];
+}
+
+export function comparable<Value>(value: Value, ignoreCase = false): Value | string {
+  return ignoreCase && typeof value === 'string' ? foldCase(value) : value;
+}
+
+/** The order in which a page is filled: that of the query, or its reverse for `last`. */
+export class SortOrder {
+  readonly fields: readonly Order[];
+  readonly isBackward: boolean;
+
+  constructor(order: readonly Order[], isBackward = false) {
+    this.fields = sortFieldsOf(order);
+    this.isBackward = isBackward;
+  }
+
+  /** A list sorts by its lowest element, as in an index. */
+  keyOf(row: Row): Mark {
+    return this.fields.map(({ path, ignoreCase }) => {
+      const value = valueAt(row, path) as Scalar | Mark | null;
+      if (typeof value !== 'object' || value === null) return comparable(value, ignoreCase);
+      return value.map((item) => comparable(item, ignoreCase)).sort(compareValues)[0] ?? null;
+    });
+  }
+
+  compareField(at: number, a: Scalar | null, b: Scalar | null): number {
+    const isReversed = (this.fields[at]?.direction === 'DESC') !== this.isBackward;
+    return isReversed ? compareValues(b, a) : compareValues(a, b);
+  }
+
+  compare(a: Mark, b: Mark): number {
+    return this.#compareShared(a, b) || a.length - b.length;
+  }
+
+  /** Reports whether a record lies before the cursor that ends a page. */
+  isBeforeEnd(key: Mark, end: Mark): boolean {
+    return (this.#compareShared(key, end) || end.length - key.length) < 0;
+  }
+
+  #compareShared(a: Mark, b: Mark): number {
+    for (let at = 0; at < a.length && at < b.length; at++) {
+      const order = this.compareField(at, a[at] ?? null, b[at] ?? null);
+      if (order !== 0) return order;
+    }
+    return 0;
+  }
+}
