@@ -37,6 +37,25 @@ export function indexFields({ names }: Pick<Model, 'names'>, index: string) {
   return { find, changed: `${find}Changed` } as const;
 }
 
+/** Returns the preferred name of the query that reads one record by a unique index. */
+export const lookupName = ({ names }: Pick<Model, 'names'>, index: string): string =>
+  names.one + upperFirst(index);
+
+/** Appends underscores until the name is free. The names of the query API give way to all others in this manner. */
+export function freeName(preferred: string, isTaken: (name: string) => boolean): string {
+  let name = preferred;
+  while (isTaken(name)) name += '_';
+  return name;
+}
+
+/** Returns the name of an argument or operator, such as `where` or `not`, that stands beside these fields. */
+export function nameBeside(
+  fields: readonly { readonly name: string }[],
+  preferred: string,
+): string {
+  return freeName(preferred, (name) => fields.some((field) => field.name === name));
+}
+
 export const inputName = (embeddedType: string): string => `${embeddedType}Input`;
 export const rangeName = (scalar: string): string => `${scalar}Range`;
 export const counterInputName = (scalar: string): string => `${scalar}CounterInput`;

@@ -17,6 +17,7 @@ import {
   GraphQLUnionType,
   isInterfaceType,
   isObjectType,
+  isTypeDefinitionNode,
   isUnionType,
   Kind,
   valueFromAST,
@@ -29,6 +30,7 @@ import {
   type GraphQLType,
   type InputValueDefinitionNode,
   type NameNode,
+  type TypeDefinitionNode,
   type TypeNode,
 } from 'graphql';
 import { memoize } from '../../runtime/memoize.ts';
@@ -38,15 +40,21 @@ import { rootTypeNames } from '../field-rules.ts';
  * Like `extendSchema` for a generated document, but much smaller in memory. The result has its own root types, shares
  * every other type with `base`, and keeps no syntax tree. Callers must not change the shared types.
  *
- * It does not validate the document, which the push has done.
+ * It does not validate the document, which the push has done. `common` names the types that have the same definition in
+ * every document, and refer only to types of `base`. They are built once.
  */
-export function extendSharing(base: GraphQLSchema, document: DocumentNode): GraphQLSchema {
+export function extendSharing(
+  base: GraphQLSchema,
+  document: DocumentNode,
+  common: ReadonlySet<string> = new Set(),
+): GraphQLSchema {
   if (refersToRoots(base)) return extendSchema(base, document, { assumeValid: true });
   const types = new Map(Object.entries(base.getTypeMap()));
   const builder = new Builder(types);
   const { definitions } = document;
   for (const node of definitions) {
-    const type = builder.namedType(node);
+    const isCommon = isTypeDefinitionNode(node) && common.has(node.name.value);
+    const type = isCommon ? commonType(base, node) : builder.namedType(node);
     if (type) types.set(type.name, type);
   }
   const directives = definitions.flatMap((node) => builder.directive(node) ?? []);
@@ -60,6 +68,24 @@ export function extendSharing(base: GraphQLSchema, document: DocumentNode): Grap
     directives: [...base.getDirectives(), ...directives],
     assumeValid: true,
   });
+}
+
+const commonTypesOf = memoize<GraphQLSchema, Map<string, GraphQLNamedType | undefined>>(
+  () => new Map(),
+);
+
+/** It has its own builder, so that it keeps no tenant's types alive. */
+function commonType(base: GraphQLSchema, node: TypeDefinitionNode): GraphQLNamedType | undefined {
+  const types = commonTypesOf(base);
+  const name = node.name.value;
+  if (!types.has(name))
+    types.set(name, new Builder(new Map(Object.entries(base.getTypeMap()))).namedType(node));
+  return types.get(name);
+}
+
+/** Reports whether a type of an extended schema takes no memory of its own. */
+export function isShared(base: GraphQLSchema, type: GraphQLNamedType): boolean {
+  return base.getType(type.name) === type || commonTypesOf(base).get(type.name) === type;
 }
 
 /** An operator's type may refer to `Query`. Such a type cannot be shared, because the tenant has another `Query`. */

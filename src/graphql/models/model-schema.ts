@@ -3,7 +3,6 @@ import {
   isObjectType,
   isTypeDefinitionNode,
   Kind,
-  parse,
   type DocumentNode,
   type GraphQLObjectType,
   type GraphQLSchema,
@@ -19,12 +18,13 @@ import { tracedField, type Resolver } from '../traced-field.ts';
 import { extendSharing } from './extend-sharing.ts';
 import { connectionResolvers, edgeResolvers } from './reads/connection.ts';
 import { entitiesField } from './reads/entities.ts';
-import { queryFields } from './reads/queries.ts';
+import { lookupField, queryFields } from './reads/queries.ts';
 import { metaResolvers, storedFieldResolvers, type FieldResolvers } from './reads/record-fields.ts';
 import { relationResolvers } from './reads/relations.ts';
 import { printSubgraph } from './reads/subgraph-sdl.ts';
 import { changedResolvers, leftResolvers, subscriptionFields } from './reads/subscriptions.ts';
 import type { RootField } from './root-field.ts';
+import { typedApi } from './typed-api.ts';
 import { mutationResolvers } from './writes/mutation-resolvers.ts';
 
 /**
@@ -35,15 +35,16 @@ import { mutationResolvers } from './writes/mutation-resolvers.ts';
  */
 export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema): GraphQLSchema {
   if (compiled.models.length === 0) return base;
-  const document = parse(compiled.typeDefs, { noLocation: true });
+  const { document, common, lookups } = typedApi(compiled, base);
   checkNames(base, document);
-  const schema = extendSharing(base, document);
+  const schema = extendSharing(base, document, common);
   const models = new Map(compiled.models.map((model) => [model.name, model]));
   for (const model of compiled.models) attachTypes(schema, model, models);
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && !base.getType(type.name)) markPrintable(type);
   const federation = [entitiesField(models), serviceField(base, compiled)];
-  attachRoot(schema.getQueryType(), [...compiled.models.flatMap(queryFields), ...federation]);
+  const queries = [...compiled.models.flatMap(queryFields), ...lookups.map(lookupField)];
+  attachRoot(schema.getQueryType(), [...queries, ...federation]);
   // A model with no field that can change has no update mutation.
   const declared = schema.getMutationType()?.getFields() ?? {};
   const mutations = mutationResolvers(compiled).filter(({ name }) => name in declared);

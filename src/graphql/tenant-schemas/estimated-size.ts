@@ -9,6 +9,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
+import { isShared } from '../models/extend-sharing.ts';
 
 // Heap bytes on 64-bit V8, rounded up. `npm run bench:models` compares the estimate with the heap.
 const bytesPerMember = 240;
@@ -17,13 +18,13 @@ const bytesPerCharacter = 2;
 const bytesPerToken = 300;
 const bytesPerError = 3_000;
 
-/** Counts the types that `schema` does not share with `base`, and the record from which it was built. */
+/** Counts the types that `schema` shares with no other, and the record from which it was built. */
 export function estimateSchemaBytes(
   schema: GraphQLSchema,
   base: GraphQLSchema,
   { sdl, compiled }: PushedSchema,
 ): number {
-  const own = Object.values(schema.getTypeMap()).filter((type) => base.getType(type.name) !== type);
+  const own = Object.values(schema.getTypeMap()).filter((type) => !isShared(base, type));
   const characters = sdl.length + compiled.typeDefs.length;
   return countMembers(own) * bytesPerMember + characters * bytesPerCharacter;
 }

@@ -9,6 +9,7 @@ import {
 } from 'graphql';
 import { checkRootFields } from '../../../src/graphql/extensions/custom-fields.ts';
 import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
+import { typedApi } from '../../../src/graphql/models/typed-api.ts';
 import { noTracing } from '../../../src/runtime/tracing.ts';
 import { sdl, task, withBoard } from './reads/board.ts';
 import { admin, baseSchema, compile } from './support.ts';
@@ -29,7 +30,8 @@ test('the schema is valid, keeps the resolvers of its base, and leaves the base 
     expect(validateSchema(new GraphQLSchema({ ...schema.toConfig(), assumeValid: false }))).toEqual(
       [],
     );
-    expect(printSchema(schema)).toBe(printSchema(extendSchema(base, parse(compile(sdl).typeDefs))));
+    const { document } = typedApi(compile(sdl), base);
+    expect(printSchema(schema)).toBe(printSchema(extendSchema(base, document)));
     expect(schema.getQueryType().getFields().get.resolve).toBe(
       base.getQueryType().getFields().get.resolve,
     );

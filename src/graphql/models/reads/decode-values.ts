@@ -23,6 +23,11 @@ export function decodeValues(shape: RecordShape, text: string): Values {
   return decodeObject(shape, shape.fields, parseStored(shape, text));
 }
 
+/** Checks a value of a scalar other than JSON, or of an enum, and returns it as a record has it. Throws `Misfit`. */
+export function decodeLeaf(shape: RecordShape, type: FieldType, value: unknown): unknown {
+  return decodeNullable(shape, { type, isRequired: true }, { value, source: undefined });
+}
+
 const hasJsonFields = memoize(({ fields, objects }: RecordShape) =>
   [fields, ...Object.values(objects)].flat().some(({ type }) => isJson(type)),
 );

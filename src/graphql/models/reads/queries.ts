@@ -3,6 +3,7 @@ import type { Model, ModelIndex } from '../../../models/model.ts';
 import { indexFields, rootFields } from '../../../models/names.ts';
 import { toRecord } from '../record.ts';
 import type { RootField } from '../root-field.ts';
+import type { Lookup } from '../typed-api.ts';
 import { pageArguments, toConnection } from './connection.ts';
 import { toConditions } from './index-conditions.ts';
 
@@ -21,6 +22,28 @@ function getField(model: Model): RootField {
       const key = args['id'] as string;
       const { entry, receipt, session } = await reads.load({ keyspace, key, consistency });
       return { record: toRecord(shape, entry, { ...consistency, session }), receipt, session };
+    },
+    present: ({ record }: { record: unknown }) => record,
+  };
+}
+
+export function lookupField({ name, model, index }: Lookup): RootField {
+  const { name: keyspace, shape } = model;
+  const fields = indexArguments(model, index).map((field) => ({ ...field, isRange: false }));
+  return {
+    name,
+    kind: 'find',
+    hasStalenessField: hasStalenessField(model, index),
+    model: keyspace,
+    async run(options, args, { store, principal }) {
+      const request = { keyspace, index: index.name, ...toConditions(fields, args), first: 1 };
+      let page = await store.find(principal, request, options);
+      // A page can end early among deleted records, which must not count as "not found".
+      while (page.edges.length === 0 && page.hasNextPage && page.endCursor !== undefined)
+        page = await store.find(principal, { ...request, after: page.endCursor }, options);
+      const { edges, receipt, session } = page;
+      const record = edges[0] ? toRecord(shape, edges[0].entry, { ...options, session }) : null;
+      return { record, receipt, session };
     },
     present: ({ record }: { record: unknown }) => record,
   };

@@ -16,6 +16,7 @@ import {
   type GraphQLType,
 } from 'graphql';
 import type { CompiledSchema } from '../../../models/model.ts';
+import { typedApi } from '../typed-api.ts';
 
 const link =
   'extend schema @link(url: "https://specs.apollo.dev/federation/v2.3", import: ["@key", "@shareable"])';
@@ -44,12 +45,12 @@ const key: ConstDirectiveNode = {
  * Prints the typed API as a Federation 2 subgraph, with the built-in types that it uses. It leaves out the generic
  * fields, which would put administration into the supergraph, and `@transaction`, which a router does not keep atomic.
  */
-export function printSubgraph(base: GraphQLSchema, { models, typeDefs }: CompiledSchema): string {
-  const modelNames = new Set(models.map(({ name }) => name));
+export function printSubgraph(base: GraphQLSchema, compiled: CompiledSchema): string {
+  const modelNames = new Set(compiled.models.map(({ name }) => name));
   const builtIn = new Set<GraphQLNamedType>();
   const drop = ({ name }: { name: { value: string } }) =>
     federationNames.has(name.value) ? null : undefined;
-  const own = visit(parse(typeDefs, { noLocation: true }), {
+  const own = visit(typedApi(compiled, base).document, {
     DirectiveDefinition: () => null,
     ScalarTypeDefinition: drop,
     UnionTypeDefinition: drop,

@@ -10,6 +10,11 @@ const level = consistency("The consistency level. Default: the request's, then t
 const session = member('session', 'SessionToken', 'A session token from an earlier response.');
 const timeout = member('timeoutMs', 'Int', 'How long to wait for replicas, in milliseconds.');
 
+export const maxStaleness = member(
+  'maxStalenessMs',
+  'Int',
+  'How old the result may be, in milliseconds, as in `get`.',
+);
 export const relationLevel = consistency("The consistency level. Default: the parent's.");
 export const readArguments = [level, session, timeout];
 

@@ -4,6 +4,7 @@ import { indexFields, rootFields, typeNames } from '../../../../models/names.ts'
 import {
   feedArguments,
   filterArguments,
+  maxStaleness,
   pageArguments,
   readArguments,
   writeArguments,
@@ -13,11 +14,6 @@ import { member, type Member } from './sdl.ts';
 
 const id = member('id', 'ID!', 'The ID of the record.');
 const prefix = member('prefix', 'String', 'Includes only records whose ID has this prefix.');
-const maxStaleness = member(
-  'maxStalenessMs',
-  'Int',
-  'How old the result may be, in milliseconds, as in `get`.',
-);
 const ttl = member('ttlSeconds', 'Int', "The time to live, in seconds. Default: the model's.");
 const expectedId = member(
   'expectedId',

@@ -1,0 +1,250 @@
+import type { TypeDefinitionNode } from 'graphql';
+import { namedTypeOf } from '../../../models/field-types.ts';
+import type { Field, FieldType, Model, RecordShape } from '../../../models/model.ts';
+import { freeName, nameBeside } from '../../../models/names.ts';
+import { member, type Member } from '../compile/api/sdl.ts';
+import { fieldsOf, groupFieldsOf, isComparable, isNumeric, isOrdered } from './fields.ts';
+import { isToMany, operatorsOf, type Operator } from './fields.ts';
+import { enumNode, inputNode, objectNode } from './syntax-nodes.ts';
+
+const operatorDescriptions: Readonly<Record<Operator, string>> = {
+  eq: 'Equals this value. Null matches a missing value.',
+  ne: 'Does not equal this value. A missing value matches, unless this is null.',
+  in: 'Equals one of these values. An empty list matches nothing.',
+  notIn: 'Equals none of these values. A missing value matches.',
+  isNull: 'True matches a missing value, and false any other.',
+  lt: 'Is less than this value. A missing value does not match.',
+  lte: 'Is at most this value. A missing value does not match.',
+  gt: 'Is greater than this value. A missing value does not match.',
+  gte: 'Is at least this value. A missing value does not match.',
+  startsWith: 'Starts with this text.',
+  contains: 'Contains this text.',
+  ignoreCase: 'Whether the other operators ignore case and Unicode composition. Default: false.',
+  has: 'Has this element.',
+};
+
+/**
+ * Defines the types of the query API on first use, each under a name that nothing else has. The methods return that
+ * name. Descriptions of fields are constants, so that tenants share them.
+ */
+export class QueryTypes {
+  readonly definitions: TypeDefinitionNode[] = [];
+  /** The definitions that are the same for every tenant, and refer only to built-in scalars. */
+  readonly common = new Set<string>();
+  readonly #models: ReadonlyMap<string, Model>;
+  readonly #isDeclared: (name: string) => boolean;
+  /** By subject and suffix. `TaskList` with `Filter` differs from `Task` with `ListFilter`. */
+  readonly #names = new Map<string, string>();
+  readonly #taken = new Set<string>();
+  readonly #defined = new Set<string>();
+
+  constructor(models: ReadonlyMap<string, Model>, isDeclared: (name: string) => boolean) {
+    this.#models = models;
+    this.#isDeclared = isDeclared;
+    // Clients write these names in their variables, so they have the first choice.
+    for (const { name, shape } of models.values())
+      for (const type of [name, ...Object.keys(shape.objects), ...Object.keys(shape.enums)])
+        this.#name(type, 'Filter');
+  }
+
+  filter(model: Model): string {
+    return this.#define(model.name, 'Filter', (name) => {
+      const relations = model.relations.map((relation) => {
+        const target = this.#models.get(relation.model);
+        if (!target) throw new Error(`the relation ${relation.name} has no model`);
+        return isToMany(model, relation)
+          ? member(
+              relation.name,
+              this.#relationFilter(target),
+              'Conditions on the related records.',
+            )
+          : member(relation.name, this.filter(target), 'The related record exists and matches.');
+      });
+      const members = [...this.#conditions(model.shape, fieldsOf(model)), ...relations];
+      const description = `Conditions on a ${model.name} record, which must all hold.`;
+      return inputNode(name, description, [...members, ...logic(name, members)]);
+    });
+  }
+
+  order(model: Model): string {
+    return this.#order(model.shape, model.name, fieldsOf(model));
+  }
+
+  /** Returns the fields that a model's connection gains. */
+  summaryFields(model: Model): readonly Member[] {
+    const by = member('by', `[${this.#fieldEnum(model)}!]!`, 'The fields to group by.');
+    const groups = member(
+      'groups',
+      `[${this.#group(model)}!]!`,
+      'All matches, grouped by the values of some fields. A list counts once for each element.',
+    );
+    return [
+      member('totalCount', 'Int!', 'The exact number of matches, on all pages.'),
+      member('aggregate', `${this.#aggregate(model)}!`, 'Statistics of the matches on all pages.'),
+      { ...groups, args: [by] },
+    ];
+  }
+
+  #conditions(shape: RecordShape, fields: readonly Field[]): readonly Member[] {
+    return fields.map(({ name, type }) => {
+      const filter =
+        type.kind === 'object' ? this.#embeddedFilter(shape, type.name) : this.#operators(type);
+      return member(name, filter, 'Conditions on this field.');
+    });
+  }
+
+  #embeddedFilter(shape: RecordShape, type: string): string {
+    return this.#define(type, 'Filter', (name) => {
+      const members = this.#conditions(shape, shape.objects[type] ?? []);
+      const isNull = member(nameBeside(members, 'isNull'), 'Boolean', operatorDescriptions.isNull);
+      const description = `Conditions on a ${type} value, which must all hold.`;
+      return inputNode(name, description, [...members, isNull, ...logic(name, members)]);
+    });
+  }
+
+  #relationFilter(target: Model): string {
+    return this.#define(target.name, 'ListFilter', (name) =>
+      inputNode(name, `Conditions on related ${target.name} records.`, [
+        member('some', this.filter(target), 'At least one matches. `{}` matches any record.'),
+        member('none', this.filter(target), 'None matches. `{}` matches any record.'),
+      ]),
+    );
+  }
+
+  #operators(type: FieldType): string {
+    const operators = operatorsOf(type);
+    const named = namedTypeOf(type);
+    const typeOf = (operator: Operator): string => {
+      if (operator === 'isNull' || operator === 'ignoreCase') return 'Boolean';
+      return operator === 'in' || operator === 'notIn' ? `[${named.name}!]` : named.name;
+    };
+    const define = (subject: string, name: string) =>
+      inputNode(
+        name,
+        `Conditions on ${subject}, which must all hold. At least one is required.`,
+        operators.map((one) => member(one, typeOf(one), operatorDescriptions[one])),
+      );
+    if (operators.length === 1)
+      return this.#defineCommon('', 'NullFilter', (name) => define('a value of any type', name));
+    const suffix = type.kind === 'list' ? 'ListFilter' : 'Filter';
+    const build = (name: string) =>
+      define(`${type.kind === 'list' ? 'a list of ' : ''}${named.name} values`, name);
+    return named.kind === 'enum'
+      ? this.#define(named.name, suffix, build)
+      : this.#defineCommon(named.name, suffix, build);
+  }
+
+  #order(shape: RecordShape, subject: string, fields: readonly Field[]): string {
+    const direction = this.#defineCommon('', 'SortDirection', (name) =>
+      enumNode(name, 'The direction of a sort.', [
+        { name: 'ASC', description: 'Ascending, with missing values first.' },
+        { name: 'DESC', description: 'Descending, with missing values last.' },
+      ]),
+    );
+    return this.#define(subject, 'Order', (name) => {
+      const members = sortable(shape, fields).map(({ name: field, type }) => {
+        const order =
+          type.kind === 'object'
+            ? this.#order(shape, type.name, shape.objects[type.name] ?? [])
+            : direction;
+        return member(field, order, 'Sorts by this field.');
+      });
+      return inputNode(name, `One field of ${subject} to sort by. Set exactly one.`, members);
+    });
+  }
+
+  #aggregate(model: Model): string {
+    return this.#define(model.name, 'Aggregate', (name) => {
+      const fields = fieldsOf(model);
+      const numbers = fields.filter(isNumeric);
+      const extremes = this.#values(model, 'Extremes', fields.filter(isOrdered));
+      const sums = numbers.length > 0 ? this.#values(model, 'Numbers', numbers) : undefined;
+      const description = `Statistics of ${model.name} records. They skip missing values, and are null if no other is left.`;
+      return objectNode(name, description, [
+        ...(sums ? [member('sum', `${sums}!`, 'The sums.')] : []),
+        ...(sums ? [member('avg', `${sums}!`, 'The arithmetic means.')] : []),
+        member('min', `${extremes}!`, 'The least values.'),
+        member('max', `${extremes}!`, 'The greatest values.'),
+      ]);
+    });
+  }
+
+  #group(model: Model): string {
+    const key = this.#values(model, 'GroupKey', [...groupFieldsOf(model).values()]);
+    return this.#define(model.name, 'Group', (name) =>
+      objectNode(name, `The ${model.name} records that have the same values in some fields.`, [
+        member('key', `${key}!`, 'The values of the fields in `by`. Other fields are null.'),
+        member('count', 'Int!', 'The number of records in the group.'),
+        member('aggregate', `${this.#aggregate(model)}!`, 'Statistics of the group.'),
+      ]),
+    );
+  }
+
+  /** A sum of Int values can exceed 32 bits, so all `Numbers` are Float. */
+  #values(model: Model, kind: 'Numbers' | 'Extremes' | 'GroupKey', fields: readonly Field[]) {
+    const typeOf = ({ type }: Field) => (kind === 'Numbers' ? 'Float' : namedTypeOf(type).name);
+    return this.#define(model.name, kind, (name) =>
+      objectNode(
+        name,
+        `Values that are computed from the fields of ${model.name} records.`,
+        fields.map((field) => member(field.name, typeOf(field), 'The value for this field.')),
+      ),
+    );
+  }
+
+  #fieldEnum(model: Model): string {
+    return this.#define(model.name, 'Field', (name) =>
+      enumNode(
+        name,
+        `A field of ${model.name} to group by.`,
+        [...groupFieldsOf(model).keys()].map((value) => ({
+          name: value,
+          description: 'Groups by this field.',
+        })),
+      ),
+    );
+  }
+
+  #name(subject: string, suffix: string): string {
+    const key = `${subject} ${suffix}`;
+    const name =
+      this.#names.get(key) ??
+      freeName(subject + suffix, (one) => this.#taken.has(one) || this.#isDeclared(one));
+    this.#names.set(key, name);
+    this.#taken.add(name);
+    return name;
+  }
+
+  #define(subject: string, suffix: string, build: (name: string) => TypeDefinitionNode): string {
+    const name = this.#name(subject, suffix);
+    if (this.#defined.has(name)) return name;
+    // Marked before it is built, because filters refer to each other.
+    this.#defined.add(name);
+    this.definitions.push(build(name));
+    return name;
+  }
+
+  #defineCommon(subject: string, suffix: string, build: (name: string) => TypeDefinitionNode) {
+    const name = this.#define(subject, suffix, build);
+    if (name === subject + suffix) this.common.add(name);
+    return name;
+  }
+}
+
+function logic(filter: string, members: readonly Member[]): readonly Member[] {
+  return [
+    member(nameBeside(members, 'and'), `[${filter}!]`, 'All of these match.'),
+    member(
+      nameBeside(members, 'or'),
+      `[${filter}!]`,
+      'One of these matches. `[]` matches nothing.',
+    ),
+    member(nameBeside(members, 'not'), filter, 'This does not match.'),
+  ];
+}
+
+function sortable(shape: RecordShape, fields: readonly Field[]): readonly Field[] {
+  const isSortable = ({ type }: Field): boolean =>
+    type.kind === 'object' ? (shape.objects[type.name] ?? []).some(isSortable) : isComparable(type);
+  return fields.filter(isSortable);
+}

@@ -1,0 +1,147 @@
+import {
+  isTypeDefinitionNode,
+  Kind,
+  parse,
+  type DefinitionNode,
+  type DocumentNode,
+  type FieldDefinitionNode,
+  type GraphQLSchema,
+} from 'graphql';
+import { hasStalenessField, indexArguments } from '../../models/index-arguments.ts';
+import type { CompiledSchema, Model, ModelIndex } from '../../models/model.ts';
+import { freeName, indexFields, lookupName, nameBeside } from '../../models/names.ts';
+import { rootFields, typeNames } from '../../models/names.ts';
+import { maxStaleness, readArguments } from './compile/api/arguments.ts';
+import { member, type Member } from './compile/api/sdl.ts';
+import { QueryTypes } from './queries/query-types.ts';
+import { fieldNode, inputValueNode } from './queries/syntax-nodes.ts';
+
+/** The query that reads one record by a unique index. */
+export interface Lookup {
+  readonly name: string;
+  readonly model: Model;
+  readonly index: ModelIndex;
+}
+
+/** A field that takes a filter. */
+export interface Filtered {
+  readonly model: Model;
+  /** The arguments that are fields of an index. The query API's arguments give way to them. */
+  readonly indexed: readonly { readonly name: string }[];
+}
+
+export interface TypedApi {
+  /** Extends the base schema. */
+  readonly document: DocumentNode;
+  /** The names of the types that are the same for every tenant. */
+  readonly common: ReadonlySet<string>;
+  readonly lookups: readonly Lookup[];
+}
+
+/**
+ * Returns a tenant's whole API: the stored `typeDefs`, with filters, orders, summaries and lookups. These are derived
+ * here and never stored. So a schema that was pushed before they existed has them, and a gateway that cannot resolve
+ * them does not offer them. Without `base`, the result may use a name that the operator has taken.
+ */
+export function typedApi({ models, typeDefs }: CompiledSchema, base?: GraphQLSchema): TypedApi {
+  const stored = parse(typeDefs, { noLocation: true });
+  const declared = new Set(
+    stored.definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value),
+  );
+  const types = new QueryTypes(
+    new Map(models.map((model) => [model.name, model])),
+    (name) => declared.has(name) || base?.getType(name) !== undefined,
+  );
+  const filtered = filteredFields(models);
+  const lookups = lookupsOf(models, base);
+  const added = new Map([
+    ['Query', lookups.map(lookupField)],
+    ...models.map((one) => [typeNames(one.name).connection, types.summaryFields(one)] as const),
+  ]);
+  const extend = (node: DefinitionNode): DefinitionNode => {
+    if (node.kind !== Kind.OBJECT_TYPE_DEFINITION && node.kind !== Kind.OBJECT_TYPE_EXTENSION)
+      return node;
+    const type = node.name.value;
+    const own = (node.fields ?? []).map((field): FieldDefinitionNode => {
+      const list = filtered.get(`${type}.${field.name.value}`);
+      if (!list) return field;
+      const args = queryArguments(list, types, type === 'Subscription').map(inputValueNode);
+      return { ...field, arguments: [...(field.arguments ?? []), ...args] };
+    });
+    return { ...node, fields: [...own, ...(added.get(type) ?? []).map(fieldNode)] };
+  };
+  const definitions = stored.definitions.map(extend).concat(types.definitions);
+  return { document: { ...stored, definitions }, common: types.common, lookups };
+}
+
+/** Returns the fields that take a filter, by names such as `Query.tasks`. */
+export function filteredFields(models: readonly Model[]): ReadonlyMap<string, Filtered> {
+  const fields = new Map<string, Filtered>();
+  const addRoots = (query: string, subscription: string, filtered: Filtered): void =>
+    void fields.set(`Query.${query}`, filtered).set(`Subscription.${subscription}`, filtered);
+  for (const model of models) {
+    const { list, listChanged } = rootFields(model);
+    addRoots(list, listChanged, { model, indexed: [] });
+    for (const index of model.indexes) {
+      const { find, changed } = indexFields(model, index.name);
+      addRoots(find, changed, { model, indexed: indexArguments(model, index) });
+    }
+    for (const relation of model.relations) {
+      if (relation.kind !== 'hasMany') continue;
+      const target = models.find(({ name }) => name === relation.model);
+      const index = target?.indexes.find(({ name }) => name === relation.index);
+      if (!target || !index) throw new Error(`the relation ${relation.name} has no index`);
+      const indexed = indexArguments(target, index).slice(1);
+      fields.set(`${model.name}.${relation.name}`, { model: target, indexed });
+    }
+  }
+  return fields;
+}
+
+function queryArguments(
+  { model, indexed }: Filtered,
+  types: QueryTypes,
+  isSubscription: boolean,
+): readonly Member[] {
+  const argument = (name: string, type: string, description: string): Member =>
+    member(nameBeside(indexed, name), type, description);
+  const where = argument('where', types.filter(model), 'Includes only the records that match.');
+  if (isSubscription) return [where];
+  return [
+    where,
+    argument('orderBy', `[${types.order(model)}!]`, 'The fields to sort by. Ties sort by ID.'),
+    argument('offset', 'Int', 'The number of matches to skip. A cursor is cheaper.'),
+  ];
+}
+
+function lookupsOf(models: readonly Model[], base: GraphQLSchema | undefined): readonly Lookup[] {
+  const taken = new Set([
+    ...Object.keys(base?.getQueryType()?.getFields() ?? {}),
+    ...models.flatMap((model) => [
+      model.names.one,
+      model.names.many,
+      ...model.indexes.map((index) => indexFields(model, index.name).find),
+    ]),
+  ]);
+  return models.flatMap((model) =>
+    model.indexes
+      .filter(({ isUnique }) => isUnique)
+      .map((index) => {
+        const name = freeName(lookupName(model, index.name), (one) => taken.has(one));
+        taken.add(name);
+        return { name, model, index };
+      }),
+  );
+}
+
+function lookupField({ name, model, index }: Lookup): Member {
+  const values = indexArguments(model, index).map((field) =>
+    member(field.name, `${field.type.name}!`, 'The value to look up.'),
+  );
+  return {
+    name,
+    type: model.name,
+    description: `Reads the ${model.name} record with these unique values. Returns null if there is none.`,
+    args: [...values, ...(hasStalenessField(model, index) ? [] : [maxStaleness]), ...readArguments],
+  };
+}
