@@ -29,6 +29,8 @@ export interface Operation {
   changedRegion?: true;
   /** The request that a read used, if it was not `get`. */
   via?: 'getMany' | 'range' | 'find';
+  /** Set by the soak test if the receipt says that the result came from the cache. */
+  isValidated?: true;
   /** Error code. */
   code?: string;
   /** Values in this write's context, which it replaces. */

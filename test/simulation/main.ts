@@ -41,10 +41,12 @@ async function runSeeds(scenario: Scenario, options: Options): Promise<boolean> 
   const progress = new Progress(output, scenario.name, options.runs);
   const startMs = performance.now();
   let operations = 0;
+  let cacheHits = 0;
   for (let run = 0; run < options.runs; run += 1) {
     const how = runOptions(options, options.seed + run);
     const result = await runScenario(scenario, how);
     operations += result.operations;
+    cacheHits += result.cacheHits;
     if (run === options.runs - 1) saveArtifacts(result, options);
     if (result.violations.length > 0) {
       progress.end(`${scenario.name}: FAILED at seed ${how.seed}`);
@@ -56,7 +58,7 @@ async function runSeeds(scenario: Scenario, options: Options): Promise<boolean> 
   const seconds = (performance.now() - startMs) / 1000;
   const speed = `${seconds.toFixed(1)} s, ${(options.runs / seconds).toFixed(0)} runs/s`;
   progress.end(
-    `${scenario.name.padEnd(16)} ok: ${options.runs} runs, ${operations} operations, ${speed}`,
+    `${scenario.name.padEnd(16)} ok: ${options.runs} runs, ${operations} operations, ${cacheHits} cache hits, ${speed}`,
   );
   return true;
 }

@@ -20,6 +20,8 @@ export interface RunResult {
   readonly violations: Violations;
   readonly history: readonly Operation[];
   readonly operations: number;
+  /** See `World.cacheHits`. */
+  readonly cacheHits: number;
   readonly events: number;
   readonly traceHash: string;
   readonly trace: readonly string[];
@@ -61,6 +63,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     violations: [...world.problems, ...violations],
     history: world.history.operations,
     operations: world.operations,
+    cacheHits: world.cacheHits,
     events: world.schedule.events,
     traceHash: world.trace.hash(),
     trace: world.trace.lines,

@@ -47,6 +47,7 @@ import { listAppend } from './workloads/transactions/list-append.ts';
 import { uniqueBuild } from './workloads/transactions/unique-build.ts';
 import { uniqueNames } from './workloads/transactions/unique-names.ts';
 import { userWrites } from './workloads/user-writes/user-writes.ts';
+import { validatedReads } from './workloads/validated-reads/validated-reads.ts';
 
 export const scenarios: readonly Scenario[] = [
   oneSiblings,
@@ -123,4 +124,5 @@ export const scenarios: readonly Scenario[] = [
   uniqueBuild,
   pushes,
   userWrites,
+  validatedReads,
 ];

@@ -74,6 +74,7 @@ import { stalenessControls } from './staleness.ts';
 import { transactionControls } from './transactions.ts';
 import { uniqueControls } from './unique.ts';
 import { userWriteControls } from './user-writes.ts';
+import { validatedReadControls } from './validated-reads.ts';
 
 /** A deliberate defect and the scenario whose checker must catch it. */
 export interface Control {
@@ -525,6 +526,7 @@ export const controls: readonly Control[] = [
   ...uniqueControls,
   ...regionControls,
   ...stalenessControls,
+  ...validatedReadControls,
   ...pushControls,
   ...userWriteControls,
 ];

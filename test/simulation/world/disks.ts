@@ -5,7 +5,7 @@ import type { Server } from './server.ts';
 import type { World } from './world.ts';
 
 /** Longer than a heartbeat, so that gateways have recorded this replica's progress on the others. */
-const awayMs = 2_500;
+export const awayMs = 2_500;
 
 /**
  * Wipes disks or restores them from older copies. A write on two of three replicas survives only one loss, so the next

@@ -22,8 +22,16 @@ import { throughShorthands } from '../../support/through-shorthands.ts';
 /** The gateway was killed, so the request's outcome is unknown. */
 export class GatewayKilled extends Error {}
 
-// Shared by all worlds: nothing reads the metrics, and creating them costs more than a run.
+// Shared by all worlds, because creating them costs more than a run.
 const metrics = createMetrics();
+
+/** Returns the metrics, with a counter that adds the cache's hits to the world's total. */
+function countingHits(world: World): typeof metrics {
+  const inc = ({ result }: { result: string }, count = 1): void => {
+    if (result === 'validated' || result === 'hit') world.cacheHits += count;
+  };
+  return { ...metrics, readCacheLookups: { inc } as unknown as typeof metrics.readCacheLookups };
+}
 
 /**
  * Returns options for scenarios that move data. Only the first gateways are given the initial members. Leases are
@@ -79,7 +87,7 @@ export class Gateway {
       clock: process.clock,
       random,
       log: silentLog,
-      metrics,
+      metrics: countingHits(world),
       replicas: world.servers.map((server) => world.link(process, server)),
       region: this.region,
       partitions: 8,
@@ -92,6 +100,7 @@ export class Gateway {
       indexes: { pageRows: 3 },
       ...(initialMembers === undefined ? {} : movingParts(world, initialMembers, this.name)),
       ...(world.options.withoutHints ? { hints: { enabled: false } } : {}),
+      ...(world.options.readCache && { readCache: world.options.readCache(this.name) }),
       ...defects.parts,
       transactions: {
         ...(world.options.transactions ?? { sweepEveryMs: 0 }),

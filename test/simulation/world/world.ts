@@ -68,6 +68,8 @@ export interface WorldOptions {
   readonly stalls?: Stalls;
   /** Default: the sweeper is off, because few scenarios have transactions. */
   readonly transactions?: StoreOptions['transactions'];
+  /** Returns the cache limits of a gateway. Default: those of the product. */
+  readonly readCache?: (gateway: string) => NonNullable<StoreOptions['readCache']>;
   /** Wraps each link to a replica, to inject faults that only one scenario needs. */
   readonly link?: Defects['link'];
   /** Returns the feed options of a gateway. */
@@ -96,6 +98,8 @@ export class World {
   readonly problems: string[] = [];
   /** Called whenever a replica stores a cell through a swap. A scenario may replace it. */
   onStored: (ref: CellRef, cell: Cell) => void = () => undefined;
+  /** The number of keys and pages that gateways have served from their caches. */
+  cacheHits = 0;
   #gatewaysMade = 0;
   #operations = 0;
   #isAfterwards = false;

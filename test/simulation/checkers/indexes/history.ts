@@ -39,6 +39,8 @@ export interface Write {
 
 export interface Page extends Interval {
   readonly rows: readonly Row[];
+  /** True if the receipt says that the page came from the cache. */
+  readonly isValidated?: boolean;
 }
 
 /** The successful pages of one query. Pages and rows are in the order of travel. */

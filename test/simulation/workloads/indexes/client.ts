@@ -25,6 +25,9 @@ export interface Space extends IndexHistory {
   readonly existing: Set<Index>;
 }
 
+/** A query together with everything else that decides whether a gateway has its pages in the cache. */
+export type View = Pick<Scan, 'query' | 'level' | 'pageSize' | 'reverse'>;
+
 const sessionLevels = ['READ_YOUR_WRITES', 'SESSION', 'CAUSAL'] as const;
 const maxAttempts = 4;
 
@@ -97,8 +100,19 @@ export class IndexClient {
     await this.#send(write, { ...this.#request(level), ...common, ...options, idempotencyKey });
   }
 
-  /** Compares a scan of each index at each level with a filter over every key. Call once the cluster is at rest. */
-  async compareAtRest(): Promise<readonly string[]> {
+  /** Reads and records a view. Returns undefined once the run is over. */
+  async read(view: View): Promise<Scan | undefined> {
+    if (!this.#driver.admit()) return undefined;
+    const scan = await this.#scan(view);
+    this.#space.scans.push(scan);
+    return scan;
+  }
+
+  /**
+   * Compares each view with a filter over every key. Call once the cluster is at rest. Default: a scan of each index at
+   * each level.
+   */
+  async compareAtRest(views: Iterable<View> = this.#viewsOfIndexes()): Promise<readonly string[]> {
     const rows: Row[] = [];
     for (const key of this.#space.keys) {
       const result = await this.#retry(() => this.#driver.get({ ...this.#request('ALL'), key }));
@@ -106,13 +120,18 @@ export class IndexClient {
       rows.push({ key, values: result.values });
     }
     const violations: string[] = [];
+    for (const view of views)
+      violations.push(...checkAtRest(this.#space, await this.#scan(view), rows));
+    return violations;
+  }
+
+  *#viewsOfIndexes(): Generator<View> {
     for (const index of this.#space.existing)
       for (const level of ['ONE', 'QUORUM', 'ALL', ...sessionLevels] as const) {
         const isFull = level === 'ONE' || level === 'QUORUM';
         const query = isFull ? { index, equal: [] } : randomQuery(this.#random, index);
-        violations.push(...checkAtRest(this.#space, await this.#scan(query, level), rows));
+        yield this.#withRandomPages(query, level);
       }
-    return violations;
   }
 
   #randomChange(key: string, id: number, member: string): Change {
@@ -157,11 +176,16 @@ export class IndexClient {
   }
 
   async #record(query: Query, level: LevelName): Promise<void> {
-    if (this.#driver.admit()) this.#space.scans.push(await this.#scan(query, level));
+    await this.read(this.#withRandomPages(query, level));
   }
 
-  async #scan(query: Query, level: LevelName): Promise<Scan> {
-    const [pageSize, reverse] = [this.#pick([1, 2, 3, 8, fullPageSize]), this.#chance(0.4)];
+  #withRandomPages(query: Query, level: LevelName): View {
+    const pageSize = this.#pick([1, 2, 3, 8, fullPageSize]);
+    return { query, level, pageSize, reverse: this.#chance(0.4) };
+  }
+
+  async #scan({ query, level, pageSize, reverse }: View): Promise<Scan> {
+    const keys = this.#space.keys.toSorted();
     const session = this.#sessionAt(level);
     const scan: Scan = { query, level, session, pageSize, reverse, pages: [], isComplete: false };
     let cursor: string | undefined;
@@ -173,7 +197,7 @@ export class IndexClient {
       const result = await this.#retry(async () => {
         const isKnown = this.#space.existing.has(query.index);
         start = this.#driver.tick();
-        const response = await this.#driver.find({ ...this.#request(level), query, page });
+        const response = await this.#driver.find({ ...this.#request(level), query, keys, page });
         const mustExist = isKnown && this.#space.existing.has(query.index);
         if (response instanceof Failure && (mustExist || response.code !== 'BAD_USER_INPUT'))
           this.#explain(`find by ${query.index.name}`, response);
@@ -182,7 +206,7 @@ export class IndexClient {
       if (result instanceof Failure) return { ...scan, failure: result.code };
       if (session) this.#token = result.session;
       const rows = reverse ? result.rows.toReversed() : result.rows;
-      scan.pages.push({ start, end: this.#driver.tick(), rows });
+      scan.pages.push({ start, end: this.#driver.tick(), rows, isValidated: result.isValidated });
       cursor = result.next;
       scan.isComplete = cursor === undefined;
     }

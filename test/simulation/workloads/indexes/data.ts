@@ -15,6 +15,9 @@ export const byTag: Index = { name: 'byTag', fields: ['/tags/*', '/rank'] };
 export const byVotes: Index = { name: 'byVotes', fields: ['/votes', '/owner'] };
 /** The index that is dropped. */
 export const byStatus: Index = { name: 'byStatus', fields: ['/status', '/tags/*'] };
+/** Not indexes, but `range` and `getMany`. To the checker, both list every key in order. */
+export const byRange: Index = { name: 'range', fields: [] };
+export const byKeys: Index = { name: 'getMany', fields: [] };
 
 /**
  * Few values, so that queries match often. The last two ranks sort differently in UTF-8 and UTF-16. Nulls come from

@@ -26,7 +26,10 @@ export interface WriteRequest extends Request {
 }
 
 export interface FindRequest extends Request {
+  /** A query of `byRange` or `byKeys` is sent as a `range` or a `getMany`. */
   readonly query: Query;
+  /** All keys of the keyspace, in order. */
+  readonly keys: readonly string[];
   readonly page: { first: number; after?: string } | { last: number; before?: string };
 }
 
@@ -35,6 +38,7 @@ export interface FindResponse {
   readonly rows: readonly Row[];
   /** The cursor for the next page in the direction of travel, or undefined after the last page. */
   readonly next: string | undefined;
+  readonly isValidated: boolean;
   readonly session: string;
 }
 

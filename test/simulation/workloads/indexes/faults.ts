@@ -1,5 +1,5 @@
 import type { Random } from '../../../../src/runtime/random.ts';
-import { Disks } from '../../world/disks.ts';
+import { awayMs, Disks } from '../../world/disks.ts';
 import { calm } from '../../world/network.ts';
 import type { World } from '../../world/world.ts';
 import type { Space } from './client.ts';
@@ -70,7 +70,7 @@ export class IndexFaults {
 
   /** Takes a replica down for a while, or wipes it. */
   loseReplica(): void {
-    const { servers, schedule, history } = this.#world;
+    const { servers, schedule } = this.#world;
     const server = pick(this.#random, servers);
     if (server.state !== 'UP') return;
     if (this.#random.next() < 0.6) {
@@ -80,7 +80,21 @@ export class IndexFaults {
       return;
     }
     this.#disks.lose(server, this.#random.next() < 0.5);
-    const now = history.tick();
-    for (const { diskLosses } of this.#spaces) diskLosses.push({ start: now, end: now });
+    this.#recordLoss(0);
+  }
+
+  /** Backs up some disks, and replaces one of them with its copy after a while. */
+  async restoreReplica(afterMs: number): Promise<void> {
+    for (let tries = 0; tries < 8; tries += 1) this.#disks.copyOne(this.#random);
+    await this.#world.sleep(afterMs);
+    // Only the first server that has a copy is restored.
+    for (const server of this.#world.servers) this.#disks.putBack(server);
+    this.#recordLoss(awayMs);
+  }
+
+  #recordLoss(lastsMs: number): void {
+    const start = this.#world.history.tick();
+    for (const { diskLosses } of this.#spaces)
+      diskLosses.push({ start, end: start + lastsMs * 1e6 });
   }
 }

@@ -119,7 +119,7 @@ async function setup(world: World): Promise<void> {
   for (const space of spaces.filter(isBusy)) {
     const client = newClient(world, run, space);
     await Promise.all(keys.map((key) => client.write(key, 'ALL', 'team')));
-    for (const index of [byTeam, byTag, byStatus]) await create(world, space, index);
+    for (const index of [byTeam, byTag, byStatus]) await createIndex(world, space, index);
   }
 }
 
@@ -159,7 +159,7 @@ async function changeIndexes(world: World, run: Run): Promise<void> {
   );
   run.faults.loseReplica();
   const changing = clients.map(async ({ space, client }) => {
-    await create(world, space, byVotes);
+    await createIndex(world, space, byVotes);
     for (const key of recentKeys(space)) {
       // The build takes a while if its gateway cannot reach every replica.
       for (let attempt = 0; attempt < (isBusy(space) ? 1 : 8); attempt += 1) {
@@ -179,7 +179,7 @@ async function changeIndexes(world: World, run: Run): Promise<void> {
   run.faults.loseReplica();
 }
 
-async function create(world: World, space: Space, index: Index): Promise<void> {
+export async function createIndex(world: World, space: Space, index: Index): Promise<void> {
   space.indexes.push(index);
   world.note(`index ${index.name} of ${space.keyspace} is to be created`);
   await change(world, (store) => store.createIndex(caller, space.keyspace, index));
@@ -192,7 +192,7 @@ function change(world: World, send: (store: Store) => Promise<unknown>): Promise
 }
 
 /** A killed gateway keeps its lease on readmitting a wiped replica for a minute. */
-async function waitForReadmission(world: World): Promise<void> {
+export async function waitForReadmission(world: World): Promise<void> {
   const members = () => world.gateways.flatMap(({ assembled }) => assembled.cluster.members);
   for (let second = 0; second < 120 && !members().every(({ votes }) => votes); second += 1)
     await world.sleep(1_000);

@@ -3,10 +3,11 @@ import type { ConsistencyOptions, Entry, Store } from '../../../../src/service/s
 import type { Document } from '../../checkers/indexes/filter.ts';
 import { isMajorityWrite } from '../../checkers/indexes/history.ts';
 import type { Operation } from '../../history.ts';
-import { GatewayKilled } from '../../world/gateway.ts';
+import { GatewayKilled, type Gateway } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import { caller } from '../writer.ts';
-import { Failure, type Driver, type Request } from './driver.ts';
+import { byKeys, byRange } from './data.ts';
+import { Failure, type Driver, type Request, type WriteRequest } from './driver.ts';
 import type { IndexFaults } from './faults.ts';
 
 /** Sends one client's requests to the gateways in turn, so that concurrent writes and the next query all differ. */
@@ -28,36 +29,39 @@ export class SimulatedDriver implements Driver {
     });
 
   write: Driver['write'] = (request) =>
-    this.#send('write', request, async (store, options) => {
-      const { change } = request;
-      if (change.kind === 'delete') return sessionOf(store.delete(caller, request, options));
-      if (change.kind === 'put') {
-        const value = JSON.stringify(change.document);
-        return sessionOf(store.put(caller, { ...request, value }, options));
-      }
-      const changes = change.edits.map(({ kind, member, value }) => {
-        return { kind, path: `/${member}`, value: JSON.stringify(value) };
-      });
-      return sessionOf(store.update(caller, { ...request, changes }, options));
-    });
+    this.#send('write', request, (store, options) =>
+      sessionOf(this.apply(store, request, options)),
+    );
 
   find: Driver['find'] = (request) =>
     this.#send('read', request, async (store, options) => {
-      const { keyspace, query, page } = request;
+      const { keyspace, query, keys, page } = request;
+      if (query.index === byKeys) {
+        const { entries, session, receipt } = await store.getMany(
+          caller,
+          { keyspace, keys },
+          options,
+        );
+        const rows = entries.map(toRow).filter(({ values }) => values.length > 0);
+        return { rows, next: undefined, session, isValidated: receipt.validated === true };
+      }
       const args = {
         ...{ keyspace, index: query.index.name, prefix: query.prefix, ...page },
         equal: query.equal.map((value) => JSON.stringify(value)),
         ...{ from: JSON.stringify(query.from), to: JSON.stringify(query.to) },
       };
-      const result = await store.find(caller, args, options);
-      const { edges, session } = result;
+      const result = await (query.index === byRange
+        ? store.range(caller, { keyspace, ...page }, options)
+        : store.find(caller, args, options));
+      const { edges, session, receipt } = result;
       const [hasMore, cursor] =
         'last' in page
           ? [result.hasPreviousPage, result.startCursor ?? edges[0]?.cursor ?? page.before]
           : [result.hasNextPage, result.endCursor ?? edges.at(-1)?.cursor ?? page.after];
       if (hasMore && !cursor) throw new Error('the page has a successor, but no cursor');
-      const rows = edges.map(({ entry }) => ({ key: entry.key, values: valuesOf(entry) }));
-      return { rows, next: hasMore ? cursor : undefined, session };
+      const rows = edges.map(({ entry }) => toRow(entry));
+      const isValidated = receipt.validated === true;
+      return { rows, next: hasMore ? cursor : undefined, session, isValidated };
     });
 
   tick = (): number => this.#world.history.tick();
@@ -66,6 +70,27 @@ export class SimulatedDriver implements Driver {
   newId = (): number => this.#world.newValue();
   report = (problem: string): void => void this.#world.problems.push(problem);
 
+  /** Chooses the gateway of the next request, and any options beyond those of the request. */
+  protected route(): { readonly gateway: Gateway; readonly options?: ConsistencyOptions } {
+    const { gateways } = this.#world;
+    return { gateway: gateways[this.#turn++ % gateways.length]! };
+  }
+
+  protected apply(
+    store: Store,
+    request: WriteRequest,
+    options: ConsistencyOptions,
+  ): Promise<{ session: string }> {
+    const { change } = request;
+    if (change.kind === 'delete') return store.delete(caller, request, options);
+    if (change.kind === 'put')
+      return store.put(caller, { ...request, value: JSON.stringify(change.document) }, options);
+    const changes = change.edits.map(({ kind, member, value }) => {
+      return { kind, path: `/${member}`, value: JSON.stringify(value) };
+    });
+    return store.update(caller, { ...request, changes }, options);
+  }
+
   async #send<T>(
     op: Operation['op'],
     request: Request & { key?: string },
@@ -73,7 +98,7 @@ export class SimulatedDriver implements Driver {
   ): Promise<T | Failure> {
     const world = this.#world;
     const { keyspace, key = 'index', level, session } = request;
-    const gateway = world.gateways[this.#turn++ % world.gateways.length]!;
+    const { gateway, options } = this.route();
     const timeoutMs = world.options.requestMs;
     const process = world.newProcess();
     const line = { process, op, key: `${keyspace}/${key}`, level, timeoutMs };
@@ -85,7 +110,7 @@ export class SimulatedDriver implements Driver {
       ? this.#faults.dropForwards(gateway.name, keyspace, key)
       : undefined;
     const result = await gateway
-      .ask((store) => send(store, { level, session, timeoutMs }))
+      .ask((store) => send(store, { ...options, level, session, timeoutMs }))
       .catch(toFailure);
     endFault?.();
     operation.tookMs = world.schedule.nowMs - startMs;
@@ -97,7 +122,7 @@ export class SimulatedDriver implements Driver {
 
   #note(label: string, message: unknown): void {
     if (!this.#world.trace.isOn) return;
-    const tokens = ['session', 'context', 'next', 'after', 'before'];
+    const tokens = ['keys', 'session', 'context', 'next', 'after', 'before'];
     const text = JSON.stringify(message, (name, value) =>
       tokens.includes(name) ? undefined : value,
     );
@@ -111,6 +136,8 @@ export function toFailure(error: unknown): Failure {
   const code = error instanceof GatewayKilled ? 'CONNECTION_LOST' : 'UNEXPECTED';
   return new Failure(code, false, String(error));
 }
+
+const toRow = (entry: Entry) => ({ key: entry.key, values: valuesOf(entry) });
 
 const valuesOf = ({ keyspace, live }: Entry): readonly Document[] =>
   // In a MERGE keyspace, the versions after the first are alternatives that lost.
