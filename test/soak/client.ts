@@ -110,10 +110,12 @@ export class Client {
     return `s${this.#process}.${this.#sessions}`;
   }
 
+  /** Half of the reads are a `getMany`, which a gateway may serve from its cache. */
   read(seat: RoomSession, key: string, level: LevelName = seat.group.level): Promise<Operation> {
     const ask = { keyspace: seat.group.keyspace, key, level, session: seat.token };
     const operation = this.#begin(seat, { op: 'read', key, level });
-    return this.#perform(operation, { seat, field: 'get', ask });
+    if (this.random.next() < 0.5) operation.via = 'getMany';
+    return this.#perform(operation, { seat, field: operation.via ? 'getMany' : 'get', ask });
   }
 
   /** Sends a write that replaces the versions this client last saw. */
@@ -224,6 +226,7 @@ export class Client {
     const { values, context, session, applied } = answer;
     if (operation.op === 'read') operation.value = shownAs(values);
     else operation.shown = values.filter((value) => value !== operation.value);
+    if (answer.isValidated) operation.isValidated = true;
     if (applied !== undefined) operation.applied = applied;
     seat.known.set(key, { values, context });
     seat.token = session;

@@ -31,6 +31,8 @@ export interface KeyResult {
   /** Live versions, newest first. */
   readonly values: readonly number[];
   readonly applied: boolean | undefined;
+  /** True if the result came from the gateway's cache. */
+  readonly isValidated: boolean;
 }
 
 /** Variables of one request. */
@@ -45,13 +47,17 @@ export interface RequestVariables {
   readonly idempotencyKey?: string | undefined;
 }
 
-export type Field = 'get' | 'put' | 'delete' | 'compareAndSet';
+export type Field = 'get' | 'getMany' | 'put' | 'delete' | 'compareAndSet';
 
-const selection = 'session entry { current { context siblings { value deleted } } }';
+const current = 'current { context siblings { value deleted } }';
+const selection = `session entry { ${current} }`;
 
 const documents: Readonly<Record<Field, string>> = {
   get: `query Get($keyspace: String!, $key: String!, $level: ConsistencyLevel, $session: SessionToken) {
     answer: get(keyspace: $keyspace, key: $key, consistency: $level, session: $session) { ${selection} }
+  }`,
+  getMany: `query GetMany($keyspace: String!, $key: String!, $level: ConsistencyLevel, $session: SessionToken) {
+    answer: getMany(keyspace: $keyspace, keys: [$key], consistency: $level, session: $session) { session receipt { validated } entries { ${current} } }
   }`,
   put: `mutation Put($keyspace: String!, $key: String!, $value: JSON!, $context: CausalContext, $level: ConsistencyLevel, $session: SessionToken, $idempotencyKey: String) {
     answer: put(keyspace: $keyspace, key: $key, value: $value, context: $context, consistency: $level, session: $session, idempotencyKey: $idempotencyKey) { ${selection} }
@@ -64,16 +70,18 @@ const documents: Readonly<Record<Field, string>> = {
   }`,
 };
 
-interface RawAnswer {
-  readonly session: string;
-  readonly applied?: boolean;
-  readonly entry: {
-    readonly current: {
-      readonly context: string;
-      readonly siblings: readonly { readonly value: unknown; readonly deleted: boolean }[];
-    };
+interface RawEntry {
+  readonly current: {
+    readonly context: string;
+    readonly siblings: readonly { readonly value: unknown; readonly deleted: boolean }[];
   };
 }
+
+type RawAnswer = {
+  readonly session: string;
+  readonly applied?: boolean;
+  readonly receipt?: { readonly validated: boolean | null };
+} & ({ readonly entry: RawEntry } | { readonly entries: readonly [RawEntry] });
 
 interface GraphQLResult {
   readonly data?: Readonly<Record<string, unknown>> | null;
@@ -93,10 +101,11 @@ export class GraphQLClient {
   /** Rejects with Refused, GatewayDown, CutOff or NoAnswer. */
   async ask(port: number, field: Field, args: RequestVariables): Promise<KeyResult> {
     const data = await this.run(port, documents[field], args);
-    const { session, applied, entry } = data['answer'] as RawAnswer;
-    const { context, siblings } = entry.current;
+    const answer = data['answer'] as RawAnswer;
+    const { session, applied, receipt } = answer;
+    const { context, siblings } = ('entry' in answer ? answer.entry : answer.entries[0]).current;
     const values = siblings.flatMap(({ value, deleted }) => (deleted ? [] : [Number(value)]));
-    return { session, context, values, applied };
+    return { session, context, values, applied, isValidated: receipt?.validated === true };
   }
 
   async run(

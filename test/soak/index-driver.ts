@@ -1,6 +1,7 @@
 import type { Random } from '../../src/runtime/random.ts';
 import type { Document } from '../simulation/checkers/indexes/filter.ts';
 import type { Edit } from '../simulation/checkers/indexes/history.ts';
+import { byKeys, byRange } from '../simulation/workloads/indexes/data.ts';
 import { Failure, type Driver } from '../simulation/workloads/indexes/driver.ts';
 import { pause, type RoundContext } from './client.ts';
 import { ConnectionLost, GatewayDown, RequestRejected } from './graphql-client.ts';
@@ -10,6 +11,9 @@ const args = 'keyspace: $keyspace, consistency: $level, session: $session';
 const writeVariables = `${variables}, $key: String!, $idempotencyKey: String`;
 const writeArgs = `${args}, key: $key, idempotencyKey: $idempotencyKey`;
 const current = 'current { context siblings { value deleted } }';
+const pageVariables = '$first: Int, $after: Cursor, $last: Int, $before: Cursor';
+const pageArgs = 'first: $first, after: $after, last: $last, before: $before';
+const connection = `session receipt { validated } nodes { key ${current} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }`;
 
 const documents = {
   get: `query (${variables}, $key: String!) {
@@ -24,10 +28,14 @@ const documents = {
   delete: `mutation (${writeVariables}, $context: CausalContext) {
     result: delete(${writeArgs}, context: $context) { session }
   }`,
-  find: `query (${variables}, $index: String!, $equal: [JSON], $from: JSON, $to: JSON, $prefix: String, $first: Int, $after: Cursor, $last: Int, $before: Cursor) {
-    result: find(${args}, index: $index, equal: $equal, from: $from, to: $to, prefix: $prefix, first: $first, after: $after, last: $last, before: $before) {
-      session nodes { key ${current} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }
-    }
+  getMany: `query (${variables}, $keys: [String!]!) {
+    result: getMany(${args}, keys: $keys) { session receipt { validated } nodes: entries { key ${current} } }
+  }`,
+  range: `query (${variables}, ${pageVariables}) {
+    result: range(${args}, ${pageArgs}) { ${connection} }
+  }`,
+  find: `query (${variables}, $index: String!, $equal: [JSON], $from: JSON, $to: JSON, $prefix: String, ${pageVariables}) {
+    result: find(${args}, index: $index, equal: $equal, from: $from, to: $to, prefix: $prefix, ${pageArgs}) { ${connection} }
   }`,
 };
 
@@ -38,8 +46,10 @@ interface Current {
 
 interface Connection {
   readonly session: string;
+  readonly receipt: { readonly validated: boolean | null };
   readonly nodes: readonly { readonly key: string; readonly current: Current }[];
-  readonly pageInfo: {
+  /** A `getMany` has none. */
+  readonly pageInfo?: {
     readonly hasNextPage: boolean;
     readonly hasPreviousPage: boolean;
     readonly startCursor: string;
@@ -76,16 +86,19 @@ export class HttpDriver implements Driver {
 
   find: Driver['find'] = async ({ query, page, ...request }) => {
     const input = { ...request, ...query, ...page, index: query.index.name };
-    const result = await this.send<Connection>(documents.find, input);
+    const field = query.index === byKeys ? 'getMany' : query.index === byRange ? 'range' : 'find';
+    const result = await this.send<Connection>(documents[field], input);
     if (result instanceof Failure) return result;
-    const { session, nodes, pageInfo } = result;
+    const { session, receipt, nodes, pageInfo } = result;
+    const rows = nodes.map((node) => ({ key: node.key, values: this.#valuesOf(node.current) }));
+    const response = { session, rows, next: undefined, isValidated: receipt.validated === true };
+    if (!pageInfo) return { ...response, rows: rows.filter(({ values }) => values.length > 0) };
     const [hasMore, cursor] =
       'last' in page
         ? [pageInfo.hasPreviousPage, pageInfo.startCursor]
         : [pageInfo.hasNextPage, pageInfo.endCursor];
     if (hasMore && !cursor) return new Failure('UNEXPECTED', true, 'the page has no cursor');
-    const rows = nodes.map((node) => ({ key: node.key, values: this.#valuesOf(node.current) }));
-    return { session, rows, next: hasMore ? cursor : undefined };
+    return hasMore ? { ...response, next: cursor } : response;
   };
 
   tick = (): number => this.#arena.history.tick();

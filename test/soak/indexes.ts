@@ -2,8 +2,9 @@ import { seededRandom } from '../../src/runtime/random.ts';
 import type { Index } from '../simulation/checkers/indexes/filter.ts';
 import { checkIndexes } from '../simulation/checkers/indexes/indexes.ts';
 import { IndexClient, type Space } from '../simulation/workloads/indexes/client.ts';
-import { byStatus, byTag, byTeam, byVotes } from '../simulation/workloads/indexes/data.ts';
+import { byStatus, byTag, byTeam, byVotes, pick } from '../simulation/workloads/indexes/data.ts';
 import { administer } from '../simulation/workloads/indexes/driver.ts';
+import { countHits, randomViews } from '../simulation/workloads/indexes/views.ts';
 import { runChecker, type Verdict } from './checks.ts';
 import { pause, repeat, type RoundContext } from './client.ts';
 import type { Fault } from './faults.ts';
@@ -25,6 +26,8 @@ const byValue: Index = { name: 'byValue', fields: [''] };
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`);
 /** Keeps this workload a small share of the load. */
 const pauseMs = 100;
+/** Each gateway must see a view several times before it can serve it from its cache. */
+const readsPerView = 5;
 /** Allows for cluster time to follow a clock step. */
 const skewMs = 1_000;
 
@@ -88,7 +91,7 @@ export class IndexSoak implements Part {
     const working = this.#parts.map(({ client }) =>
       repeat(this.#arena, () => client.step(), pauseMs),
     );
-    await Promise.all([...working, this.#changeIndexes(faults)]);
+    await Promise.all([...working, this.#repeatViews(), this.#changeIndexes(faults)]);
   }
 
   /** Call once the cluster is at rest. It ends by damaging an index on one member. */
@@ -130,7 +133,23 @@ export class IndexSoak implements Part {
     return new Map([
       ['indexed writes', count(writes, ({ status }) => status === 'ok')],
       ['index queries', count(scans, ({ isComplete }) => isComplete)],
+      ['pages from a cache', countHits(this.#parts.map(({ space }) => space))],
     ]);
+  }
+
+  /** Repeats a few reads of each keyspace in turn, while its client keeps writing. */
+  async #repeatViews(): Promise<void> {
+    const random = seededRandom(this.#arena.seed * 2_011);
+    const readers = this.#parts.map(({ space }) => {
+      const driver = new HttpDriver(this.#arena, random, space.conflicts === 'MERGE');
+      return { client: new IndexClient(driver, space, random), views: randomViews(random) };
+    });
+    const step = async (): Promise<void> => {
+      const { client, views } = pick(random, readers);
+      const view = pick(random, views);
+      for (let reads = 0; reads < readsPerView; reads += 1) await client.read(view);
+    };
+    await repeat(this.#arena, step, pauseMs);
   }
 
   async #changeIndexes(faults: readonly Fault[]): Promise<void> {

@@ -13,7 +13,7 @@ import type { KillLock } from './kill-lock.ts';
 import type { Layout } from './layout.ts';
 import type { Moves } from './moves.ts';
 import type { SoakOptions } from './options.ts';
-import type { Part } from './part.ts';
+import { count, type Part } from './part.ts';
 import { busiestLeader, settle, waitForRecovery, type Endpoints } from './recovery.ts';
 import { RegionSoak } from './regions.ts';
 import { countByCode, countByLevel } from './report.ts';
@@ -128,7 +128,10 @@ async function check(
     counts: countByLevel(operations, faults),
     codes: countByCode(operations),
     faults: new Map([...byKind].map(([kind, group]) => [kind, group.length])),
-    activity: new Map(parts.flatMap((part) => [...part.activity(faults)])),
+    activity: new Map([
+      ['keys from a cache', count(operations, ({ isValidated }) => isValidated === true)],
+      ...parts.flatMap((part) => [...part.activity(faults)]),
+    ]),
     verdicts: [...verdicts, ...overall],
   };
 }
