@@ -132,7 +132,12 @@ export class LookupReader {
       .map((key) => failed(key, 'The looked-up key is empty, too long or malformed.'));
     const remaining = keys.filter(isValidKey);
     // The read advances a copy of the horizon, because no relation has to be as recent as a lookup.
-    const options = { ...this.#optionsFor(keyspace, boundMs), horizon: horizon && { ...horizon } };
+    const options = {
+      ...this.#optionsFor(keyspace, boundMs),
+      horizon: horizon && { ...horizon },
+      // Outside a query, no other read shares the poll, which costs more than reading a few keys.
+      bypassesCache: !horizon,
+    };
     while (remaining.length > 0) {
       const batch = { keyspace: name, keys: remaining.splice(0, batchSize) };
       const batchMs = this.#clock.monotonicMs();

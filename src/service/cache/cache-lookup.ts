@@ -49,6 +49,8 @@ type LookupResult = 'hit' | 'validated' | 'shared' | 'miss';
 export class CacheLookup<T, R> {
   readonly cache: KeyspaceCache;
   readonly table: EntryTable<T, R>;
+  /** The position in the write log up to which a confirmed entry reflects this process's writes. */
+  readonly confirmedPosition: number;
   readonly #deps: LookupDeps;
   readonly #request: LookupRequest;
   readonly #start: Moment;
@@ -67,6 +69,7 @@ export class CacheLookup<T, R> {
     this.table = cache.table(kind, quorumName(plan));
     this.#start = { monotonicMs: plan.startMs, wallMs: deps.clock.nowMs() };
     this.#sinceMs = reuse.horizon?.sinceMs ?? plan.startMs;
+    this.confirmedPosition = cache.writes.latestMs <= this.#sinceMs ? cache.writes.position : 0;
   }
 
   get isBounded(): boolean {
@@ -201,8 +204,7 @@ export class CacheLookup<T, R> {
     const { isBounded } = this;
     if (completes) {
       const { checkedAt: start, sentMs } = completes;
-      const { latestMs, position } = this.cache.writes;
-      const logPosition = latestMs < start.monotonicMs ? position : completes.logPosition;
+      const logPosition = Math.max(completes.logPosition, this.confirmedPosition);
       return { start, sentMs, logPosition, isBounded };
     }
     const start = momentOf(clock);

@@ -128,8 +128,7 @@ class PageRead<P extends Page> {
       entry = lookup.table.entries.get(this.#name);
       const witnesses = entry && lookup.confirmed(entry);
       if (entry && witnesses && !entry.changedRows) {
-        const { writes } = lookup.cache;
-        if (writes.latestMs < entry.currentAt.monotonicMs) entry.logPosition = writes.position;
+        entry.logPosition = Math.max(entry.logPosition, lookup.confirmedPosition);
         lookup.count('validated');
         const receipt = lookup.serveValidated(entry, witnesses);
         lookup.finish(false);

@@ -99,7 +99,7 @@ export class KeyspaceCache implements Charged {
 
   table<T, R>(kind: 'key' | 'page', quorum: string): EntryTable<T, R> {
     let table = this.#tables[kind].get(quorum);
-    if (!table) this.#tables[kind].set(quorum, (table = this.#createTable()));
+    if (!table) this.#tables[kind].set(quorum, (table = this.#createTable(kind)));
     return table as EntryTable<T, R>;
   }
 
@@ -162,7 +162,11 @@ export class KeyspaceCache implements Charged {
     const isBounded = origin.isBounded || before?.isBounded === true;
     if (before) budget.release(before);
     const isWorthWatching = witnesses && filled.bytes <= maxWatchedShare * budget.maxItemBytes;
-    if (!isBounded && !isWorthWatching) return undefined;
+    if (!isBounded && !isWorthWatching) {
+      // It has been copied and measured in vain.
+      if (witnesses) this.payoff.add((-costs.keptRow.page * filled.bytes) / rowBytes);
+      return undefined;
+    }
     const entry = new CacheEntry(table, filled, origin, momentOf(clock));
     entry.isBounded = isBounded;
     table.entries.set(entry.name, entry);
@@ -171,14 +175,14 @@ export class KeyspaceCache implements Charged {
     return entry;
   }
 
-  #createTable(): EntryTable {
+  #createTable(kind: 'key' | 'page'): EntryTable {
     const entries = new Map<string, CacheEntry>();
     const remove = (entry: CacheEntry): void => {
       if (entries.get(entry.name) !== entry) return;
       entries.delete(entry.name);
       // A page whose changed rows are replaced keeps its other rows.
       if (!entry.isBounded && !entry.changedRows)
-        this.payoff.add((-costs.keptRow * entry.bytes) / rowBytes);
+        this.payoff.add((-costs.keptRow[kind] * entry.bytes) / rowBytes);
       this.#watcher?.remove(entry);
     };
     return { tenant: this.tenant, entries, flights: new Map(), remove };
@@ -188,7 +192,9 @@ export class KeyspaceCache implements Charged {
     const { keyspace, logs, payoff } = this;
     if (this.#isRemoved || !this.mayValidate(this.#deps.clock.monotonicMs())) return undefined;
     const onLapsed = (entry: CacheEntry): void => this.#releaseUnlessBounded(entry);
-    return (this.#watcher ??= new Watcher({ keyspace, logs, payoff, onLapsed }));
+    // Polls for other keyspaces keep delivering this one's changes, even if it is no longer read.
+    const onDelivered = (): void => void this.mayValidate(this.#deps.clock.monotonicMs());
+    return (this.#watcher ??= new Watcher({ keyspace, logs, payoff, onLapsed, onDelivered }));
   }
 
   #stopWatching(): void {

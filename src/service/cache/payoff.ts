@@ -6,8 +6,8 @@ export const costs = {
   scannedRow: 0.02,
   /** A change that a poll delivers. */
   change: 0.5,
-  /** Keeping a row until it is dropped. Most of this is garbage collection. */
-  keptRow: 0.3,
+  /** Keeping a row until it is dropped. A key has its own entry, and the rows of a page share one. */
+  keptRow: { key: 1.5, page: 0.6 },
 } as const;
 
 /** The estimated size of a small row in memory. A larger one counts as several. */

@@ -21,6 +21,8 @@ interface WatcherOptions {
   readonly payoff: Payoff;
   /** Called when an entry stops being watched. */
   readonly onLapsed: (entry: CacheEntry) => void;
+  /** Called after the changes of a poll have been applied. It may close the watcher. */
+  readonly onDelivered: () => void;
 }
 
 /** Bounds the distinct sets of witnesses that are remembered. Forgetting one only stops new entries from sharing it. */
@@ -107,6 +109,7 @@ export class Watcher implements Follower {
   }
 
   onChanges(span: Span, changes: readonly PolledChange[]): void {
+    if (this.#isClosed) return;
     this.#options.payoff.add(-costs.change * changes.length);
     for (const { delivered } of this.#watches) delivered.push({ span, changes });
     for (const change of changes)
@@ -115,6 +118,7 @@ export class Watcher implements Follower {
         entry.freeze();
         this.#apply(entry, change);
       }
+    this.#options.onDelivered();
   }
 
   remove(entry: CacheEntry): void {

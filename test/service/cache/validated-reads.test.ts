@@ -251,6 +251,31 @@ test('a keyspace whose changes cost more than its hits save is not followed for 
   await warm('find');
 });
 
+test('a keyspace that is no longer read is not followed through the polls of others', async () => {
+  const world = await openGroups({ conflicts: 'LAST_WRITE_WINS' });
+  const { bench, here, there, run, warm } = world;
+  await run(here.store.createKeyspace(me, 'other', {}));
+  await warm('find');
+  const followed = new Set();
+  for (const { inner } of bench.replicas) {
+    const poll = inner.pollChanges.bind(inner);
+    inner.pollChanges = (request) => {
+      for (const { storageName } of request.keyspaces) followed.add(storageName);
+      return poll(request);
+    };
+  }
+  const items = Array.from({ length: 300 }, (_, n) => ({ key: `other${n}`, value: '{}' }));
+  const sizes = [];
+  for (let round = 0; round < 6; round++) {
+    await there.call('putMany', { items });
+    followed.clear();
+    await here.call('range', { keyspace: 'other' });
+    await world.clock.advance(1);
+    sizes.push(followed.size);
+  }
+  expect([sizes.at(0), sizes.at(-1)]).toEqual([2, 1]);
+});
+
 test('the cache stays within its limit', async () => {
   const maxBytes = 60_000;
   const { here, clock } = await openGroups({}, { readCache: { maxBytes } });
