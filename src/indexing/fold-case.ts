@@ -1,4 +1,132 @@
-/** Returns one spelling for all strings that differ only in case or Unicode composition. */
+/**
+ * Unicode's canonical caseless matching (section 3.13 of the standard), from the tables of version 16.0. The runtime's
+ * own functions follow its version of Unicode, so gateways would disagree on the terms of newer characters. The results
+ * are stored, and must never change.
+ */
+import * as generated from './fold-tables.generated.ts';
+
+const nonAscii = /[^\0-\x7f]/;
+/** Nothing combines with a following ASCII character, so a run of others depends only on the one before it. */
+const runs = /[A-Z]+(?![^\0-\x7f])|[\0-\x7f]?[^\0-\x7f]+/g;
+
+/**
+ * Returns one spelling for all strings that differ only in case or Unicode composition: the NFC of the full case folding
+ * of their NFD. It takes linear time, and keeps lone surrogates.
+ *
+ * The result is composed, so "e" is not a prefix of "é". Unlike in lowercasing, a final sigma is not special, so "ΟΣ" is
+ * a prefix of "ΟΣΑ".
+ */
 export function foldCase(text: string): string {
-  return text.normalize('NFD').toUpperCase().toLowerCase().replaceAll('ς', 'σ').normalize('NFC');
+  return nonAscii.test(text) ? text.replace(runs, foldRun) : text.toLowerCase();
+}
+
+function foldRun(run: string): string {
+  const tables = (loaded ??= loadTables());
+  const decomposed: number[] = [];
+  for (const char of run) decompose(char.codePointAt(0) ?? 0, decomposed, tables);
+  const folded: number[] = [];
+  for (const code of sortMarks(decomposed, tables)) {
+    const folding = tables.foldings.get(code);
+    if (folding) folded.push(...folding);
+    else folded.push(code);
+  }
+  let result = '';
+  for (const code of compose(folded, tables)) result += String.fromCodePoint(code);
+  return result;
+}
+
+/** Appends the canonical decomposition. Hangul syllables have no case and would be composed again, so they stay. */
+function decompose(code: number, output: number[], tables: Tables): void {
+  const parts = tables.decompositions.get(code);
+  if (parts) for (const part of parts) decompose(part, output, tables);
+  else output.push(code);
+}
+
+/** Sorts each sequence of marks by class, in place. It uses buckets, because a sequence can have any length. */
+function sortMarks(codes: number[], { classOf }: Tables): readonly number[] {
+  for (let start = 0, end = 0; start < codes.length; start = ++end) {
+    while (classOf(codes[end] ?? 0) !== 0) end += 1;
+    if (end - start < 2) continue;
+    const buckets = [...Map.groupBy(codes.slice(start, end), classOf)].sort(([a], [b]) => a - b);
+    let at = start;
+    for (const [, marks] of buckets) for (const mark of marks) codes[at++] = mark;
+  }
+  return codes;
+}
+
+/** Combines each character with the last starter (a character of class 0), unless one between them blocks it. */
+function compose(codes: readonly number[], { classOf, composites }: Tables): readonly number[] {
+  const output: number[] = [];
+  let starterAt = -1;
+  let lastClass = 0;
+  for (const code of codes) {
+    const ownClass = classOf(code);
+    const starter = output[starterAt];
+    const isBlocked = starterAt < output.length - 1 && lastClass >= ownClass;
+    if (starter !== undefined && !isBlocked) {
+      const composite = composites.get(code)?.get(starter) ?? composeHangul(starter, code);
+      if (composite !== undefined) {
+        output[starterAt] = composite;
+        continue;
+      }
+    }
+    if (ownClass === 0) starterAt = output.length;
+    lastClass = ownClass;
+    output.push(code);
+  }
+  return output;
+}
+
+/** The code points from which Hangul syllables are computed (section 3.12). Trailing consonant 0 stands for none. */
+const leading = { first: 0x1100, count: 19 };
+const vowels = { first: 0x1161, count: 21 };
+const trailing = { first: 0x11a7, count: 28 };
+const syllables = { first: 0xac00, count: leading.count * vowels.count * trailing.count };
+
+function composeHangul(starter: number, code: number): number | undefined {
+  if (isIn(leading, starter) && isIn(vowels, code)) {
+    const pair = (starter - leading.first) * vowels.count + code - vowels.first;
+    return syllables.first + pair * trailing.count;
+  }
+  const isOpen = isIn(syllables, starter) && (starter - syllables.first) % trailing.count === 0;
+  const isTrailing = isIn(trailing, code) && code !== trailing.first;
+  return isOpen && isTrailing ? starter + code - trailing.first : undefined;
+}
+
+function isIn({ first, count }: typeof leading, code: number): boolean {
+  return code >= first && code < first + count;
+}
+
+interface Tables {
+  readonly classOf: (code: number) => number;
+  readonly decompositions: ReadonlyMap<number, readonly number[]>;
+  /** By the second character of a pair, and then by the first. */
+  readonly composites: ReadonlyMap<number, ReadonlyMap<number, number>>;
+  readonly foldings: ReadonlyMap<number, readonly number[]>;
+}
+
+let loaded: Tables | undefined;
+
+function loadTables(): Tables {
+  const classes = parseTable(generated.combiningClasses);
+  const pairs = parseTable(generated.composites);
+  const composites = new Map<number, Map<number, number>>();
+  for (const [code, [first = 0, second = 0]] of pairs)
+    composites.set(second, (composites.get(second) ?? new Map<number, number>()).set(first, code));
+  return {
+    classOf: (code) => classes.get(code)?.[0] ?? 0,
+    decompositions: new Map([...pairs, ...parseTable(generated.excludedComposites)]),
+    composites,
+    foldings: parseTable(generated.foldings),
+  };
+}
+
+function parseTable(table: string): ReadonlyMap<number, readonly number[]> {
+  const entries = table.trim().split(/\s/);
+  return new Map(
+    entries.map((entry) => {
+      const [code = 0, ...values] = entry.split(',').map((hex) => parseInt(hex, 16));
+      return [code, values];
+    }),
+  );
 }
