@@ -19,12 +19,18 @@ export function keepReplacedIndexes(target: KeyspaceTarget): KeyspaceTarget {
   return { ...target, keptIndexes, settings: { ...settings, modelIndexes } };
 }
 
-/** Returns the step that drops the kept indexes of a keyspace that has otherwise reached its target. */
+/**
+ * Returns the step that drops the kept indexes of a keyspace that has otherwise reached its target. If the build of a
+ * successor has failed, they stay until a later push builds it, because nothing else would refuse duplicates.
+ */
 export function dropReplacedIndexes(target: KeyspaceTarget): KeyspaceTarget | 'WAIT' | undefined {
   const names = target.settings.modelIndexes ?? [];
   const droppedIndexes = target.droppedIndexes.filter(({ name }) => !names.includes(name));
   if (droppedIndexes.length === 0) return undefined;
-  if (buildingUnique(target).length > 0) return 'WAIT';
+  const hasFailed = target.droppedIndexes.some(
+    ({ name, failure }) => failure && names.includes(name),
+  );
+  if (hasFailed || buildingUnique(target).length > 0) return 'WAIT';
   return { ...target, droppedIndexes, addedIndexes: [] };
 }
 
