@@ -1,4 +1,4 @@
-import { wildcard } from '../indexing/definition.ts';
+import { ignoresCase, wildcard } from '../indexing/definition.ts';
 import { namesIn } from '../json/pointer.ts';
 import type { Type } from '../rules/cel/static-type.ts';
 import { DateTime, isList, isMap, type Value } from '../rules/cel/values.ts';
@@ -26,8 +26,12 @@ export class QueryFields {
   readonly #fields: readonly QueryField[];
 
   constructor(request: UserRequest, { index, equal = [] }: FindArguments) {
-    const paths = findIndex(request.keyspace, index)?.fields ?? [];
-    const fields = equal.flatMap((text, at) => toField(paths[at], text, request.recordType) ?? []);
+    const definition = findIndex(request.keyspace, index);
+    const fields = equal.flatMap((text, at) => {
+      // Rules compare the stored spelling, which a case-insensitive field leaves open.
+      if (!definition || ignoresCase(definition, at)) return [];
+      return toField(definition.fields[at], text, request.recordType) ?? [];
+    });
     this.#request = request;
     this.#index = index;
     // A value that is not an object matches null in every field.

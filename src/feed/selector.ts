@@ -151,5 +151,12 @@ const digestOfKeys = memoize((keys: readonly string[]) =>
 /** Omits the index's ID, so that the cursor is recognized after a restore, which may assign another. */
 function describe({ index, from, to }: Selection): string {
   const { length } = valuePrefix(index);
-  return JSON.stringify([index.name, index.fields, from.slice(length), to.slice(length)]);
+  const { name, fields, caseInsensitiveFields = [] } = index;
+  return JSON.stringify([
+    name,
+    fields,
+    from.slice(length),
+    to.slice(length),
+    ...caseInsensitiveFields,
+  ]);
 }

@@ -409,6 +409,7 @@ export type IdentityProviderInput = {
 
 export type Index = {
   readonly __typename?: 'Index';
+  readonly caseInsensitiveFields: ReadonlyArray<Scalars['String']['output']>;
   readonly failure?: Maybe<IndexFailure>;
   readonly fields: ReadonlyArray<Scalars['String']['output']>;
   readonly name: Scalars['String']['output'];
@@ -2244,6 +2245,7 @@ export type IdentityProviderResolvers<ContextType = RequestContext, ParentType e
 };
 
 export type IndexResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Index'] = ResolversParentTypes['Index']> = {
+  caseInsensitiveFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   failure?: Resolver<Maybe<ResolversTypes['IndexFailure']>, ParentType, ContextType>;
   fields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;

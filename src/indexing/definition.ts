@@ -9,6 +9,26 @@ export interface IndexDefinition {
   readonly fields: readonly string[];
   /** If true, no two live keys can have the same values in the fields. Stored only if true. */
   readonly unique?: boolean | undefined;
+  /** The `fields` whose strings are indexed by their `foldCase`. Stored only if there are any. */
+  readonly caseInsensitiveFields?: readonly string[] | undefined;
+}
+
+type IndexInput = Omit<IndexDefinition, 'id'>;
+
+/** Returns only the members that define an index, without those that have their defaults. */
+export function toIndexInput(index: IndexInput): IndexInput {
+  const { name, fields, unique, caseInsensitiveFields = [] } = index;
+  return {
+    name,
+    fields,
+    ...(unique && { unique }),
+    ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
+  };
+}
+
+/** Returns whether the field at this position of the index ignores case. */
+export function ignoresCase(index: IndexInput, position: number): boolean {
+  return index.caseInsensitiveFields?.some((path) => path === index.fields[position]) ?? false;
 }
 
 /** Everything that is needed to compute the terms of a keyspace's cells. */
@@ -47,7 +67,7 @@ export const wildcard = '*';
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 
 /** Throws BAD_USER_INPUT if the name or a field is invalid. */
-export function checkIndex({ name, fields }: Omit<IndexDefinition, 'id'>): void {
+export function checkIndex({ name, fields }: IndexInput): void {
   if (!namePattern.test(name)) {
     const value = name.slice(0, 64);
     const message = `Invalid index name ${JSON.stringify(value)}. Use 1 to 63 letters, digits, ".", "_" or "-", starting with a letter or digit.`;

@@ -1,7 +1,7 @@
 import { badInput } from '../errors.ts';
 import { prefixBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
-import type { IndexDefinition } from './definition.ts';
+import { ignoresCase, type IndexDefinition } from './definition.ts';
 import {
   afterAllValues,
   encodePrefix,
@@ -9,8 +9,10 @@ import {
   parseValue,
   type SkipReason,
 } from './encoding.ts';
+import { foldCase } from './fold-case.ts';
 import {
   cutTerm,
+  foldIf,
   isOverflowTerm,
   positionOf,
   skippedTerm,
@@ -41,18 +43,20 @@ export interface Selection {
 
 type Bounds = Pick<Selection, 'from' | 'to'>;
 
-/** Throws BAD_USER_INPUT if the conditions do not fit the index. */
+/** Folds the conditions on case-insensitive fields. Throws BAD_USER_INPUT if the conditions do not fit the index. */
 export function select(index: IndexDefinition, conditions: Conditions): Selection {
   const { equal = [], from, to, prefix } = conditions;
   checkShape(index, conditions);
-  const base = valuePrefix(index) + equal.map((text) => encodeArgument(text, 'equal')).join('');
+  const fixed = equal.map((text, at) => encodeArgument(text, 'equal', ignoresCase(index, at)));
+  const base = valuePrefix(index) + fixed.join('');
+  const isFolded = ignoresCase(index, equal.length);
   if (prefix !== undefined) {
-    encodeArgument(JSON.stringify(prefix), 'prefix');
-    const start = base + encodePrefix(prefix);
+    encodeArgument(JSON.stringify(prefix), 'prefix', false);
+    const start = base + encodePrefix(isFolded ? foldCase(prefix) : prefix);
     return between(index, { from: start, to: prefixBounds(start).to ?? base + afterAllValues });
   }
-  const lower = from === undefined ? '' : encodeArgument(from, 'from');
-  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to');
+  const lower = from === undefined ? '' : encodeArgument(from, 'from', isFolded);
+  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', isFolded);
   if (compareKeys(lower, upper) > 0)
     throw badInput(
       'Argument "from" sorts after "to". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".',
@@ -139,8 +143,8 @@ const problems: Partial<Record<SkipReason, string>> = {
   INVALID_STRING: 'is not well-formed Unicode: it contains a lone surrogate',
 };
 
-function encodeArgument(text: string, field: keyof Conditions): string {
-  const encoded = encodeValue(parseValue(text));
+function encodeArgument(text: string, field: keyof Conditions, isFolded: boolean): string {
+  const encoded = encodeValue(foldIf(isFolded, parseValue(text)));
   if (typeof encoded === 'string') return encoded;
   const subject = field === 'equal' ? 'A value in "equal"' : `Argument "${field}"`;
   const problem = problems[encoded.reason] ?? 'is a number whose exponent is out of range';

@@ -1,6 +1,6 @@
 import { namesIn } from '../json/pointer.ts';
 import { memoize } from '../runtime/memoize.ts';
-import { indexLimits, wildcard, type IndexDefinition } from './definition.ts';
+import { ignoresCase, indexLimits, wildcard, type IndexDefinition } from './definition.ts';
 import {
   encodeAnyScalar,
   encodeValue,
@@ -8,6 +8,7 @@ import {
   type Skipped,
   type SkipReason,
 } from './encoding.ts';
+import { foldCase } from './fold-case.ts';
 
 /** Starts the terms that hold an index's values. */
 export function valuePrefix({ id }: IndexDefinition): string {
@@ -180,12 +181,15 @@ function append(term: string | Skipped, encoded: string | Skipped): string | Ski
 interface Path {
   readonly names: readonly string[];
   readonly inElement?: readonly string[];
+  readonly isFolded: boolean;
 }
 
-const pathsOf = memoize(({ fields }: IndexDefinition): readonly Path[] =>
-  fields.map(namesIn).map((names) => {
+const pathsOf = memoize((index: IndexDefinition): readonly Path[] =>
+  index.fields.map(namesIn).map((names, position) => {
     const at = names.indexOf(wildcard);
-    return at < 0 ? { names } : { names: names.slice(0, at), inElement: names.slice(at + 1) };
+    const isFolded = ignoresCase(index, position);
+    if (at < 0) return { names, isFolded };
+    return { names: names.slice(0, at), inElement: names.slice(at + 1), isFolded };
   }),
 );
 
@@ -194,16 +198,21 @@ const anyData = { encode: encodeAnyScalar, maxElements: Infinity };
 
 /** A missing or empty list counts as one null, so that the key can still be found by its other fields. */
 function encodeField(
-  { names, inElement }: Path,
+  { names, inElement, isFolded }: Path,
   root: unknown,
   { encode, maxElements }: typeof strictData,
 ): readonly (string | Skipped)[] {
   const value = memberAt(root, names);
-  if (!inElement || value === null || value === undefined) return [encode(value)];
+  if (!inElement || value === null || value === undefined) return [encode(foldIf(isFolded, value))];
   if (!Array.isArray(value)) return [{ reason: 'NOT_A_LIST' }];
   if (value.length > maxElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
   if (value.length === 0) return [encode(null)];
-  return value.map((element) => encode(memberAt(element, inElement)));
+  return value.map((element) => encode(foldIf(isFolded, memberAt(element, inElement))));
+}
+
+/** Returns the form in which a field indexes a value or an argument. */
+export function foldIf(isFolded: boolean, value: unknown): unknown {
+  return isFolded && typeof value === 'string' ? foldCase(value) : value;
 }
 
 function memberAt(root: unknown, names: readonly string[]): unknown {

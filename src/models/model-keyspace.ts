@@ -6,6 +6,8 @@ export interface KeyspaceIndex {
   /** JSON Pointers. */
   readonly fields: readonly string[];
   readonly unique: boolean;
+  /** Those of `fields` that have `@caseInsensitive`. Absent if there are none. */
+  readonly caseInsensitiveFields?: readonly string[];
 }
 
 /** The keyspace that stores a model's records. It has the model's name. */
@@ -20,15 +22,22 @@ export function keyspaceFor({ settings, rules, indexes, shape }: Model): ModelKe
   const lists = new Set(
     shape.fields.filter(({ type }) => type.kind === 'list').map(({ name }) => name),
   );
+  const folded = new Set(
+    shape.fields.filter((field) => field.isCaseInsensitive).map(({ name }) => name),
+  );
   // A GraphQL name has no character that a JSON Pointer would escape.
   const pointerTo = (field: string): string => (lists.has(field) ? `/${field}/*` : `/${field}`);
   return {
     settings,
     rules,
-    indexes: indexes.map(({ name, fields, isUnique }) => ({
-      name,
-      fields: fields.map(pointerTo),
-      unique: isUnique,
-    })),
+    indexes: indexes.map(({ name, fields, isUnique }) => {
+      const caseInsensitiveFields = fields.filter((field) => folded.has(field)).map(pointerTo);
+      return {
+        name,
+        fields: fields.map(pointerTo),
+        unique: isUnique,
+        ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
+      };
+    }),
   };
 }

@@ -34,6 +34,8 @@ export const featureLevels = {
   conditions: 8,
   /** `@generated`, `@immutable`, `@check` and the other directives that restrict writes. An older gateway would ignore them. */
   writeDirectives: 9,
+  /** `@caseInsensitive`. An older gateway would index and claim the stored spelling. */
+  caseFolding: 10,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

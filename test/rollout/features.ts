@@ -277,6 +277,17 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     proof: [[put('key: "a", value: { text: "ab" }', 'Note'), 'BAD_USER_INPUT']],
     isInBackup: true,
   },
+  {
+    name: '@caseInsensitive',
+    level: 10,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! text: String! @unique @caseInsensitive }") { applied }',
+    proof: [
+      [put('key: "a", value: { text: "Ada" }', 'Note'), stored],
+      [put('key: "b", value: { text: "ADA" }', 'Note'), 'UNIQUE_VIOLATION'],
+    ],
+    isInBackup: true,
+  },
 ];
 
 /** Sorted by level. */

@@ -659,9 +659,9 @@ export type IndexesQueryVariables = Exact<{
 }>;
 
 
-export type IndexesQuery = { readonly keyspace: { readonly indexes: ReadonlyArray<{ readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly state: IndexState }> } | null };
+export type IndexesQuery = { readonly keyspace: { readonly indexes: ReadonlyArray<{ readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly state: IndexState }> } | null };
 
-export type IndexDefinitionFragment = { readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly state: IndexState };
+export type IndexDefinitionFragment = { readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly state: IndexState };
 
 export type IndexFailuresQueryVariables = Exact<{
   keyspace: string;
@@ -1242,6 +1242,7 @@ export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
   name
   fields
   unique
+  caseInsensitiveFields
   state
 }
     `, {"fragmentName":"IndexDefinition"}) as unknown as TypedDocumentString<IndexDefinitionFragment, unknown>;
@@ -1854,6 +1855,7 @@ export const IndexesDocument = new TypedDocumentString(`
   name
   fields
   unique
+  caseInsensitiveFields
   state
 }`) as unknown as TypedDocumentString<IndexesQuery, IndexesQueryVariables>;
 export const IndexFailuresDocument = new TypedDocumentString(`

@@ -28,7 +28,7 @@ export function IndexTable({ keyspace, indexes, onDrop }: IndexTableProps) {
   const skipped = useSkippedCounts(keyspace, indexes);
   const columns: readonly Column<Index>[] = [
     { title: 'Name', cell: (index) => <Name index={index} /> },
-    { title: 'Fields', cell: ({ fields }) => <Fields fields={fields} /> },
+    { title: 'Fields', cell: (index) => <Fields index={index} /> },
     {
       title: 'State',
       cell: (index) => <State index={index} progress={progress.get(index.name)} />,
@@ -55,12 +55,13 @@ function Name({ index: { name, unique } }: { readonly index: Index }) {
   );
 }
 
-function Fields({ fields }: Pick<Index, 'fields'>) {
+function Fields({ index: { fields, caseInsensitiveFields } }: { readonly index: Index }) {
   return (
     <ol class="mono">
       {fields.map((path) => (
         <li key={path}>
           <UserText>{fieldLabel(path)}</UserText>
+          {caseInsensitiveFields.includes(path) && <span class="muted"> (ignores case)</span>}
         </li>
       ))}
     </ol>

@@ -8,7 +8,7 @@ import { type Flags, UsageError, stringFlag } from '../args.ts';
 import { type Action, type SendQuery, runAction } from '../client/action.ts';
 import { newField } from '../client/graphql-client.ts';
 import type { CliContext } from '../context.ts';
-import { formatFields } from '../indexes/format.ts';
+import { describeFields } from '../indexes/format.ts';
 import { summaryFields, type IndexData } from '../indexes/index-client.ts';
 import { formatRegions } from '../output/regions.ts';
 import { formatTable } from '../output/table.ts';
@@ -167,8 +167,8 @@ function formatDetails({ rules = [], indexes = [], ...settings }: KeyspaceDetail
   const lines = Object.entries<unknown>({ ...settings, regions, targetRegions })
     .filter(([, value]) => value !== null)
     .map(([setting, value]) => `${setting}: ${String(value)}\n`);
-  for (const { name, fields: paths, unique, state } of indexes)
-    lines.push(`index ${name}: ${formatFields(paths)} (${unique ? 'unique, ' : ''}${state})\n`);
+  for (const { name, unique, state, ...index } of indexes)
+    lines.push(`index ${name}: ${describeFields(index)} (${unique ? 'unique, ' : ''}${state})\n`);
   return `${lines.join('')}rules:${rules.length === 0 ? ' ' : '\n'}${formatRules(rules)}`;
 }
 

@@ -1,15 +1,23 @@
+import { z } from 'zod';
 import { formatPath } from '../../config/coerce.ts';
-import { indexesSchema, type IndexConfig } from '../../config/indexes.ts';
+import { indexSchema } from '../../config/indexes.ts';
 import { validate } from '../../config/validate.ts';
-import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
+import { toIndexInput } from '../../indexing/definition.ts';
+import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
+import type { Keyspace, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
+import { usesCaseFolding } from '../../service/keyspaces/settings-fence.ts';
 import { findIndexProblems } from '../indexes/index-problems.ts';
 import { printable } from '../output/printable.ts';
 import { InvalidBackup } from './record-checker.ts';
 import type { BackupRecord } from './records.ts';
 
+const indexesSchema = z.array(
+  indexSchema.extend({ caseInsensitiveFields: z.array(z.string()).optional() }),
+);
+
 /** Returns the definitions to back up. IDs and build state belong to one cluster, so they are left out. */
-export function indexesOf({ indexes = [] }: Keyspace): readonly IndexConfig[] {
-  return indexes.map(({ name, fields, unique }) => ({ name, fields, ...(unique && { unique }) }));
+export function indexesOf({ indexes = [] }: Keyspace): readonly IndexInput[] {
+  return indexes.map(toIndexInput);
 }
 
 /** Returns true if a release without indexes would drop part of the record. */
@@ -20,6 +28,19 @@ export function usesIndexes(record: BackupRecord): boolean {
 
 export function usesUniqueIndexes(record: BackupRecord): boolean {
   return 'keyspace' in record && (record.keyspace.indexes ?? []).some(({ unique }) => unique);
+}
+
+/** An index can ignore case without a model, because the keyspace of a removed model keeps its indexes. */
+export function foldsCase(
+  settings: KeyspaceSettings,
+  indexes: readonly IndexInput[] = [],
+): boolean {
+  return usesCaseFolding(settings) || indexes.some((index) => index.caseInsensitiveFields);
+}
+
+/** Returns true if a release without `@caseInsensitive` would compare the record's strings by their spelling. */
+export function hasCaseFolding(record: BackupRecord): boolean {
+  return 'keyspace' in record && foldsCase(record.keyspace.settings, record.keyspace.indexes);
 }
 
 /** Throws `InvalidBackup` if the API would refuse a keyspace's indexes. */

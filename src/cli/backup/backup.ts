@@ -22,7 +22,7 @@ import { resolveDatabases, openDatabases } from '../databases.ts';
 import { checkOutputFile } from '../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
-import { indexesOf, usesIndexes } from './backup-indexes.ts';
+import { foldsCase, indexesOf, usesIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import { hasWriteDirectives, withSchemas } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
@@ -195,6 +195,7 @@ export async function* backupRecords(
   }
   records.push(...schemas.records);
   yield createHeader(startedAt, {
+    hasCaseFolding: keyspaces.some((keyspace) => foldsCase(keyspace, keyspace.indexes)),
     hasWriteDirectives:
       keyspaces.some(usesWriteDirectives) || schemas.records.some(hasWriteDirectives),
     hasClaimRestrictions: records.some(hasClaimRestrictions),

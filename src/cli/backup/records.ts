@@ -1,14 +1,14 @@
 import { createHash, type Hash } from 'node:crypto';
 import { decodeCell, encodeCell, type CellText } from '../../causality/cell-codec.ts';
 import { restrictsClaims } from '../../config/claim-restrictions.ts';
-import type { IndexConfig } from '../../config/indexes.ts';
+import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
 import type { KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
 import type { Coverage, KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 9;
+export const format = 10;
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
@@ -30,7 +30,7 @@ export type BackupRecord =
         readonly name: string;
         readonly settings: KeyspaceSettings;
         /** Absent if there are none. Entries are not stored; a restore computes them. */
-        readonly indexes?: readonly IndexConfig[];
+        readonly indexes?: readonly IndexInput[];
       };
     }
   /** A cell of the preceding keyspace. */
@@ -57,6 +57,7 @@ const contentFormats = {
   hasClaimRestrictions: 8,
   hasNewerConditions: 8,
   hasWriteDirectives: 9,
+  hasCaseFolding: 10,
 } as const;
 
 type Content = keyof typeof contentFormats;

@@ -3,7 +3,7 @@ import { usesNewerConditions } from '../../rules/compile.ts';
 import { fenceOlderGateways } from '../../service/keyspaces/older-gateways.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { isSelected, type Deployment, type Selection } from './backup.ts';
-import { usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
+import { hasCaseFolding, usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import { hasWriteDirectives, usesModels } from './backup-schemas.ts';
 import { hasClaimRestrictions, isNamedApiKey, type BackupRecord } from './records.ts';
@@ -19,6 +19,7 @@ interface NewerContent {
 
 /** Sorted by level, highest first, so that a refusal leaves no gateway locked out. */
 const newerContents: readonly NewerContent[] = [
+  { feature: 'caseFolding', content: 'case-insensitive fields', isIn: hasCaseFolding },
   {
     feature: 'writeDirectives',
     content: 'models whose directives restrict writes',

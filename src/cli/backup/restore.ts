@@ -1,4 +1,4 @@
-import type { IndexConfig } from '../../config/indexes.ts';
+import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
 import { keyspaceCacheMs } from '../../service/keyspaces/directory.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { fixableFields } from '../../service/schemas/fixed-fields.ts';
@@ -162,7 +162,7 @@ export async function restoreRecords(
   const staysOpen = options.staysOpen === true;
   let keyspace: Keyspace | undefined;
   let loader: CellLoader | undefined;
-  let indexes: readonly IndexConfig[] = [];
+  let indexes: readonly IndexInput[] = [];
   const restored: Keyspace[] = [];
   const schemas: BackupSchema[] = [];
   const modelTenants = new Map<string, string>();

@@ -1,10 +1,9 @@
-import { isDeepStrictEqual } from 'node:util';
 import { addIndexIfAbsent } from '../../assembly/configured-indexes.ts';
 import type { AssembledStore } from '../../assembly/store.ts';
-import type { IndexConfig } from '../../config/indexes.ts';
+import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
 import { findIndex } from '../../service/indexes/index-lookup.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
-import { formatFailure, formatFields } from '../indexes/format.ts';
+import { describeFields, formatFailure } from '../indexes/format.ts';
 import { printable } from '../output/printable.ts';
 import type { RestoreReport } from './restore-report.ts';
 import { keyspaceLabel } from './verify.ts';
@@ -35,7 +34,7 @@ interface IndexRestore {
 /** Adds the indexes that can precede the data, and returns the changed keyspace. */
 export function startIndexes(
   keyspace: Keyspace,
-  indexes: readonly IndexConfig[],
+  indexes: readonly IndexInput[],
   restore: IndexRestore,
 ): Promise<Keyspace> {
   return restoreIndexes(
@@ -46,7 +45,7 @@ export function startIndexes(
 }
 
 /** Clients must not see a unique index as ready while keys are still arriving. */
-function followsData({ isBeingRestored }: Keyspace, { unique }: IndexConfig): boolean {
+function followsData({ isBeingRestored }: Keyspace, { unique }: IndexInput): boolean {
   return unique === true && !isBeingRestored;
 }
 
@@ -56,14 +55,14 @@ function followsData({ isBeingRestored }: Keyspace, { unique }: IndexConfig): bo
  */
 async function restoreIndexes(
   existing: Keyspace,
-  indexes: readonly IndexConfig[],
+  indexes: readonly IndexInput[],
   { assembled, report }: IndexRestore,
 ): Promise<Keyspace> {
   const label = keyspaceLabel(existing);
   const created: string[] = [];
   let keyspace = existing;
   for (const index of indexes) {
-    const { name, fields, unique = false } = index;
+    const { name, unique = false } = index;
     const result = await addIndexIfAbsent(assembled, keyspace, index);
     ({ keyspace } = result);
     if (result.status === 'added') created.push(name);
@@ -71,11 +70,12 @@ async function restoreIndexes(
       report.notes.push(
         `Index "${name}" of ${label} was not restored: ${printable(result.reason)}`,
       );
-    if (result.status === 'exists' && !isDeepStrictEqual(result.fields, fields))
+    const kept = result.status === 'exists' ? findIndex(keyspace, name) : undefined;
+    if (kept && describeFields(kept) !== describeFields(index))
       report.notes.push(
-        `Index "${name}" of ${label} kept its fields ${formatFields(result.fields)} (backup: ${formatFields(fields)}).`,
+        `Index "${name}" of ${label} kept its fields ${describeFields(kept)} (backup: ${describeFields(index)}).`,
       );
-    if (result.status === 'exists' && (findIndex(keyspace, name)?.unique ?? false) !== unique)
+    if (kept && (kept.unique ?? false) !== unique)
       report.notes.push(
         `Index "${name}" of ${label} kept unique: ${String(!unique)} (backup: ${String(unique)}).`,
       );
@@ -92,7 +92,7 @@ async function restoreIndexes(
 /** Builds the indexes of a keyspace whose data has been restored, and reports the unique ones that it violates. */
 export async function finishIndexes(
   restored: Keyspace,
-  indexes: readonly IndexConfig[],
+  indexes: readonly IndexInput[],
   { assembled, report }: IndexRestore,
 ): Promise<void> {
   const late = indexes.filter((index) => followsData(restored, index));

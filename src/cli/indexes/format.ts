@@ -21,17 +21,27 @@ export function formatFields(fields: readonly string[]): string {
   return printable(fields.map(quote).join(' '));
 }
 
+/** Formats an index's fields for reading, and marks those that ignore case. */
+export function describeFields({
+  fields,
+  caseInsensitiveFields = [],
+}: Pick<IndexDetails, 'fields' | 'caseInsensitiveFields'>): string {
+  const describe = (field: string): string =>
+    formatFields([field]) + (caseInsensitiveFields.includes(field) ? ' (ignores case)' : '');
+  return fields.map(describe).join(' ');
+}
+
 export function indexLabel(keyspace: string, name: string): string {
   return printable(`"${name}" of keyspace "${keyspace}"`);
 }
 
 export function formatIndexes(keyspace: string, indexes: readonly IndexDetails[]): string {
   if (indexes.length === 0) return formatNoIndexes(keyspace);
-  const rows = indexes.map(({ name, state, progress, fields, unique, skipped }) => [
+  const rows = indexes.map(({ name, state, progress, unique, skipped, ...index }) => [
     printable(name),
     state,
     `${Math.floor(100 * progress)}%`,
-    formatFields(fields) + (unique ? ' (unique)' : ''),
+    describeFields(index) + (unique ? ' (unique)' : ''),
     skipped.map(({ reason, keys }) => `${formatCount(keys)} ${reason}`).join(', ') || '0',
   ]);
   const table = formatTable(['INDEX', 'STATE', alignRight('BUILT'), 'FIELDS', 'SKIPPED'], rows);

@@ -11,6 +11,8 @@ export interface IndexData {
   readonly fields: readonly string[];
   /** Undefined if the gateway predates unique indexes. */
   readonly unique?: boolean | undefined;
+  /** Undefined if the gateway predates `@caseInsensitive`. */
+  readonly caseInsensitiveFields?: readonly string[] | undefined;
   readonly state: 'BUILDING' | 'READY' | 'FAILED';
 }
 
@@ -21,7 +23,7 @@ export interface IndexDetails extends IndexData {
   readonly skipped: readonly { readonly reason: SkipReason; readonly keys: number }[];
 }
 
-export const summaryFields = `name fields state ${newField('unique')}`;
+export const summaryFields = `name fields state ${newField('unique')} ${newField('caseInsensitiveFields')}`;
 export const detailFields = `${summaryFields} progress skipped { reason keys }`;
 
 /** Returns a function that runs a query and retries transient failures. */

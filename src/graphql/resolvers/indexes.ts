@@ -11,6 +11,7 @@ import { orUndefined, rangeArguments } from './arguments.ts';
 export const indexResolvers: Pick<Resolvers, 'Index'> = {
   Index: {
     unique: ({ unique }) => unique === true,
+    caseInsensitiveFields: ({ caseInsensitiveFields = [] }) => caseInsensitiveFields,
     state: ({ isReady, failure }) => {
       if (failure) return 'FAILED';
       return isReady ? 'READY' : 'BUILDING';

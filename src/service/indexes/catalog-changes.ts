@@ -1,5 +1,5 @@
 import { badInput } from '../../errors.ts';
-import { indexLimits, type IndexDefinition } from '../../indexing/definition.ts';
+import { indexLimits, toIndexInput, type IndexDefinition } from '../../indexing/definition.ts';
 import type { Index, IndexFailure } from './index-api.ts';
 
 /** The indexes of a keyspace, as its directory record stores them. */
@@ -34,19 +34,9 @@ function describeExisting(existing: Index, input: IndexInput): string {
   return `and is ${existing.unique ? 'unique' : 'not unique'}. ${advice}`;
 }
 
-export function withIndex(
-  catalog: CatalogRecord,
-  { name, fields, unique }: IndexInput,
-  nowMs: number,
-): CatalogRecord {
+export function withIndex(catalog: CatalogRecord, input: IndexInput, nowMs: number): CatalogRecord {
   const version = versionAfter(catalog.version, nowMs);
-  const index = {
-    id: version.toString(36),
-    name,
-    fields,
-    ...(unique && { unique }),
-    isReady: false,
-  };
+  const index = { id: version.toString(36), ...toIndexInput(input), isReady: false };
   return { version, indexes: [...catalog.indexes, index] };
 }
 

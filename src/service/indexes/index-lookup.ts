@@ -1,6 +1,10 @@
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import { badInput, type StoreError } from '../../errors.ts';
-import type { IndexCatalog, IndexDefinition } from '../../indexing/definition.ts';
+import {
+  toIndexInput,
+  type IndexCatalog,
+  type IndexDefinition,
+} from '../../indexing/definition.ts';
 import { positionIn, type Selection } from '../../indexing/selection.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
@@ -40,7 +44,7 @@ export function catalogOf({ indexes = [], indexVersion = 0, conflicts }: Keyspac
     merges: policies[conflicts].merges,
     indexes: indexes
       .filter(({ failure }) => !failure)
-      .map(({ id, name, fields, unique }) => ({ id, name, fields, ...(unique && { unique }) })),
+      .map((index) => ({ id: index.id, ...toIndexInput(index) })),
   };
 }
 

@@ -67,7 +67,14 @@ export class IndexManager implements IndexAdministration {
     // A request that is refused must not lock older gateways out.
     checkCanAdd(keyspace.name, keyspace.indexes ?? [], input);
     checkLevelForUnique(keyspace.name, keyspace, input);
-    if (input.unique)
+    if (input.caseInsensitiveFields)
+      await fenceOlderGateways(
+        coordinator,
+        cluster,
+        'create an index that ignores case',
+        'caseFolding',
+      );
+    else if (input.unique)
       await fenceOlderGateways(coordinator, cluster, 'create a unique index', 'transactions');
     else await fenceOlderGateways(coordinator, cluster, 'create an index', 'indexes');
     const changed = await directory.changeCatalog(keyspace, (catalog, settings) => {

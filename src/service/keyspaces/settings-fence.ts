@@ -22,6 +22,18 @@ export function usesWriteDirectives({ model }: Partial<KeyspaceSettings>): boole
   return model !== undefined && (isProtected(model) || hasChecks(model));
 }
 
+/** Returns true if a model or one of its embedded types has `@caseInsensitive`. */
+export function usesCaseFolding({ model }: Partial<KeyspaceSettings>): boolean {
+  const types = model ? [model.fields, ...Object.values(model.objects)] : [];
+  return types.some((fields) => fields.some(({ isCaseInsensitive }) => isCaseInsensitive));
+}
+
+const caseFolding: NewerSetting = {
+  feature: 'caseFolding',
+  action: 'store a model with @caseInsensitive',
+  isUsed: usesCaseFolding,
+};
+
 const writeDirectives: NewerSetting = {
   feature: 'writeDirectives',
   action:
@@ -43,6 +55,7 @@ const regions: NewerSetting = {
 
 /** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
 const newerSettings: readonly NewerSetting[] = [
+  caseFolding,
   writeDirectives,
   conditions,
   regions,
@@ -91,6 +104,8 @@ export async function fenceForModels(
   cluster: Pick<Cluster, 'members'>,
   settings: readonly Partial<KeyspaceSettings>[],
 ): Promise<void> {
-  const newest = [writeDirectives, conditions, regions].find(({ isUsed }) => settings.some(isUsed));
+  const newest = [caseFolding, writeDirectives, conditions, regions].find(({ isUsed }) =>
+    settings.some(isUsed),
+  );
   if (newest) await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { toIndexInput } from '../../indexing/definition.ts';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
 import type { RegionCopies } from '../../placement/regions.ts';
@@ -104,7 +105,6 @@ export function isSameJson(a: unknown, b: unknown): boolean {
   return isDeepStrictEqual(stored(a), stored(b));
 }
 
-function serves(index: Index, { name, fields, unique }: IndexInput): boolean {
-  if (index.failure || index.name !== name) return false;
-  return (index.unique === true) === (unique === true) && isSameJson(index.fields, fields);
+function serves(index: Index, wanted: IndexInput): boolean {
+  return !index.failure && isDeepStrictEqual(toIndexInput(index), toIndexInput(wanted));
 }

@@ -60,8 +60,14 @@ export async function findDuplicates(
       passes.push({ modulus: modulus * passesPerSplit, remainder: remainder + part * modulus });
   }
   if (ids.size === 0) return undefined;
-  const message = `Stored records of model "${keyspace.name}" violate unique index "${index.name}": they share a value, or have one that is too long to index.`;
-  const hint = 'Change or delete these records, and push again.';
+  const [note, otherWay] = index.caseInsensitiveFields
+    ? [
+        ' With @caseInsensitive, "Ada" and "ada" are the same value.',
+        ' or leave out @caseInsensitive,',
+      ]
+    : ['', ''];
+  const message = `Stored records of model "${keyspace.name}" violate unique index "${index.name}": they share a value, or have one that is too long to index.${note}`;
+  const hint = `Change or delete these records,${otherWay} and push again.`;
   return withIds({ model: keyspace.name, message, hint }, [...ids]);
 }
 

@@ -13,20 +13,21 @@ interface Subject {
 /** The message must not name `existingKey`, because the caller may not be allowed to read it. */
 export function uniqueViolation(
   { name: keyspace, model }: Keyspace,
-  { name: index, fields }: IndexDefinition,
+  { name: index, fields, caseInsensitiveFields }: IndexDefinition,
   keys: { readonly key: string; readonly existingKey: string },
 ): StoreError {
   const details = { keyspace, index, ...keys };
+  const note = caseInsensitiveFields ? ', ignoring case' : '';
   if (model) {
     const names = fields.map((path) =>
       namesIn(path)
         .filter((name) => name !== wildcard)
         .join('.'),
     );
-    const message = `Another ${keyspace} already has this ${names.map((name) => `"${name}"`).join(' and ')}, which must be unique. Nothing was written. Use another value, or change that record first.`;
+    const message = `Another ${keyspace} already has this ${names.map((name) => `"${name}"`).join(' and ')}, which must be unique${note}. Nothing was written. Use another value, or change that record first.`;
     return new StoreError('UNIQUE_VIOLATION', message, { ...details, field: names.join(', ') });
   }
-  const message = `Another key in keyspace "${keyspace}" already has this value in unique index "${index}". Nothing was written. Use another value, or change that key first.`;
+  const message = `Another key in keyspace "${keyspace}" already has this value in unique index "${index}"${note}. Nothing was written. Use another value, or change that key first.`;
   return new StoreError('UNIQUE_VIOLATION', message, details);
 }
 

@@ -29,6 +29,8 @@ test.each([
     { check: { min: 0 } },
   ].map((directive) => [modelWith({ fields: [{ ...field, ...directive }] }), 9]),
   [modelWith({ objects: { Inner: [{ ...field, check: { min: 0 } }] } }), 9],
+  [modelWith({ fields: [{ ...field, isCaseInsensitive: true }] }), 10],
+  [modelWith({ objects: { Inner: [{ ...field, isCaseInsensitive: true }] } }), 10],
 ])('a backup with %j has format and gateway level %i', async (settings, level) => {
   const [source, target] = [openSite(), openSite()];
   sites.push(source, target);

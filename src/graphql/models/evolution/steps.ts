@@ -79,8 +79,11 @@ function describe(model: string, action: PushAction): string {
       return `Change the fields of ${model}.`;
     case 'UPDATE_RULES':
       return `Change the access rules of ${model}.`;
-    case 'CREATE_INDEX':
-      return `Create ${action.index.unique ? 'unique ' : ''}index ${action.index.name} of ${model}.`;
+    case 'CREATE_INDEX': {
+      const { name, unique, caseInsensitiveFields } = action.index;
+      const note = caseInsensitiveFields ? ', ignoring case' : '';
+      return `Create ${unique ? 'unique ' : ''}index ${name} of ${model}${note}.`;
+    }
     case 'RELEASE_KEYSPACE':
       return `Remove model ${model}. Its keyspace and data are kept.`;
   }
