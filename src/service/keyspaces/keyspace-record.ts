@@ -68,6 +68,7 @@ const indexSchema = z.object({
   name: z.string(),
   fields: z.array(z.string()).readonly(),
   unique: z.boolean().optional(),
+  caseInsensitiveFields: z.array(z.string()).readonly().optional(),
   isReady: z.boolean(),
   rebuiltAt: z.int().optional(),
   failure: z

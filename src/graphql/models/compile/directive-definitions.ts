@@ -31,6 +31,7 @@ directive @createdAt on FIELD_DEFINITION
 directive @updatedAt on FIELD_DEFINITION
 directive @set on FIELD_DEFINITION
 directive @unique on FIELD_DEFINITION
+directive @caseInsensitive on FIELD_DEFINITION
 directive @hasMany(index: String!) on FIELD_DEFINITION
 directive @belongsTo(field: String!) on FIELD_DEFINITION
 

@@ -37,10 +37,16 @@ export function readStoredFields(
       ...(object.model && readProtection(merged, declaration, problems)),
       ...readBounds(merged, declaration, problems),
       ...readCheck(merged, declaration, problems),
+      ...readCaseInsensitive(merged, declaration, problems),
     };
     object.stored.set(name, { ...declaration, field });
   }
 }
+
+const idHints: Readonly<Record<string, string>> = {
+  check: 'Remove it. Use @generated, or test id in an @allow rule.',
+  caseInsensitive: 'Remove it, and add a field such as "name: String! @unique @caseInsensitive".',
+};
 
 function checkModelFields({ name, node, fields }: ObjectDeclaration, problems: Problems): void {
   const id = fields.get('id');
@@ -52,9 +58,8 @@ function checkModelFields({ name, node, fields }: ObjectDeclaration, problems: P
   for (const directive of id?.directives ?? []) {
     if (directive.name === 'generated') continue;
     const hint =
-      directive.name === 'check'
-        ? 'Remove it. Use @generated, or test id in an @allow rule.'
-        : 'Remove it. An id is always unique, never changes, and is generated if it is left out.';
+      idHints[directive.name] ??
+      'Remove it. An id is always unique, never changes, and is generated if it is left out.';
     problems.add(directive.node, `@${directive.name} cannot be used on id.`, hint);
   }
   if ([...fields].some(([key, field]) => key !== 'id' && !isRelation(field))) return;
@@ -103,6 +108,24 @@ function resolveNamed(
     const known = [...scalarNames, ...objects.keys(), ...enums.keys()];
     problems.add(node, `Unknown type ${name}.`, suggest(name, known, fallback));
   }
+  return undefined;
+}
+
+function readCaseInsensitive(
+  { type }: Field,
+  { directives, node }: FieldDeclaration,
+  problems: Problems,
+): Pick<Field, 'isCaseInsensitive'> | undefined {
+  const directive = findDirective(directives, 'caseInsensitive');
+  if (!directive) return undefined;
+  const item = type.kind === 'list' ? type.item : type;
+  if (item.kind === 'scalar' && item.name === 'String') return { isCaseInsensitive: true };
+  const message = `@caseInsensitive cannot be used on the type ${print(node.type)}.`;
+  const hint =
+    item.kind === 'object'
+      ? `Move it to a String field of ${item.name}.`
+      : 'Remove it, or use String or a list of strings.';
+  problems.add(directive.node, message, hint);
   return undefined;
 }
 

@@ -39,6 +39,17 @@ const cases = {
     [`${task('')} type »Query { a: ID }`, 'are generated from models'],
     [task('n(»a: ID): ID'), 'cannot have arguments'],
   ],
+  '@caseInsensitive': [
+    ...['ID', 'Int', 'DateTime', 'JSON', '[ID!]', '[[String]]'].map((type) => [
+      task(`n: ${type} »@caseInsensitive`),
+      `cannot be used on the type ${type}. Remove it, or use String`,
+    ]),
+    [task('n: Int! @counter »@caseInsensitive'), 'cannot be used on the type Int!'],
+    [task('n: Status »@caseInsensitive') + status, 'cannot be used on the type Status'],
+    [task('n: Place »@caseInsensitive') + place, 'Move it to a String field of Place'],
+    ['type Task @model { id: ID! »@caseInsensitive n: ID }', 'on id. Remove it, and add a field'],
+    [board('') + task('b: ID board: Board @belongsTo(field: "b") »@caseInsensitive'), 'not stored'],
+  ],
   protection: [
     [task('n: ID! »@generated'), 'can be used only on id'],
     ...['immutable', 'createdBy', 'createdAt', 'updatedAt', 'check(minLength: 1)'].flatMap(
