@@ -56,7 +56,7 @@ export interface ChangesArguments {
   readonly snapshot?: boolean | null | undefined;
   /** ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM or ALL. Defaults to the weakest that is allowed. */
   readonly consistency?: LevelName | null | undefined;
-  /** For access rules: a live query also reports each matching state that it skips, after the state that replaced it. */
+  /** For access rules and filters: also reports each selected state that is skipped, after the state that replaced it. */
   readonly reportsSkipped?: boolean;
   /** The levels that the caller's quota allows. Default: all. */
   readonly allowedLevels?: readonly LevelName[] | undefined;

@@ -77,7 +77,7 @@ async function openSource(
   const isRange = (args.key ?? args.keys ?? args.index ?? undefined) === undefined;
   const narrowed = isRange
     ? { ...args, ...extent, prefix: undefined }
-    : { ...args, reportsSkipped: true };
+    : { ...args, reportsSkipped: typeof args.index === 'string' || args.reportsSkipped === true };
   const events = await feed.subscribe(caller, narrowed);
   const first = await events.next();
   return { events, extent, start: first.done === true ? '' : first.value.cursor };
@@ -208,6 +208,9 @@ class UserSubscription implements Watcher {
       ? view.classifySkipped(skipped)
       : view.classifyDeparture(key));
     this.#pushDeparture(event, visibility);
+    if (!skipped || !this.#opened.args.reportsSkipped || !(await view.shows(skipped))) return;
+    const visible = view.request.visiblePart(skipped);
+    this.#push({ __typename: 'EntryLeft', cursor: this.#userCursor(), key, skipped: visible });
   }
 
   /** Replaces the view if it is outdated. Returns false if the source's event must be dropped. */

@@ -105,10 +105,13 @@ export class View {
     }
   }
 
+  shows(entry: Entry): boolean | Promise<boolean> {
+    return this.#settle(() => this.request.allows('READ', entry));
+  }
+
   async classify(entry: Entry): Promise<Visibility> {
-    const { request } = this;
     const { key } = entry;
-    const isVisible = await this.#settle(() => request.allows('READ', entry));
+    const isVisible = await this.shows(entry);
     if (this.isDecided) return isVisible ? 'VISIBLE' : 'HIDDEN';
     const byKey = await this.#decideByKey(key);
     if (this.#readsTime) await this.#revealIfDue(key);
@@ -137,7 +140,7 @@ export class View {
   async classifySkipped(entry: Entry): Promise<Visibility> {
     const wasVisible = this.#visible.wasVisible(entry.key);
     if (this.isDecided || wasVisible === true || entry.live.length === 0) return 'HIDDEN';
-    if (!(await this.#settle(() => this.request.allows('READ', entry)))) return 'HIDDEN';
+    if (!(await this.shows(entry))) return 'HIDDEN';
     return wasVisible === undefined ? 'UNKNOWN' : 'LEFT';
   }
 

@@ -56,6 +56,8 @@ export interface CommonOptions {
 export interface SubscriptionOptions<T> extends CommonOptions {
   readonly selector: Selector;
   readonly seen: SeenKeys;
+  /** See `ChangesArguments.reportsSkipped`. */
+  readonly reportsSkipped?: boolean | undefined;
   readonly limits: SubscriptionLimits;
   /** Called when the client consumes the message. */
   readonly toEvent: (message: FeedMessage) => T;

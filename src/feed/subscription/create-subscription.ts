@@ -78,7 +78,13 @@ export function createSubscription(
   const subscribedAtMs = after?.subscribedAtMs ?? clock.nowMs();
   const latest = (): Keyspace => generation.keyspace;
   const common: CommonOptions = {
-    ...{ hub, bookmarks, clock, log, after, subscribedAtMs, epoch },
+    hub,
+    bookmarks,
+    clock,
+    log,
+    after,
+    subscribedAtMs,
+    epoch,
     hasMovedSince: (since) => moves.mayHaveMovedSince(since, { keyspace: latest(), selector }),
     isReplacement: resumed === 'replaced',
     foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
@@ -143,7 +149,11 @@ function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscript
   const isClearing = (): boolean =>
     deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1);
   return new Subscription({
-    ...{ ...common, selector, toEvent, limits: settings },
+    ...common,
+    selector,
+    toEvent,
+    limits: settings,
+    reportsSkipped: args.reportsSkipped,
     seen: createSeen(shared, parts, ignoreBeforeUs),
     lookup: createLookup({ store, isClearing, staysLocal: isLocal }, { caller, keyspace, level }),
     snapshot: args.snapshot

@@ -1,6 +1,7 @@
 import type { Change, ChangePosition } from '../../replica/change-source.ts';
 import type { Cancel } from '../../runtime/clock.ts';
 import { QueueFullError } from '../../runtime/limiter.ts';
+import { withoutIntent } from '../../transactions/lock-changes.ts';
 import { EventQueue } from './event-queue.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
 import type { Subscriber } from '../hub/subscriber.ts';
@@ -10,6 +11,7 @@ import { mergeLogs } from '../resume/log-reader.ts';
 import { CatchUp } from '../resume/catch-up.ts';
 import { newestTimeUs } from '../dedup/newest.ts';
 import type { OfferResult } from '../dedup/seen-keys.ts';
+import { SkippedStates } from '../live/skipped-states.ts';
 import type { Selector } from '../selector.ts';
 import {
   catchUpOverloaded,
@@ -43,6 +45,8 @@ export class Subscription<T> implements Subscriber {
   #cancelBookmark: Cancel | undefined;
   /** The cursor of the last event that the client consumed. Resuming from it misses nothing. */
   #lastDeliveredCursor: FeedCursor | undefined;
+  /** Created on demand, and only with `reportsSkipped`. */
+  #skipped: SkippedStates | undefined;
 
   constructor(options: SubscriptionOptions<T>) {
     this.#options = options;
@@ -244,6 +248,17 @@ export class Subscription<T> implements Subscriber {
       this.#emit({ kind: 'changed', cursor, key: change.key, ...emission });
     }
     this.#progress.advance(step);
+    if (this.#options.reportsSkipped) this.#emitSkipped(step);
+  }
+
+  #emitSkipped({ replica, change }: FeedStep & { kind: 'change' }): void {
+    const { seen, limits } = this.#options;
+    const { key, cell, isLock } = change;
+    const skipped = (this.#skipped ??= new SkippedStates(seen));
+    if (!isLock) skipped.add(key, withoutIntent(cell));
+    skipped.settle(key, seen.lastEmitted(key));
+    for (const update of skipped.take()) this.#emit({ ...update, cursor: this.#cursor(replica) });
+    if (skipped.size > limits.queueChars) this.#emitGap('unread');
   }
 
   /**
@@ -296,6 +311,7 @@ export class Subscription<T> implements Subscriber {
   /** After a gap the client rereads on its own, so the cache no longer describes what it has seen. */
   #resetSeen(): void {
     const { clock, seen } = this.#options;
+    this.#skipped = undefined;
     this.#progress.raiseHorizon(seen.clear(clock.nowMs() * 1000));
   }
 

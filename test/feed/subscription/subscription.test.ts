@@ -7,9 +7,9 @@ import { chain, changeOf } from '../support.ts';
 
 const [first, second] = chain('a', ['first', 'second'], 1000);
 
-/** Starts a subscription to two replicas with empty logs. Every lookup fails. */
-async function subscribed(need: number) {
-  const replicas = ['A', 'B'];
+/** Starts a subscription to three replicas with empty logs. Every lookup fails. */
+async function subscribed(need: number, options = {}) {
+  const replicas = ['A', 'B', 'C'];
   const position = { incarnation: 'i', seen: '1:1:' };
   const clock = { nowMs: () => 10 };
   const bounds = { maxKeys: 10, maxChars: 1000, ignoreBeforeUs: 0 };
@@ -37,6 +37,7 @@ async function subscribed(need: number) {
     limits: { queueEvents: 10, queueChars: 10_000, warmUpWindowMs: 5000, retentionMs: 5000 },
     toEvent: (events) => events,
     lookup: () => Promise.reject(new Error('no quorum')),
+    ...options,
   });
   async function events() {
     await setImmediate();
@@ -64,4 +65,16 @@ test('queued reports whose lookups fail share one gap, and a later report gets a
   expect(await events()).toMatchObject([{ kind: 'gap' }]);
   subscription.deliver('A', changeOf('m', first, 3), false);
   expect(await events()).toMatchObject([{ kind: 'gap' }]);
+});
+
+test.each([
+  [1, ['B', second], ['A', first]],
+  [2, ['B', second], ['A', second], ['C', first]],
+])('with %i required, a skipped state is reported after its successor', async (need, ...log) => {
+  const { subscription, told: events } = await subscribed(need, { reportsSkipped: true });
+  for (const [replica, cell] of log) subscription.deliver(replica, changeOf('k', cell), false);
+  expect((await events()).slice(-2)).toMatchObject([
+    { kind: 'changed', cell: second },
+    { kind: 'left', key: 'k', skipped: first },
+  ]);
 });
