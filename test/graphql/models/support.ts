@@ -41,6 +41,8 @@ export function compile(sdl, base = baseSchema) {
 export function withModels(sdl, body, { validatesWrites = true, ...changes } = {}) {
   const compiled = compile(sdl);
   const schema = createModelSchema(baseSchema, compiled);
+  const pushed = { version: 1, sdl, compiled };
+  changes.schemas ??= { getFresh: () => pushed };
   return simulated(async (world) => {
     for (const model of compiled.models) {
       const { settings, rules, indexes } = keyspaceFor(model);

@@ -1,59 +1,134 @@
 import { pastOf } from '../../../causality/cell.ts';
 import type { ChangeEvent, ChangesArguments } from '../../../feed/change-event.ts';
+import type { LiveFilter } from '../../../feed/filtered/contract.ts';
+import { subscribeFiltered } from '../../../feed/filtered/filtered-subscription.ts';
 import { indexArguments } from '../../../models/index-arguments.ts';
 import type { Model } from '../../../models/model.ts';
-import { indexFields, rootFields, typeNames } from '../../../models/names.ts';
+import { indexFields, nameBeside, rootFields, typeNames } from '../../../models/names.ts';
+import { everything, type Filter } from '../../../queries/query.ts';
 import { checkLevel } from '../../../quotas/allowed-levels.ts';
 import type { Reservation } from '../../../quotas/gateway-budget.ts';
 import { revisionOf } from '../../../service/entry.ts';
+import { keyspaceNotFound } from '../../../service/keyspaces/keyspace-errors.ts';
+import type { PushedSchema } from '../../../service/schemas/schema-records.ts';
 import type { ConsistencyOptions } from '../../../service/store.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
 import type { EntryChangedEvent } from '../../resolvers/views.ts';
+import { allOf, toFilter, type FilterScope } from '../queries/arguments.ts';
+import { indexQuery } from '../queries/index-query.ts';
 import { toRecord } from '../record.ts';
 import type { RootField } from '../root-field.ts';
 import { toConditions, type Arguments } from './index-conditions.ts';
+import { indexSelector, toLiveFilter, type LiveScope } from './live-filter.ts';
 import type { FieldResolvers } from './record-fields.ts';
 
-type Select = (args: Arguments) => Omit<ChangesArguments, 'keyspace'>;
+interface SubscriptionField {
+  readonly name: string;
+  /** The part of the feed that the field's own arguments select. */
+  readonly select: (args: Arguments) => Omit<ChangesArguments, 'keyspace'>;
+  /** Set if the field takes a filter: the name of that argument, and the other arguments as a filter. */
+  readonly where?: {
+    readonly argument: string;
+    readonly own: (model: Model, args: Arguments) => Filter;
+  };
+}
 
 export function subscriptionFields(model: Model): RootField[] {
   const { changed, listChanged } = rootFields(model);
-  const byIndex = model.indexes.map((index) => {
+  const byIndex = model.indexes.map((index): SubscriptionField => {
     const fields = indexArguments(model, index);
-    return subscriptionField(model, indexFields(model, index.name).changed, (args) => {
-      const { equal, prefix, from, to } = toConditions(fields, args);
-      return { index: index.name, equal, prefix, fromValue: from, toValue: to };
-    });
+    return {
+      name: indexFields(model, index.name).changed,
+      select: (args) => indexSelector(index.name, toConditions(fields, args)),
+      where: {
+        argument: nameBeside(fields, 'where'),
+        own: (current, args) => indexQuery(current, index, toConditions(fields, args)).filter,
+      },
+    };
   });
-  return [
-    subscriptionField(model, changed, (args) => ({ key: args['id'] as string })),
-    subscriptionField(model, listChanged, (args) => ({ prefix: args['prefix'] as string | null })),
+  const fields: readonly SubscriptionField[] = [
+    { name: changed, select: (args) => ({ key: args['id'] as string }) },
+    {
+      name: listChanged,
+      select: (args) => ({ prefix: args['prefix'] as string | null }),
+      where: { argument: 'where', own: (_model, args) => prefixFilter(args) },
+    },
     ...byIndex,
   ];
+  return fields.map((field) => toRootField(model, field));
 }
 
-function subscriptionField(model: Model, name: string, select: Select): RootField {
+function prefixFilter({ prefix }: Arguments): Filter {
+  const isSet = typeof prefix === 'string' && prefix !== '';
+  return isSet ? { kind: 'startsWith', path: ['id'], value: prefix } : everything;
+}
+
+function toRootField(model: Model, field: SubscriptionField): RootField {
+  const { name, select, where } = field;
   return {
     name,
     kind: 'changes',
     model: model.name,
-    async run({ level }, args, context) {
-      const { allowedLevels } = context.account.quota;
+    async run({ level }, args, context, info) {
+      const { principal, account, clock } = context;
+      const { allowedLevels } = account.quota;
       if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
-      const events = await context.changes.subscribe(context.principal, {
-        keyspace: model.name,
-        ...select(args),
-        after: args['after'] as string | null,
-        snapshot: args['snapshot'] as boolean | null,
-        consistency: level,
-        allowedLevels,
-      });
+      const after = (args['after'] ?? undefined) as string | undefined;
+      const snapshot = args['snapshot'] === true;
+      let events: AsyncIterableIterator<ChangeEvent>;
+      if (where && (args[where.argument] ?? null) !== null) {
+        const request = { model: model.name, where, args, level, context };
+        const currentFilter = await followSchema(request, info);
+        events = await subscribeFiltered({ clock, currentFilter, after, snapshot });
+      } else {
+        const options = { after, snapshot, consistency: level, allowedLevels };
+        const request = { keyspace: model.name, ...select(args), ...options };
+        events = await context.changes.subscribe(principal, request);
+      }
       return mapEvents(events, context, (event, responseSize) =>
         toModelEvent(model, event, { level, responseSize }),
       );
     },
   };
+}
+
+interface FilterRequest extends Omit<LiveScope, 'models'> {
+  readonly model: string;
+  readonly where: NonNullable<SubscriptionField['where']>;
+  readonly args: Arguments;
+}
+
+/** Returns a function that gives the filter under the tenant's current schema, or the last one that could be read. */
+async function followSchema(
+  request: FilterRequest,
+  info: FilterScope['info'],
+): Promise<() => Promise<LiveFilter>> {
+  const { schemas, principal } = request.context;
+  const find = async () => schemas.getFresh(principal.tenant) ?? schemas.find(principal.tenant);
+  const first = await find();
+  let filter = createFilter(request, first, info);
+  let version = first?.version;
+  return async () => {
+    const pushed = await find().catch(() => undefined);
+    if (pushed === undefined || pushed?.version === version) return filter;
+    version = pushed?.version;
+    return (filter = createFilter(request, pushed));
+  };
+}
+
+function createFilter(
+  { model: name, where, args, level, context }: FilterRequest,
+  pushed: PushedSchema | null,
+  info?: FilterScope['info'],
+): LiveFilter {
+  const models = new Map(pushed?.compiled.models.map((one) => [one.name, one]));
+  const model = models.get(name);
+  if (!model) throw keyspaceNotFound(name);
+  const { argument, own } = where;
+  const scope = { models, principal: context.principal, argument, info };
+  const filter = allOf([own(model, args), toFilter(model, args[argument], scope)]);
+  return toLiveFilter(model, filter, { context, models, level });
 }
 
 /**
