@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { buildSchema, findBreakingChanges } from 'graphql';
+import { buildSchema, findBreakingChanges, print } from 'graphql';
 import { parse as parseYaml } from 'yaml';
 import * as apollo from '../packages/client/src/quorate-link.ts';
 import { commands } from '../src/cli/help.ts';
 import { parseConfig } from '../src/config/config.ts';
+import { typedApi } from '../src/graphql/models/typed-api.ts';
 import { GatewayBudget, registerBudgetMetrics } from '../src/quotas/gateway-budget.ts';
 import { createMetrics } from '../src/runtime/metrics.ts';
 import * as server from '../src/server/server.ts';
@@ -48,7 +49,10 @@ test('a schema file still generates the API that it did, and a renamed model is 
     offered(`9b841c0f/${name}.graphql`),
   );
   const breaks = (sdl) =>
-    findBreakingChanges(buildSchema(base + api), buildSchema(schema + compile(sdl).typeDefs));
+    findBreakingChanges(
+      buildSchema(base + api),
+      buildSchema(schema + print(typedApi(compile(sdl)).document)),
+    );
   expect(breaks(models)).toEqual([]);
   expect(breaks(models.replaceAll('Task', 'Card'))).not.toEqual([]);
 });

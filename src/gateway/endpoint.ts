@@ -98,6 +98,7 @@ function createTracedEngine(deps: GatewayDeps): Engine {
       introspection: deps.mode === 'dev' ? 'everything' : 'by role',
       policy: deps.documents ?? { trusted: 'off' },
       compiled: deps.fastLane ?? true,
+      warnsOfScans: deps.mode === 'dev',
       extensions: deps.extensions,
     }),
   );

@@ -26,6 +26,7 @@ import {
 import { heapLimitBytes } from '../runtime/heap.ts';
 import { tenantNameOf, type Principal } from '../tenancy/principal.ts';
 import { publicError } from './mask-errors.ts';
+import { createScanWarner, withPlan } from './models/queries/plan-report.ts';
 import type { Services } from './request-context.ts';
 import {
   createResultStream,
@@ -102,6 +103,8 @@ export interface EngineOptions {
   readonly introspection: 'everything' | 'by role';
   readonly policy: DocumentPolicy;
   readonly compiled: boolean;
+  /** Whether to log each shape of query that scans a whole model. Default: false. */
+  readonly warnsOfScans?: boolean;
   readonly extensions?: LoadedExtensions | undefined;
 }
 
@@ -127,6 +130,7 @@ export function createEngine(
   const quotaGate = createQuotaGate(documents, services);
   const execution = createExecution(quotaGate, { run, toErrorResult });
   const admission = auditedAdmission(createDocumentAdmission(documents, policy), services);
+  const warnOfScans = options.warnsOfScans ? createScanWarner() : undefined;
 
   return {
     schema: fullSchema,
@@ -149,7 +153,8 @@ export function createEngine(
       const result = await execution(operation);
       const masked = mask(result);
       recordOperation(operation, masked, services.clock.monotonicMs() - startedMs);
-      return masked;
+      warnOfScans?.(operation.context);
+      return withPlan(masked, operation.context);
     },
     async subscribe(operation) {
       const startedMs = services.clock.monotonicMs();

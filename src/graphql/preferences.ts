@@ -19,12 +19,13 @@ export function parsePreferences(
   header: (name: string) => string | undefined,
   extensions: unknown,
 ): Preferences {
-  const { session, noCache } = (extensions ?? {}) as Readonly<Record<string, unknown>>;
+  const { session, noCache, plan } = (extensions ?? {}) as Readonly<Record<string, unknown>>;
   const preferences = {
     ...parseLevels(header(consistencyHeader)),
     ...parseTraceContext(header, extensions),
     ...(header('cache-control')?.includes('no-cache') && { isNoCache: true, bypassesCache: true }),
     ...(noCache === true && { isNoCache: true, refusesStale: true }),
+    ...(plan === true && { showsPlan: true }),
   };
   if (session === undefined) return { ...preferences, session: header(sessionHeader) || undefined };
   if (typeof session !== 'string')

@@ -47,6 +47,8 @@ export interface Preferences {
   readonly isNoCache?: boolean;
   /** Set by `extensions.noCache`. Reads that name a staleness bound then accept nothing stale either. */
   readonly refusesStale?: boolean;
+  /** Set by `extensions.plan`. */
+  readonly showsPlan?: boolean;
   readonly read?: LevelName | undefined;
   readonly write?: LevelName | undefined;
   readonly session?: string | undefined;

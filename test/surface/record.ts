@@ -1,6 +1,8 @@
 /** Records the public surface of this checkout in a new directory: `node test/surface/record.ts DIRECTORY`. */
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { print } from 'graphql';
+import { typedApi } from '../../src/graphql/models/typed-api.ts';
 import { compile } from '../graphql/models/support.ts';
 import { startSurfaceGateway } from './observed.ts';
 import { sections } from './sections.ts';
@@ -13,7 +15,7 @@ copyFileSync('schema.graphql', join(directory, 'schema.graphql'));
 copyFileSync('deploy/quorate.yaml', join(directory, 'quorate.yaml'));
 const models = readFileSync('examples/board/schema.graphql', 'utf8');
 writeFileSync(join(directory, 'models.graphql'), models);
-writeFileSync(join(directory, 'models-api.graphql'), compile(models).typeDefs);
+writeFileSync(join(directory, 'models-api.graphql'), print(typedApi(compile(models)).document));
 const edge = await startSurfaceGateway();
 try {
   const surface: Record<string, string[]> = {};

@@ -8,7 +8,7 @@ import {
   type ValueNode,
 } from 'graphql';
 import { fragmentsOf } from '../execution/compiled-document.ts';
-import { asCount, asLength, genericSizing, type Sizing } from './field-sizes.ts';
+import { asCount, asLength, genericSizing, type Sizing, type ValueOf } from './field-sizes.ts';
 
 /** The size of a document, measured without validating or executing it. */
 export interface DocumentMetrics {
@@ -20,7 +20,7 @@ export interface DocumentMetrics {
    * item costs at least 1, because it is read even if little is selected.
    */
   readonly cost: number;
-  /** Whether a list length depends on a variable, so that the cost must be recomputed per request. */
+  /** Whether a list length or a filter depends on a variable, so that the cost must be recomputed per request. */
   readonly costNeedsVariables: boolean;
 }
 
@@ -75,9 +75,13 @@ export function measureItem(info: GraphQLResolveInfo, sizing: Sizing): number {
 interface SelectionSize {
   readonly depth: number;
   readonly cost: number;
+  /** The part of `cost` that a connection's page size does not multiply. */
+  readonly summaryCost: number;
+  /** Whether a connection with this selection may read a page although it has a summary. */
+  readonly mayReadPage: boolean;
 }
 
-const emptySize: SelectionSize = { depth: 0, cost: 0 };
+const emptySize: SelectionSize = { depth: 0, cost: 0, summaryCost: 0, mayReadPage: false };
 
 function createCounter(document: DocumentNode, variables: Variables | undefined, sizing: Sizing) {
   const fragments = fragmentsOf(document);
@@ -104,6 +108,8 @@ function createCounter(document: DocumentNode, variables: Variables | undefined,
   ): SelectionSize {
     let depth = 0;
     let cost = 0;
+    let summaryCost = 0;
+    let mayReadPage = false;
     for (const selection of selectionSet.selections) {
       const size =
         selection.kind === Kind.FIELD
@@ -118,20 +124,30 @@ function createCounter(document: DocumentNode, variables: Variables | undefined,
               );
       depth = Math.max(depth, size.depth);
       cost += size.cost;
+      summaryCost += size.summaryCost;
+      // A connection whose summaries are all skipped reads a page.
+      mayReadPage ||= size.mayReadPage || (selection.directives?.length ?? 0) > 0;
     }
-    return { depth, cost };
+    return { depth, cost, summaryCost, mayReadPage };
   }
 
   function measureField(field: FieldNode, parent: string | undefined): SelectionSize {
-    const { length, surcharge, type } = sizing(field, parent, valueOf);
-    if (field.selectionSet === undefined) return { depth: 1, cost: 0.1 + surcharge };
-    const inner = measureSelection(field.selectionSet, type);
-    const itemCost = length === 1 ? inner.cost : Math.max(1, inner.cost);
-    return { depth: inner.depth + 1, cost: 1 + surcharge + length * itemCost };
+    const { length, surcharge, type, filterDepth = 0, part } = sizing(field, parent, valueOf);
+    const inner = field.selectionSet && measureSelection(field.selectionSet, type);
+    const cost = inner ? 1 + surcharge + costOfItems(inner, length) : 0.1 + surcharge;
+    return {
+      depth: 1 + Math.max(inner?.depth ?? 0, filterDepth),
+      cost,
+      summaryCost: part === 'summary' ? cost : 0,
+      mayReadPage: part === 'page',
+    };
   }
 
-  function valueOf(node: ValueNode): unknown {
-    if (node.kind !== Kind.VARIABLE) return literalLength(node);
+  const deepValueOf = (node: ValueNode): unknown => valueOf(node, true);
+
+  function valueOf(node: ValueNode, isDeep = false): unknown {
+    if (node.kind !== Kind.VARIABLE)
+      return literalValue(node, isDeep ? deepValueOf : constantValue);
     sawVariable = true;
     return variables && variableOrDefault(node.name.value, { variables, defaults });
   }
@@ -147,20 +163,31 @@ function variableOrDefault(
   return value === undefined ? defaults[name] : value;
 }
 
-function literalLength(node: ValueNode): unknown {
-  if (node.kind === Kind.INT) return Number(node.value);
-  return node.kind === Kind.LIST ? node.values : undefined;
+function costOfItems({ cost, summaryCost, mayReadPage }: SelectionSize, length: number): number {
+  if (length === 1 || (summaryCost > 0 && !mayReadPage)) return cost;
+  return summaryCost + length * Math.max(1, cost - summaryCost);
 }
+
+/** Keeps only what has a size: integers, lists and objects. */
+function literalValue(node: ValueNode, valueOf: ValueOf): unknown {
+  if (node.kind === Kind.INT) return Number(node.value);
+  if (node.kind === Kind.LIST) return node.values.map((item) => valueOf(item));
+  if (node.kind !== Kind.OBJECT) return undefined;
+  return Object.fromEntries(node.fields.map(({ name, value }) => [name.value, valueOf(value)]));
+}
+
+const constantValue: ValueOf = (node) => literalValue(node, constantValue);
 
 /** Collects the default values of variables. If operations disagree, the largest default wins. */
 function collectDefaults({ definitions }: DocumentNode): Variables {
   const defaults = Object.create(null) as Record<string, unknown>;
-  const lengthOf = (value: unknown): number => asCount(value) ?? asLength(value) ?? 0;
+  const lengthOf = (value: unknown): number =>
+    asCount(value) ?? asLength(value) ?? (value ? JSON.stringify(value).length : 0);
   for (const definition of definitions) {
     if (definition.kind !== Kind.OPERATION_DEFINITION) continue;
     for (const { variable, defaultValue } of definition.variableDefinitions ?? []) {
       const name = variable.name.value;
-      const value = defaultValue && literalLength(defaultValue);
+      const value = defaultValue && constantValue(defaultValue);
       if (lengthOf(value) > lengthOf(defaults[name])) defaults[name] = value;
     }
   }
@@ -168,5 +195,5 @@ function collectDefaults({ definitions }: DocumentNode): Variables {
 }
 
 function addLevel(size: SelectionSize): SelectionSize {
-  return { depth: size.depth + 1, cost: size.cost };
+  return { ...size, depth: size.depth + 1 };
 }

@@ -1,9 +1,15 @@
 import {
+  getNamedType,
+  getNullableType,
   GraphQLError,
+  isInputObjectType,
+  isLeafType,
+  Kind,
   parse,
   specifiedRules,
   validate,
   ValuesOfCorrectTypeRule,
+  type ArgumentNode,
   type DocumentNode,
   type GraphQLSchema,
   type ValidationRule,
@@ -196,7 +202,34 @@ function valuesOfCorrectType(context: Parameters<ValidationRule>[0]): ReturnType
       value: (error: GraphQLError) => context.reportError(withCode(error, 'BAD_USER_INPUT')),
     },
   }) as typeof context;
-  return ValuesOfCorrectTypeRule(taggingContext);
+  const visitor = ValuesOfCorrectTypeRule(taggingContext);
+  return {
+    ...visitor,
+    Argument(node) {
+      const error = misplacedRangeError(node, context);
+      if (!error) return undefined;
+      taggingContext.reportError(error);
+      return false;
+    },
+  };
+}
+
+/** Explains a range that was given to an index argument that takes one value. */
+function misplacedRangeError(
+  node: ArgumentNode,
+  context: Parameters<ValidationRule>[0],
+): GraphQLError | undefined {
+  if (node.value.kind !== Kind.OBJECT) return undefined;
+  const type = getNullableType(context.getArgument()?.type);
+  const where = context.getFieldDef()?.args.find(({ name }) => name === 'where');
+  const filter = where && getNamedType(where.type);
+  const name = node.name.value;
+  if (!isLeafType(type) || type.name === 'JSON') return undefined;
+  if (!isInputObjectType(filter) || !filter.getFields()[name]) return undefined;
+  return new GraphQLError(
+    `Argument "${name}" takes one ${type.name} value. For a range, a prefix or several values, use where: { ${name}: { ... } } with an operator such as gte, lt, startsWith or in.`,
+    { nodes: node },
+  );
 }
 
 function withCode(error: GraphQLError, code: string): GraphQLError {

@@ -7,7 +7,15 @@ import {
   type ValueNode,
 } from 'graphql';
 import type { CompiledSchema } from '../../models/model.ts';
+import { nameBeside, typeNames } from '../../models/names.ts';
 import { transactionLimits } from '../../service/transactions/transaction-api.ts';
+import {
+  checkFilterSize,
+  countRelations,
+  type RelationCount,
+} from '../models/queries/filter-size.ts';
+import { isToMany, pageFields, summaryFields } from '../models/queries/fields.ts';
+import { filteredFields, type Filtered } from '../models/typed-api.ts';
 
 export interface FieldSize {
   /** The maximum number of items that the field's selection applies to. */
@@ -15,10 +23,17 @@ export interface FieldSize {
   readonly surcharge: number;
   /** The name of the field's type, if the sizing knows it. */
   readonly type?: string | undefined;
+  /** The levels of relations in the field's filter. */
+  readonly filterDepth?: number;
+  /** Set for a field of a connection that needs the page, or that occurs once whatever the page's size. */
+  readonly part?: 'page' | 'summary' | undefined;
 }
 
-/** Returns a number for an integer, an array for a list, and undefined if the value is unknown. */
-export type ValueOf = (node: ValueNode) => unknown;
+/**
+ * Returns the value of a literal or a variable, which may have any type, or undefined if it is unknown. Variables
+ * inside a literal are looked up only if `isDeep`, because the size can then no longer be cached.
+ */
+export type ValueOf = (node: ValueNode, isDeep?: boolean) => unknown;
 
 /** Sizes a field. `parent` is the name of the type on which it is selected, if known. */
 export type Sizing = (field: FieldNode, parent: string | undefined, valueOf: ValueOf) => FieldSize;
@@ -28,10 +43,12 @@ const defaultPageSize = 100;
 /** Cap on list lengths. Argument validation rejects longer lists with a more specific error. */
 const maxListLength = 1_000;
 /**
- * The assumed length of a `@belongsTo` list. Further records are charged as they are resolved. Assuming the maximum
+ * The assumed length of `groups` and of a `@belongsTo` list. Further items are charged as they are resolved. Assuming the maximum
  * would reject ordinary queries.
  */
 export const assumedListLength = 10;
+/** The extra cost of each relation in a filter. The records that it reads count toward `limits.scannedRecords`. */
+const relationSurcharge = 1;
 /** The extra cost of fields that query every replica, however little they return. */
 const surcharges: ReadonlyMap<string, number> = new Map([
   ['progress', 10],
@@ -49,13 +66,28 @@ export const genericSizing: Sizing = (field, _parent, valueOf) => ({
 /** A lower bound for every schema. */
 export const minimumSizing: Sizing = () => ({ length: 1, surcharge: 0 });
 
-/** Sizes generated fields by their definitions, because a tenant may call a field `range` or `progress`. */
+/**
+ * Sizes generated fields by their definitions, because a tenant may call a field `range` or `progress`. The sizing throws
+ * for a filter that is too large, so that no field of its operation runs.
+ */
 export function typedSizing(
   schema: GraphQLSchema,
   base: GraphQLSchema,
   compiled: CompiledSchema,
 ): Sizing {
-  const lists = new Set(listRelationsOf(compiled).map(({ model, name }) => `${model}.${name}`));
+  const lists = new Set(unpagedListsOf(compiled).map(({ type, name }) => `${type}.${name}`));
+  const models = new Map(compiled.models.map((model) => [model.name, model]));
+  const connections = new Set<string>(
+    compiled.models.map(({ name }) => typeNames(name).connection),
+  );
+  const filtered = filteredFields(compiled.models);
+  const relationsIn = (field: FieldNode, list: Filtered, valueOf: ValueOf): RelationCount => {
+    const argument = nameBeside(list.indexed, 'where');
+    const node = field.arguments?.find(({ name }) => name.value === argument);
+    const where = node && valueOf(node.value, true);
+    checkFilterSize(where, argument);
+    return countRelations(list.model, where, models);
+  };
   return (field, parent, valueOf) => {
     const name = field.name.value;
     const definition = fieldOf(schema, parent, name);
@@ -68,19 +100,27 @@ export function typedSizing(
     else if (name === '_entities')
       length = argumentLength(field, ['representations'], valueOf) ?? 1;
     else if (lists.has(`${parent}.${name}`)) length = assumedListLength;
-    return { length: clamp(length, maxListLength), surcharge: 0, type };
+    length = clamp(length, maxListLength);
+    if (connections.has(parent ?? '')) return { length, surcharge: 0, type, part: partOf(name) };
+    const list = filtered.get(`${parent}.${name}`);
+    const { count = 0, depth = 0 } = list ? relationsIn(field, list, valueOf) : {};
+    return { length, surcharge: count * relationSurcharge, type, filterDepth: depth };
   };
 }
 
-/** Returns the `@belongsTo` relations whose field holds a list of IDs. */
-export function listRelationsOf({ models }: CompiledSchema): { model: string; name: string }[] {
-  return models.flatMap(({ name: model, relations, shape }) =>
-    relations.flatMap((relation) => {
-      if (relation.kind !== 'belongsTo') return [];
-      const field = shape.fields.find(({ name }) => name === relation.field);
-      return field?.type.kind === 'list' ? { model, name: relation.name } : [];
-    }),
-  );
+function partOf(name: string): FieldSize['part'] {
+  if (summaryFields.includes(name)) return 'summary';
+  return pageFields.includes(name) ? 'page' : undefined;
+}
+
+/** Returns the lists whose length depends on stored data: `groups`, and `@belongsTo` through a list of IDs. */
+export function unpagedListsOf({ models }: CompiledSchema): { type: string; name: string }[] {
+  return models.flatMap((model) => [
+    { type: typeNames(model.name).connection, name: 'groups' },
+    ...model.relations
+      .filter((relation) => relation.kind === 'belongsTo' && isToMany(model, relation))
+      .map(({ name }) => ({ type: model.name, name })),
+  ]);
 }
 
 function fieldOf(schema: GraphQLSchema, parent: string | undefined, name: string) {

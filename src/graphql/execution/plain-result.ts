@@ -30,8 +30,15 @@ export class PlainResult implements ExecutionResult {
 
 /** Returns the result with `extensions.session`, unless `session` is undefined. */
 export function withSession(result: ExecutionResult, session: string | undefined): ExecutionResult {
-  if (session === undefined) return result;
-  const extensions = { ...result.extensions, session };
+  return session === undefined ? result : withExtension(result, 'session', session);
+}
+
+export function withExtension(
+  result: ExecutionResult,
+  name: string,
+  value: unknown,
+): ExecutionResult {
+  const extensions = { ...result.extensions, [name]: value };
   return result instanceof PlainResult
     ? result.withExtensions(extensions)
     : { ...result, extensions };

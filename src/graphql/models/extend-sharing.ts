@@ -1,7 +1,5 @@
 import {
-  assertInputType,
   assertObjectType,
-  assertOutputType,
   extendSchema,
   getDirectiveValues,
   getNamedType,
@@ -26,7 +24,9 @@ import {
   type DocumentNode,
   type EnumValueDefinitionNode,
   type FieldDefinitionNode,
+  type GraphQLInputType,
   type GraphQLNamedType,
+  type GraphQLOutputType,
   type GraphQLType,
   type InputValueDefinitionNode,
   type NameNode,
@@ -116,7 +116,7 @@ class Builder {
       case Kind.SCALAR_TYPE_DEFINITION:
         return new GraphQLScalarType(labelOf(node));
       case Kind.ENUM_TYPE_DEFINITION:
-        return new GraphQLEnumType({ ...labelOf(node), values: byName(node.values, notesOf) });
+        return new GraphQLEnumType({ ...labelOf(node), values: byName(node.values, enumValueOf) });
       case Kind.UNION_TYPE_DEFINITION: {
         const types = () => (node.types ?? []).map((one) => assertObjectType(this.#type(one)));
         return new GraphQLUnionType({ ...labelOf(node), types });
@@ -158,16 +158,24 @@ class Builder {
 
   #fields(nodes: readonly FieldDefinitionNode[] | undefined) {
     return byName(nodes, (node) => ({
-      ...notesOf(node),
-      type: assertOutputType(this.#type(node.type)),
+      description: node.description?.value,
+      deprecationReason: deprecationOf(node),
+      extensions: noExtensions,
+      type: this.#type(node.type) as GraphQLOutputType,
       args: this.#inputs(node.arguments),
     }));
   }
 
   #inputs(nodes: readonly InputValueDefinitionNode[] | undefined) {
     return byName(nodes, (node) => {
-      const type = assertInputType(this.#type(node.type));
-      return { ...notesOf(node), type, defaultValue: valueFromAST(node.defaultValue, type) };
+      const type = this.#type(node.type) as GraphQLInputType;
+      return {
+        description: node.description?.value,
+        deprecationReason: deprecationOf(node),
+        extensions: noExtensions,
+        type,
+        defaultValue: valueFromAST(node.defaultValue, type),
+      };
     });
   }
 
@@ -192,12 +200,17 @@ function labelOf(node: { name: NameNode; description?: { value: string } | undef
 /** graphql-js would otherwise allocate an empty dictionary for every field and argument. */
 const noExtensions = Object.freeze(Object.create(null) as Record<string, never>);
 
-function notesOf(node: FieldDefinitionNode | InputValueDefinitionNode | EnumValueDefinitionNode) {
-  const deprecation = getDirectiveValues(GraphQLDeprecatedDirective, node);
+function deprecationOf(
+  node: FieldDefinitionNode | InputValueDefinitionNode | EnumValueDefinitionNode,
+): string | undefined {
+  return getDirectiveValues(GraphQLDeprecatedDirective, node)?.['reason'] as string | undefined;
+}
+
+function enumValueOf(node: EnumValueDefinitionNode) {
   return {
     description: node.description?.value,
     extensions: noExtensions,
-    deprecationReason: deprecation?.['reason'] as string | undefined,
+    deprecationReason: deprecationOf(node),
   };
 }
 
@@ -205,5 +218,8 @@ function byName<Node extends { readonly name: NameNode }, Config>(
   nodes: readonly Node[] | undefined,
   build: (node: Node) => Config,
 ): Record<string, Config> {
-  return Object.fromEntries((nodes ?? []).map((node) => [node.name.value, build(node)]));
+  // A dictionary from the start, because each tenant's names would otherwise create new hidden classes.
+  const configs = Object.create(null) as Record<string, Config>;
+  for (const node of nodes ?? []) configs[node.name.value] = build(node);
+  return configs;
 }

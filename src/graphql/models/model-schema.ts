@@ -43,7 +43,10 @@ export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema)
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && !base.getType(type.name)) markPrintable(type);
   const federation = [entitiesField(models), serviceField(base, compiled)];
-  const queries = [...compiled.models.flatMap(queryFields), ...lookups.map(lookupField)];
+  const queries = [
+    ...compiled.models.flatMap((model) => queryFields(model, models)),
+    ...lookups.map(lookupField),
+  ];
   attachRoot(schema.getQueryType(), [...queries, ...federation]);
   // A model with no field that can change has no update mutation.
   const declared = schema.getMutationType()?.getFields() ?? {};
@@ -83,7 +86,7 @@ function attachTypes(
   const names = typeNames(model.name);
   attach(model.name, { ...storedFieldResolvers(model), ...relationResolvers(model, models) });
   attach(names.meta, metaResolvers(model));
-  attach(names.connection, connectionResolvers);
+  attach(names.connection, connectionResolvers(model));
   attach(names.edge, edgeResolvers);
   attach(names.changed, changedResolvers(model));
   attach(names.left, leftResolvers);

@@ -1,8 +1,16 @@
-import { getNamedType, TypeInfo, visit, visitWithTypeInfo, type ExecutionArgs } from 'graphql';
+import {
+  getNamedType,
+  TypeInfo,
+  visit,
+  visitWithTypeInfo,
+  type ArgumentNode,
+  type ExecutionArgs,
+} from 'graphql';
 import type { Model } from '../../models/model.ts';
-import { typeNames } from '../../models/names.ts';
+import { nameBeside, typeNames } from '../../models/names.ts';
+import { filteredFields } from './typed-api.ts';
 
-/** Returns the names of the models whose records or lists a document selects, also through relations. */
+/** Returns the names of the models whose records or lists a document selects, or that its filters may read. */
 export function selectedModels(
   { schema, document }: Pick<ExecutionArgs, 'schema' | 'document'>,
   models: readonly Model[],
@@ -10,8 +18,20 @@ export function selectedModels(
   const info = new TypeInfo(schema);
   const types = new Set<string | undefined>();
   const SelectionSet = (): void => void types.add(getNamedType(info.getType())?.name);
-  visit(document, visitWithTypeInfo(info, { SelectionSet }));
+  const fields = filteredFields(models);
+  // A filter can be a variable, so it may follow any chain of relations.
+  const reached = new Set<string>();
+  const Argument = ({ name }: ArgumentNode): void => {
+    const list = fields.get(`${info.getParentType()?.name}.${info.getFieldDef()?.name}`);
+    if (list && name.value === nameBeside(list.indexed, 'where')) reached.add(list.model.name);
+  };
+  visit(document, visitWithTypeInfo(info, { SelectionSet, Argument }));
+  for (const name of reached)
+    for (const { model } of models.find((one) => one.name === name)?.relations ?? [])
+      reached.add(model);
   return models
     .map(({ name }) => name)
-    .filter((name) => types.has(name) || types.has(typeNames(name).connection));
+    .filter(
+      (name) => reached.has(name) || types.has(name) || types.has(typeNames(name).connection),
+    );
 }

@@ -2,7 +2,7 @@ import { isObjectType, type GraphQLResolveInfo, type GraphQLSchema } from 'graph
 import { badInput } from '../../errors.ts';
 import type { CompiledSchema } from '../../models/model.ts';
 import { measureItem } from '../documents/document-metrics.ts';
-import { assumedListLength, listRelationsOf, type Sizing } from '../documents/field-sizes.ts';
+import { assumedListLength, unpagedListsOf, type Sizing } from '../documents/field-sizes.ts';
 import { batched, batchResolverOf } from '../execution/resolver-inputs.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -16,7 +16,7 @@ interface Options {
 const extraCosts = new WeakMap<object, number>();
 
 /**
- * Charges for the records of a `@belongsTo` list beyond the number that the document's cost assumes. The length is
+ * Charges for the items of `groups` or a `@belongsTo` list beyond the number that the document's cost assumes. The length is
  * stored data, so without this a few nested lists of 500 IDs would expand to billions of objects.
  */
 export function meterListRelations(
@@ -24,8 +24,8 @@ export function meterListRelations(
   compiled: CompiledSchema,
   options: Options,
 ): void {
-  for (const { model, name } of listRelationsOf(compiled)) {
-    const type = schema.getType(model);
+  for (const { type: typeName, name } of unpagedListsOf(compiled)) {
+    const type = schema.getType(typeName);
     const field = isObjectType(type) ? type.getFields()[name] : undefined;
     const resolveAll = field?.resolve && batchResolverOf(field.resolve);
     if (!resolveAll) continue;
@@ -53,9 +53,12 @@ function chargeItems(
   const cost = count * measureItem(info, sizing);
   const total = (extraCosts.get(info.variableValues) ?? 0) + cost;
   extraCosts.set(info.variableValues, total);
+  const [problem, advice] = info.fieldNodes[0]?.arguments?.some(({ name }) => name.value === 'by')
+    ? ['has too many groups', 'narrow the filter']
+    : ['refers to too many records', 'page through a @hasMany relation'];
   if (total > maxCost)
     throw badInput(
-      `Field "${info.parentType.name}.${info.fieldName}" refers to too many records: the lists in this operation cost ${Math.ceil(total)} (limit ${maxCost}). Request fewer items or fields, or page through a @hasMany relation.`,
+      `Field "${info.parentType.name}.${info.fieldName}" ${problem}: the lists in this operation cost ${Math.ceil(total)} (limit ${maxCost}). Request fewer items or fields, or ${advice}.`,
       'query',
       { limit: maxCost, value: Math.ceil(total) },
     );

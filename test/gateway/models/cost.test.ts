@@ -94,3 +94,45 @@ test('long lists of IDs are charged as they are resolved', async () => {
     extensions: { code: 'BAD_USER_INPUT', limit: 300 },
   });
 });
+
+test('a lookup costs one record, and a summary does not pay for a page', async () => {
+  const costOf = await startCosting({ a: sdl.replace('name: String', 'name: String @unique') });
+  const page = '{ tasks { nodes { id } } }';
+  expect(await costOf(`{ boardByName(name: "x") ${page} }`)).toBe(
+    await costOf(`{ board(id: "x") ${page} }`),
+  );
+  const under20 = (selection) =>
+    costOf(`{ boards(first: 20) { nodes { tasks { ${selection} } } } }`);
+  expect(await under20('totalCount')).toBe(1 + 20 * 2.1);
+  expect(await under20('__typename ... on TaskConnection { totalCount }')).toBe(1 + 20 * 2.2);
+  expect(await under20('groups(by: title) { count }')).toBe(1 + 20 * 13);
+  expect(await under20('totalCount nodes { id }')).toBe(1 + 20 * 112.1);
+  expect(await under20('__typename totalCount @skip(if: true)')).toBe(1 + 20 * 102.1);
+});
+
+test('a filter that is too large fails its operation before it starts, also through variables', async () => {
+  const costOf = await startCosting();
+  const nest = (levels, wrap) => Array.from({ length: levels }).reduce(wrap, {});
+  const query = (where, declared = '$f: TaskFilter!') =>
+    `query (${declared}) { board(id: "1") { tasks(first: 1, where: ${where}) { nodes { id } } } }`;
+  for (const [f, message] of [
+    [nest(16, (not) => ({ not })), /"where" is nested too deeply \(limit 16\)/],
+    [nest(2_000, (not) => ({ not })), /"where" is nested too deeply \(limit 16\)/],
+    [{ or: Array(200).fill({}) }, /too many conditions \(limit 200\)/],
+    [{ id: { in: Array(1_001).fill('a') } }, /too many values \(limit 1000\)/],
+  ])
+    for (const where of ['$f', '{ and: [$f] }'])
+      expect(await costOf(query(where), { f })).toMatch(message);
+  const deepDefault = `$f: TaskFilter = ${'{ not: '.repeat(16)} {} ${'}'.repeat(16)}`;
+  expect(await costOf(query('$f', deepDefault))).toMatch(/limit 16/);
+  expect(await costOf(query('$f'), { f: nest(15, (not) => ({ not })) })).toBe(3.1);
+});
+
+test('the relations in a filter count toward depth and cost', async () => {
+  const { ask } = await startModels({ a: sdl }, { limits: { ...defaultLimits, depth: 4 } });
+  const query = 'query ($f: TaskFilter) { tasks(where: $f) { totalCount } }';
+  const three = { not: { board: { tasks: { some: { or: [{ links: { none: {} } }] } } } } };
+  expect(await (await startCosting())(query, { f: three })).toBe(4.1);
+  const { errors } = await ask('a', query, { f: { links: { some: three } } });
+  expect(errors[0].message).toMatch(/^Document is nested too deeply: 5 levels \(limit 4\)/);
+});

@@ -57,6 +57,10 @@ test.each([
     '{ ...All } fragment All on Query { task(id: "t1") { board { name } } }',
     'updateBoard(id: "b1", input: { name: "new" }) { id }',
   ],
+  [
+    '{ tasks(where: { board: { name: { eq: "old" } } }) { totalCount } }',
+    'updateBoard(id: "b1", input: { name: "new" }) { id }',
+  ],
   ['{ get(keyspace: "Task", key: "t1") { entry { current { value } } } }', update],
 ])('the cached %s is cleared by %s', async (query, fields) => {
   const { ask } = await start();

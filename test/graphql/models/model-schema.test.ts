@@ -41,6 +41,26 @@ test('the schema is valid, keeps the resolvers of its base, and leaves the base 
 test('tenants share the built-in types', () => {
   const schema = createModelSchema(baseSchema, compile(sdl));
   expect(schema.getType('Entry')).toBe(baseSchema.getType('Entry'));
+  const other = createModelSchema(baseSchema, compile(sdl));
+  expect(schema.getType('StringFilter')).toBe(other.getType('StringFilter'));
+  expect(schema.getType('StatusFilter')).not.toBe(other.getType('StatusFilter'));
+});
+
+test("the query API is not stored, and gives way to an extension's names", () => {
+  const compiled = compile('type Task @model { id: ID! name: String @unique }');
+  // An older gateway builds its schema from this text, and would ignore a filter.
+  expect(compiled.typeDefs).not.toMatch(/Filter|totalCount|taskByName/);
+  const extension = `input StringFilter { a: Int }  type TaskFilter { a: Int }
+    extend type Query { taskByName(filter: StringFilter): TaskFilter }`;
+  const base = extendSchema(baseSchema, parse(extension));
+  const schema = createModelSchema(base, compiled);
+  const { tasks, taskByName, taskByName_ } = schema.getQueryType().getFields();
+  expect([taskByName.type, taskByName_.type].map(String)).toEqual(['TaskFilter', 'Task']);
+  const filter = tasks.args.find(({ name }) => name === 'where').type;
+  expect([filter, filter.getFields().name.type].map(String)).toEqual([
+    'TaskFilter_',
+    'StringFilter_',
+  ]);
 });
 
 test.each([

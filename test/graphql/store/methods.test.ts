@@ -7,7 +7,10 @@ import { app, errorOf, schema, withStore, writer } from './support.ts';
 const withTenantStore = (body, quota) =>
   withStore((setup) => body(createTenantStore(setup.services, 't'), setup), quota);
 
-test.each(Object.keys(shapes))('%s takes the arguments of its GraphQL field', (method) => {
+// These two stand for the fields of a tenant's models.
+const builtIn = Object.keys(shapes).filter((name) => !['query', 'summarize'].includes(name));
+
+test.each(builtIn)('%s takes the arguments of its GraphQL field', (method) => {
   const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
   const field = roots.map((root) => root.getFields()[method]).find(Boolean);
   const names = Object.keys(shapes[method]).filter((name) => name !== 'signal');

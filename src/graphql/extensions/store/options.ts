@@ -51,6 +51,25 @@ export type FindOptions = Keyspace &
     prefix: string;
   }>;
 
+type ModelRead = { readonly model: string } & CallOptions &
+  Staleness &
+  Optional<{
+    /** A value of the model's GraphQL filter type. A member that is undefined is an error. */
+    where: object;
+  }>;
+
+export type QueryOptions = ModelRead &
+  Forward &
+  Backward &
+  Optional<{ orderBy: readonly object[]; offset: number }>;
+
+export type SummarizeOptions = ModelRead &
+  Optional<{
+    /** The fields to compute, such as `{ sum: ['votes'] }`. */
+    aggregate: Optional<Record<'sum' | 'avg' | 'min' | 'max', readonly string[]>>;
+    groupBy: readonly string[];
+  }>;
+
 export type PutOptions<T> = Write &
   Expiry &
   Replacement &

@@ -5,6 +5,7 @@ import { transactionLimits } from '../../../service/transactions/transaction-api
 import type { FieldArguments } from '../../consistency-options.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { checkOptions, type Checked } from './checks.ts';
+import { sendQuery, sendSummary } from './queries.ts';
 import { toResponse, type Completed } from './results.ts';
 import type { StoreCall, StoreScope, Target } from './scope.ts';
 import { incrementEdit, shapes, type Method } from './shapes.ts';
@@ -50,6 +51,17 @@ export function createStore(scope: StoreScope): QuorateStore {
     })),
     range: method('range', sendAs('range'), page, pageSize),
     find: method('find', sendAs('find'), page, pageSize),
+    query: method('query', sendQuery, page, (args) => ({ ...inModel(args), ...pageSize(args) })),
+    summarize: method(
+      'summarize',
+      sendSummary,
+      ({ result, session, view }) => ({
+        ...result,
+        receipt: view.receiptOf(result.receipt),
+        session,
+      }),
+      inModel,
+    ),
     put: method('put', sendAs('put'), write),
     update: method('update', sendAs('update'), write),
     increment: method('increment', sendIncrement, write),
@@ -103,6 +115,10 @@ function keyCount({ keys }: { readonly keys: readonly unknown[] }): Partial<Stor
 
 function pageSize({ first, last }: PageArguments): Partial<StoreCall> {
   return { size: first ?? last ?? defaultPageSize };
+}
+
+function inModel(args: FieldArguments & { readonly model: string }): Partial<StoreCall> {
+  return { args: { ...args, keyspace: args.model } };
 }
 
 function linearizable(args: StoreCall['args']): Partial<StoreCall> {

@@ -17,6 +17,8 @@ import type { Method } from './shapes.ts';
 const rules: Readonly<Record<Method, FieldRule>> = {
   ...fieldRules.Mutation,
   getMany: fieldRules.Query.getMany,
+  query: fieldRules.Query.getMany,
+  summarize: fieldRules.Query.getMany,
   snapshot: fieldRules.Query.snapshot,
   changes: fieldRules.Subscription.changes,
 };
@@ -125,7 +127,14 @@ export class RequestScope implements StoreScope {
     const session = side && (await sessions.toOption([...started, ...own]));
     return withMeter(this.#request, principal, (responseSize) => {
       const consistency = { ...options, session, responseSize };
-      return send({ store, get: this.#get, caller: this.#actor, consistency });
+      return send({
+        store,
+        services: this.#request,
+        get: this.#get,
+        caller: this.#actor,
+        payer: principal,
+        consistency,
+      });
     });
   }
 

@@ -25,9 +25,12 @@ export interface StoreCall {
 /** The means to send an admitted call. */
 export interface Target {
   readonly store: Store;
+  readonly services: Services;
   /** May batch the reads of several calls. */
   readonly get: Store['get'];
   readonly caller: Principal;
+  /** Whose quotas the call uses. */
+  readonly payer: Principal;
   readonly consistency: ConsistencyOptions;
 }
 

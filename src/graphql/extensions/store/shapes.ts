@@ -66,15 +66,32 @@ const valueOrDeletion: Check<string | undefined> = (value, field) => {
   throw badInput(`Argument "${field}" is missing. To delete the key, pass null.`, field);
 };
 
-/** The arguments of each method. A test compares them with those of the GraphQL fields. */
+/** Its check needs the model. */
+const unchecked: Check<unknown> = (value) => value;
+const names = optional(listOf(string));
+const modelRead = { model: string, where: unchecked, ...call, maxStalenessMs: count };
+
+/** The arguments of each method. A test compares them with those of the built-in GraphQL fields. */
 export const shapes = {
   get: { ...keyRef, ...call, maxStalenessMs: count },
   getMany: { keyspace: string, keys: listOf(string), ...call, maxStalenessMs: count },
   range: { keyspace: string, ...bounds, ...page, ...call, maxStalenessMs: count },
   find: {
-    ...{ keyspace: string, index: string, equal: optional(listOf(json)) },
-    ...{ from: optional(json), to: optional(json), prefix: text, ...page, ...call },
+    keyspace: string,
+    index: string,
+    equal: optional(listOf(json)),
+    from: optional(json),
+    to: optional(json),
+    prefix: text,
+    ...page,
+    ...call,
     maxStalenessMs: count,
+  },
+  query: { ...modelRead, orderBy: unchecked, offset: count, ...page },
+  summarize: {
+    ...modelRead,
+    aggregate: optional(objectOf({ sum: names, avg: names, min: names, max: names })),
+    groupBy: names,
   },
   put: { ...keyRef, ...replacement, strictContext: flag, ...expiry, ...write },
   putMany: {
@@ -88,22 +105,37 @@ export const shapes = {
   deleteMany: { keyspace: string, keys: listOf(string), ...call },
   deleteRange: { keyspace: string, ...bounds, first: count, after: text, ...call },
   compareAndSet: {
-    ...{ ...keyRef, expect: expectation, value: valueOrDeletion, ...expiry },
-    ...{ session: text, timeoutMs: count, idempotencyKey: text },
+    ...keyRef,
+    expect: expectation,
+    value: valueOrDeletion,
+    ...expiry,
+    session: text,
+    timeoutMs: count,
+    idempotencyKey: text,
   },
   transact: {
     checks: optional(listOf(objectOf({ ...keyRef, expect: expectation }))),
     writes: optional(listOf(transactionWrite)),
-    ...{ session: text, timeoutMs: count, idempotencyKey: text },
+    session: text,
+    timeoutMs: count,
+    idempotencyKey: text,
   },
   snapshot: { keys: listOf(key), session: text, timeoutMs: count },
   resolveWrite: writeRef,
   awaitReplication: { ...writeRef, consistency: level },
   changes: {
-    ...{ keyspace: string, key: text, keys: optional(listOf(string)), ...bounds },
-    ...{ index: text, equal: optional(listOf(json)) },
-    ...{ fromValue: optional(json), toValue: optional(json) },
-    ...{ after: text, snapshot: flag, consistency: optional(level), signal: optional(abortSignal) },
+    keyspace: string,
+    key: text,
+    keys: optional(listOf(string)),
+    ...bounds,
+    index: text,
+    equal: optional(listOf(json)),
+    fromValue: optional(json),
+    toValue: optional(json),
+    after: text,
+    snapshot: flag,
+    consistency: optional(level),
+    signal: optional(abortSignal),
   },
 } as const;
 

@@ -14,9 +14,11 @@ import type {
   IncrementOptions,
   PutManyOptions,
   PutOptions,
+  QueryOptions,
   RangeOptions,
   ResolveWriteOptions,
   SnapshotOptions,
+  SummarizeOptions,
   TransactOptions,
   UpdateOptions,
 } from './options.ts';
@@ -30,6 +32,10 @@ export interface QuorateStore {
   readonly getMany: <T = unknown>(options: GetManyOptions) => Promise<GetManyResult<T>>;
   readonly range: <T = unknown>(options: RangeOptions) => Promise<Page<T>>;
   readonly find: <T = unknown>(options: FindOptions) => Promise<Page<T>>;
+  /** Filters and sorts the records of a model, like its list query. */
+  readonly query: <T = unknown>(options: QueryOptions) => Promise<Page<T>>;
+  /** Counts, aggregates and groups all matching records of a model. */
+  readonly summarize: (options: SummarizeOptions) => Promise<SummarizeResult>;
   readonly put: <T = unknown>(options: PutOptions<T>) => Promise<WriteResult<T>>;
   readonly putMany: <T = unknown>(options: PutManyOptions<T>) => Promise<PutManyResult<T>>;
   readonly update: <T = unknown>(options: UpdateOptions) => Promise<WriteResult<T>>;
@@ -101,6 +107,20 @@ export interface Page<T = unknown> extends Result {
     readonly startCursor: string | null;
     readonly endCursor: string | null;
   };
+}
+
+type ByField = Readonly<Record<string, string | number | boolean | null>>;
+type Aggregates = Readonly<Record<'sum' | 'avg' | 'min' | 'max', ByField>>;
+
+export interface SummarizeResult extends Result {
+  readonly totalCount: number;
+  readonly aggregate: Aggregates;
+  /** Empty without `groupBy`. */
+  readonly groups: readonly {
+    readonly key: ByField;
+    readonly count: number;
+    readonly aggregate: Aggregates;
+  }[];
 }
 
 export interface WriteResult<T = unknown> extends GetResult<T> {

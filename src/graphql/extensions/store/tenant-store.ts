@@ -27,7 +27,14 @@ export function createTenantStore(services: Services, tenantName: string): Quora
       const get = store.get.bind(store);
       const leave = enter(caller, costOf(call));
       const result = await withMeter(services, caller, (responseSize) =>
-        send({ store, get, caller, consistency: { ...options, responseSize } }),
+        send({
+          store,
+          services,
+          get,
+          caller,
+          payer: caller,
+          consistency: { ...options, responseSize },
+        }),
       ).finally(leave);
       return { result, session: tokenOf(result) ?? '', view: plainView(store, caller) };
     },

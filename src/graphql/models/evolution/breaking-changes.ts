@@ -9,13 +9,20 @@ import {
   type DocumentNode,
   type GraphQLSchema,
 } from 'graphql';
-import type { RecordShape } from '../../../models/model.ts';
+import type { CompiledSchema, RecordShape } from '../../../models/model.ts';
+import { typedApi } from '../typed-api.ts';
 
 /** Returns the changes between two generated APIs that can break a client. */
-export function findApiBreaks(beforeTypeDefs: string, afterTypeDefs: string): readonly string[] {
-  if (beforeTypeDefs === afterTypeDefs) return [];
-  const before = parse(beforeTypeDefs, { noLocation: true });
-  const after = parse(afterTypeDefs, { noLocation: true });
+export function findApiBreaks(before: CompiledSchema, after: CompiledSchema): readonly string[] {
+  const storedApi = ({ typeDefs }: CompiledSchema) => parse(typeDefs, { noLocation: true });
+  const breaks =
+    before.typeDefs === after.typeDefs ? [] : compareApis(storedApi(before), storedApi(after));
+  // The query API would repeat each of these for several types. Alone, it breaks if it loses a lookup or a name.
+  if (breaks.length > 0 || before.models.length === 0) return breaks;
+  return compareApis(typedApi(before).document, typedApi(after).document);
+}
+
+function compareApis(before: DocumentNode, after: DocumentNode): readonly string[] {
   // The built-in types are the same on both sides, so a placeholder can stand for each.
   const builtIn = new Set([...undeclaredTypes(before), ...undeclaredTypes(after)]);
   const scalars = specifiedScalarTypes.map(({ name }) => name);

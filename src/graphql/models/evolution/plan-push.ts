@@ -11,7 +11,7 @@ export function planPush(before: CompiledSchema | undefined, after: CompiledSche
   return {
     steps: planSteps(previous, after.models),
     breakingChanges: [
-      ...(before ? findApiBreaks(before.typeDefs, after.typeDefs) : []),
+      ...(before ? findApiBreaks(before, after) : []),
       ...after.models.flatMap(({ name, shape }) =>
         findRefusedInputs(previous.get(name)?.shape ?? shape, shape),
       ),

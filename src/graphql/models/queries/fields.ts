@@ -5,6 +5,11 @@ import { memoize } from '../../../runtime/memoize.ts';
 
 // What a query can do with each field. The schema and the validation of arguments both follow from this file.
 
+/** The fields of a connection that need its records. */
+export const pageFields: readonly string[] = ['nodes', 'edges', 'pageInfo'];
+/** The fields of a connection that cover all matches. */
+export const summaryFields: readonly string[] = ['totalCount', 'aggregate', 'groups'];
+
 const idField: Field = { name: 'id', type: { kind: 'scalar', name: 'ID' }, isRequired: true };
 
 /** Returns a model's stored fields, after `id`. */

@@ -13,11 +13,11 @@ import type { Member } from '../compile/api/sdl.ts';
 
 // Builds syntax trees directly, which takes a fraction of the time of printing and parsing SDL.
 
+const nameNode = (value: string) => ({ kind: Kind.NAME, value }) as const;
+const textNode = (value: string) => ({ kind: Kind.STRING, value }) as const;
+
 function label(name: string, description: string) {
-  return {
-    name: { kind: Kind.NAME, value: name },
-    description: { kind: Kind.STRING, value: description },
-  } as const;
+  return { name: nameNode(name), description: textNode(description) };
 }
 
 function typeNode(text: string): TypeNode {
@@ -27,11 +27,16 @@ function typeNode(text: string): TypeNode {
 
 function nullableNode(text: string): NamedTypeNode | ListTypeNode {
   if (text.startsWith('[')) return { kind: Kind.LIST_TYPE, type: typeNode(text.slice(1, -1)) };
-  return { kind: Kind.NAMED_TYPE, name: { kind: Kind.NAME, value: text } };
+  return { kind: Kind.NAMED_TYPE, name: nameNode(text) };
 }
 
 export function inputValueNode({ name, type = '', description }: Member): InputValueDefinitionNode {
-  return { kind: Kind.INPUT_VALUE_DEFINITION, ...label(name, description), type: typeNode(type) };
+  return {
+    kind: Kind.INPUT_VALUE_DEFINITION,
+    name: nameNode(name),
+    description: textNode(description),
+    type: typeNode(type),
+  };
 }
 
 export function fieldNode({
@@ -42,7 +47,8 @@ export function fieldNode({
 }: Member): FieldDefinitionNode {
   return {
     kind: Kind.FIELD_DEFINITION,
-    ...label(name, description),
+    name: nameNode(name),
+    description: textNode(description),
     type: typeNode(type),
     arguments: args.map(inputValueNode),
   };

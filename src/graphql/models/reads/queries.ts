@@ -1,15 +1,26 @@
 import { hasStalenessField, indexArguments } from '../../../models/index-arguments.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { indexFields, rootFields } from '../../../models/names.ts';
+import { everything, type Filter, type Query } from '../../../queries/query.ts';
+import type { ConsistencyOptions, RangeResult } from '../../../service/store.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { indexQuery } from '../queries/index-query.ts';
 import { toRecord } from '../record.ts';
 import type { RootField } from '../root-field.ts';
-import type { Lookup } from '../typed-api.ts';
-import { pageArguments, toConnection } from './connection.ts';
-import { toConditions } from './index-conditions.ts';
+import type { Filtered, Lookup } from '../typed-api.ts';
+import {
+  pageArguments,
+  readConnection,
+  requestParser,
+  toConnection,
+  type Models,
+} from './connection.ts';
+import { toConditions, type Arguments } from './index-conditions.ts';
 
 /** Relations continue from the session of their parent's result, so a causal read sees what the parent depends on. */
-export function queryFields(model: Model): RootField[] {
-  return [getField(model), listField(model), ...model.indexes.map((one) => findField(model, one))];
+export function queryFields(model: Model, models: Models): RootField[] {
+  const finds = model.indexes.map((index) => findField(model, index, models));
+  return [getField(model), listField(model, models), ...finds];
 }
 
 function getField(model: Model): RootField {
@@ -49,34 +60,77 @@ export function lookupField({ name, model, index }: Lookup): RootField {
   };
 }
 
-function listField(model: Model): RootField {
-  const { name: keyspace, shape } = model;
+function listField(model: Model, models: Models): RootField {
+  const { name: keyspace } = model;
+  const prefixOf = (args: Arguments) => (args['prefix'] ?? undefined) as string | undefined;
   return {
     name: rootFields(model).list,
     kind: 'range',
     model: keyspace,
-    async run(options, args, { store, principal }) {
-      const prefix = (args['prefix'] ?? undefined) as string | undefined;
-      const request = { keyspace, prefix, ...pageArguments(args) };
-      const page = await store.range(principal, request, options);
-      return toConnection(shape, page, { ...options, session: page.session });
-    },
+    run: connectionResolver({ model, indexed: [] }, models, {
+      readPage: (options, args, { store, principal }) =>
+        store.range(
+          principal,
+          { keyspace, prefix: prefixOf(args), ...pageArguments(args) },
+          options,
+        ),
+      queryOf(args) {
+        const value = prefixOf(args);
+        const filter: Filter = value ? { kind: 'startsWith', path: ['id'], value } : everything;
+        return { model: keyspace, filter, order: [] };
+      },
+    }),
   };
 }
 
-function findField(model: Model, index: ModelIndex): RootField {
-  const { name: keyspace, shape } = model;
-  const fields = indexArguments(model, index);
+function findField(model: Model, index: ModelIndex, models: Models): RootField {
+  const { name: keyspace } = model;
+  const indexed = indexArguments(model, index);
   return {
     name: indexFields(model, index.name).find,
     kind: 'find',
     hasStalenessField: hasStalenessField(model, index),
     model: keyspace,
-    async run(options, args, { store, principal }) {
-      const conditions = toConditions(fields, args);
-      const request = { keyspace, index: index.name, ...conditions, ...pageArguments(args) };
-      const page = await store.find(principal, request, options);
-      return toConnection(shape, page, { ...options, session: page.session });
-    },
+    run: connectionResolver({ model, indexed }, models, {
+      readPage(options, args, { store, principal }) {
+        const conditions = toConditions(indexed, args);
+        const request = { keyspace, index: index.name, ...conditions, ...pageArguments(args) };
+        return store.find(principal, request, options);
+      },
+      queryOf: (args) => indexQuery(model, index, toConditions(indexed, args)),
+    }),
+  };
+}
+
+/** The records that a field selects with its own arguments, as a plain page and as a query. */
+interface Listing {
+  readonly readPage: (
+    options: ConsistencyOptions,
+    args: Arguments,
+    context: RequestContext,
+  ) => Promise<RangeResult>;
+  readonly queryOf: (args: Arguments) => Query;
+}
+
+function connectionResolver(
+  filtered: Filtered,
+  models: Models,
+  { readPage, queryOf }: Listing,
+): RootField['run'] {
+  const { model } = filtered;
+  const parse = requestParser(filtered, models);
+  return async (options, args, context, info) => {
+    const request = parse(args, context, info);
+    if (!request) {
+      const page = await readPage(options, args, context);
+      const { receipt, session } = page;
+      return toConnection(model.shape, { page, receipt }, { ...options, session });
+    }
+    const readPlain = async () => {
+      const page = await readPage(options, args, context);
+      return { values: [page], sessions: [page.session] };
+    };
+    const read = { context, info, models, options, readPlain };
+    return readConnection(model, queryOf(args), request, read);
   };
 }

@@ -1,6 +1,8 @@
 import DataLoader from 'dataloader';
+import type { GraphQLResolveInfo } from 'graphql';
 import { valueBytes } from '../../../coordinator/range/page-fill.ts';
 import { StoreError } from '../../../errors.ts';
+import type { Model, ModelIndex } from '../../../models/model.ts';
 import { forEachLimited } from '../../../runtime/limiter.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import type { IndexQuery } from '../../../service/indexes/index-api.ts';
@@ -9,14 +11,28 @@ import { maxBatchSize } from '../../../service/request/validation.ts';
 import type { ConsistencyOptions, Entry, Page } from '../../../service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { recordSession } from '../../resolvers/sessions.ts';
+import { indexQuery } from '../queries/index-query.ts';
+import { readMatches } from './connection.ts';
+import type { ConnectionRequest, Many, Matches, Models } from './connection.ts';
 
 /** The number of `getMany` calls that one batch of relations has in flight, for each keyspace and level. */
 const maxConcurrentReads = 8;
+
+/** A `@hasMany` field that filters, sorts, skips or summarizes. */
+interface QueriedField {
+  readonly target: Model;
+  readonly definition: ModelIndex;
+  readonly request: ConnectionRequest;
+  readonly models: Models;
+  readonly info: GraphQLResolveInfo;
+}
 
 interface Source {
   readonly keyspace: string;
   /** Set for pages. */
   readonly index?: string;
+  /** Set for matches. */
+  readonly field?: QueriedField;
   readonly options: ConsistencyOptions;
   /** False in a subscription, which has no response to return a session token with. */
   readonly recordsSession: boolean;
@@ -34,10 +50,7 @@ interface Loaded<Value> {
   readonly session: string | undefined;
 }
 
-interface GroupResult<Value> {
-  readonly values: Loaded<Value>['values'];
-  readonly sessions: readonly string[];
-}
+type GroupResult<Value> = Many<Value | Error>;
 
 type ReadGroup<Item, Value> = (
   context: RequestContext,
@@ -53,6 +66,7 @@ export const relationLoadersOf = memoize((context: RequestContext) => ({
   /** Loads undefined for a key that the rules deny. */
   entries: createLoader(context, readEntries),
   pages: createLoader(context, readPages),
+  matches: createLoader(context, readRelatedMatches),
 }));
 
 function createLoader<Item, Value>(
@@ -61,7 +75,11 @@ function createLoader<Item, Value>(
 ): DataLoader<Request<Item>, Loaded<Value>> {
   const loadBatch = async (requests: readonly Request<Item>[]) => {
     const outcomes = new Map<Request<Item>, Loaded<Value>>();
-    const groups = [...Map.groupBy(requests, groupKeyOf).values()];
+    // The parents of one field share its `fieldNodes`, and so its arguments and its selection.
+    const byField = Map.groupBy(requests, ({ field }) => field?.info.fieldNodes);
+    const groups = [...byField.values()].flatMap((all) => [
+      ...Map.groupBy(all, groupKeyOf).values(),
+    ]);
     await Promise.all(
       groups.map(async (group) => {
         const { values, session } = await loadGroup(context, group, readGroup);
@@ -118,7 +136,7 @@ async function readPages(
   { store, principal }: RequestContext,
   all: readonly IndexQuery[],
   { keyspace, index = '', options }: Source,
-): Promise<GroupResult<Page>> {
+): Promise<Many<Page>> {
   const values: Page[] = [];
   const sessions: string[] = [];
   // The store limits the pages in flight for each call, so the calls take turns.
@@ -128,6 +146,19 @@ async function readPages(
     sessions.push(found.session);
   }
   return { values, sessions };
+}
+
+function readRelatedMatches(
+  context: RequestContext,
+  all: readonly IndexQuery[],
+  source: Source,
+): Promise<Many<Matches>> {
+  const { field, options } = source;
+  if (!field) throw new Error('matches were requested without their field');
+  const { target, definition, request, models, info } = field;
+  const own = all.map((conditions) => indexQuery(target, definition, conditions));
+  const readPlain = () => readPages(context, all, source);
+  return readMatches(own, request, { context, info, models, options, readPlain });
 }
 
 async function readEntries(

@@ -1,4 +1,4 @@
-import { OperationTypeNode } from 'graphql';
+import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
 import { badInput } from '../../../errors.ts';
 import { indexArguments } from '../../../models/index-arguments.ts';
 import type { Model, Relation } from '../../../models/model.ts';
@@ -9,7 +9,7 @@ import { requestContextOf } from '../../extensions/host-context.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { toRecord, type ModelRecord, type RecordOptions } from '../record.ts';
-import { pageArguments, toConnection } from './connection.ts';
+import { pageArguments, requestParser, toConnection, type Models } from './connection.ts';
 import { toConditions, type Arguments } from './index-conditions.ts';
 import type { FieldResolvers } from './record-fields.ts';
 import { relationLoadersOf } from './relation-loader.ts';
@@ -26,6 +26,7 @@ type ReadRelation = (
   parents: readonly ModelRecord[],
   args: Arguments,
   read: RelatedRead,
+  info: GraphQLResolveInfo,
 ) => Promise<readonly unknown[]>;
 
 export function relationResolvers(
@@ -37,7 +38,9 @@ export function relationResolvers(
     const target = models.get(relation.model);
     if (!target) throw new Error(`the relation ${relation.name} has no model`);
     const read =
-      kind === 'hasMany' ? hasMany(target, relation.index) : belongsTo(target, relation.field);
+      kind === 'hasMany'
+        ? hasMany(target, relation.index, models)
+        : belongsTo(target, relation.field);
     return batched((parents: readonly ModelRecord[], args, host: RequestContext, info) => {
       const context = requestContextOf(host);
       authorizeKeyspace(context.principal, target.name);
@@ -47,11 +50,12 @@ export function relationResolvers(
       const { operation } = info.operation;
       // The outgoing tokens cover this mutation field and all earlier ones.
       const written = operation === OperationTypeNode.MUTATION ? context.outgoing.sessions : [];
-      return read(parents, args, {
+      const related = {
         context,
         options: written.length > 0 ? { ...options, session: written.join(',') } : options,
         recordsSession: operation !== OperationTypeNode.SUBSCRIPTION,
-      });
+      };
+      return read(parents, args, related, info);
     });
   };
   return Object.fromEntries(model.relations.map((one) => [one.name, resolverOf(one)]));
@@ -118,23 +122,30 @@ function isKey(key: unknown): key is string {
   }
 }
 
-function hasMany(target: Model, index: string): ReadRelation {
+function hasMany(target: Model, index: string, models: Models): ReadRelation {
   const { name: keyspace, shape, indexes } = target;
   const definition = indexes.find(({ name }) => name === index);
   if (!definition) throw new Error(`the model ${keyspace} has no index ${index}`);
-  const fields = indexArguments(target, definition).slice(1);
-  return async (parents, args, { context, options, recordsSession }) => {
-    const { equal = [], ...bounds } = toConditions(fields, args);
+  const indexed = indexArguments(target, definition).slice(1);
+  const parse = requestParser({ model: target, indexed }, models);
+  return async (parents, args, { context, options, recordsSession }, info) => {
+    const request = parse(args, context, info);
+    const { equal = [], ...bounds } = toConditions(indexed, args);
     const shared = { ...bounds, ...pageArguments(args) };
     const items = parents.map(({ entry }) => ({
       ...shared,
       equal: [JSON.stringify(entry.key), ...equal],
     }));
-    const request = { keyspace, index, items, options, recordsSession };
-    const { values, session } = await relationLoadersOf(context).pages.load(request);
+    const source = { keyspace, index, items, options, recordsSession };
+    const { pages, matches } = relationLoadersOf(context);
+    const { values, session } = await (request
+      ? matches.load({ ...source, field: { target, definition, request, models, info } })
+      : pages.load(source));
     const inherited = { ...options, session };
-    return values.map((page) =>
-      page instanceof Error ? page : toConnection(shape, page, inherited),
-    );
+    return values.map((value) => {
+      if (value instanceof Error) return value;
+      const read = 'edges' in value ? { page: value, receipt: value.receipt } : value;
+      return toConnection(shape, read, inherited);
+    });
   };
 }

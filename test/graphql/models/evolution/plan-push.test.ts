@@ -95,6 +95,16 @@ describe('breaking changes', () => {
     [task(''), task('n: Int!'), 'A required field n on input type CreateTaskInput was added.'],
     [task('', indexed('title')), task(''), 'Query.tasksByIt was removed.'],
     [task(''), task('', '@model(plural: "todos")'), 'Query.tasks was removed.'],
+    [
+      task('n: Int @unique'),
+      task('n: Int', '@model @index(name: "byN", fields: ["n"])'),
+      'Query.taskByN was removed.',
+    ],
+    [
+      task(''),
+      `${task('')} type TaskGroup @model { id: ID! a: ID }`,
+      'TaskGroup.count was removed.',
+    ],
   ])('%s to %s', (before, after, change) => {
     expect(plan(before, after).breakingChanges).toContain(change);
   });

@@ -1,0 +1,85 @@
+import { badInput } from '../../../errors.ts';
+import type { Model } from '../../../models/model.ts';
+import type { Aggregate, Query } from '../../../queries/query.ts';
+import type { RangeResult, StoreResult } from '../../../service/store.ts';
+import type { FieldArguments } from '../../consistency-options.ts';
+import { toFilter, toOrder, unknownMember } from '../../models/queries/arguments.ts';
+import { fieldsOf, isNumeric, isOrdered } from '../../models/queries/fields.ts';
+import { createQueryRunner } from '../../models/queries/runner.ts';
+import { aggregateOperators, toGroupBy, toSummaryView } from '../../models/queries/summaries.ts';
+import type { SummaryView } from '../../models/queries/summaries.ts';
+import type { Checked } from './checks.ts';
+import type { Target } from './scope.ts';
+import type { shapes } from './shapes.ts';
+
+type Request<M extends 'query' | 'summarize'> = Omit<
+  Checked<(typeof shapes)[M]>,
+  keyof FieldArguments
+>;
+
+export async function sendQuery(to: Target, request: Request<'query'>): Promise<RangeResult> {
+  const { model: name, where, orderBy, offset, ...page } = request;
+  const { query, runner } = await prepare(to, { name, where, orderBy });
+  const bounds = offset === undefined ? page : { ...page, offset };
+  return only(await runner.pages([query], bounds, to.consistency));
+}
+
+export async function sendSummary(
+  to: Target,
+  { model: name, where, aggregate, groupBy }: Request<'summarize'>,
+): Promise<SummaryView & StoreResult> {
+  const { model, query, runner } = await prepare(to, { name, where });
+  const request = {
+    aggregates: aggregateOperators.flatMap((one) => toAggregates(model, one, aggregate?.[one])),
+    groupBy: groupBy && toGroupBy(model, groupBy, 'groupBy'),
+  };
+  const summary = only(await runner.summaries([query], request, to.consistency));
+  return { ...toSummaryView(request, summary), receipt: summary.receipt, session: summary.session };
+}
+
+/** Each call has its own budget of scanned records, as it has its own limit of bytes. */
+async function prepare(
+  { services, caller, payer }: Target,
+  { name, where, orderBy }: { name: string; where: unknown; orderBy?: unknown },
+) {
+  const { schemas, store, clock, random, admission } = services;
+  const pushed = schemas.getFresh(caller.tenant) ?? (await schemas.find(caller.tenant));
+  const models = new Map(pushed?.compiled.models.map((one) => [one.name, one]));
+  const model = models.get(name);
+  if (!model) {
+    const message = `The schema has no model "${name.slice(0, 64)}". Push one that has it, or use range or find for a keyspace without a model.`;
+    throw badInput(message, 'model');
+  }
+  const filter = toFilter(model, where, { models, principal: caller });
+  const query: Query = { model: name, filter, order: toOrder(model, orderBy) };
+  const runner = createQueryRunner({
+    store,
+    caller,
+    clock,
+    random,
+    models,
+    timeouts: admission.timeouts,
+    maxScannedRecords: admission.queryLimits.scannedRecords,
+    pageBytes: admission.queryLimits.pageBytes,
+    charge: (cost) => admission.chargeScan(payer, cost),
+  });
+  return { model, query, runner };
+}
+
+function toAggregates(
+  model: Model,
+  operator: Aggregate['operator'],
+  names: readonly string[] = [],
+): Aggregate[] {
+  const fits = operator === 'sum' || operator === 'avg' ? isNumeric : isOrdered;
+  const allowed = fieldsOf(model).flatMap((field) => (fits(field) ? field.name : []));
+  return [...new Set(names)].map((name) => {
+    if (!allowed.includes(name)) throw unknownMember(`aggregate.${operator}.${name}`, allowed);
+    return { operator, path: [name] };
+  });
+}
+
+function only<Result>([result]: readonly Result[]): Result {
+  if (result === undefined) throw new Error('a query has no result');
+  return result;
+}

@@ -1,0 +1,25 @@
+import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
+import type { Model } from '../../../models/model.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { queryRunnerFor, type QueryRunner } from './runner.ts';
+
+/** By `outgoing`, which the copies of a context share, or by `variableValues`, which is new for each event. */
+const runners = new WeakMap<object, QueryRunner>();
+
+/** Returns the runner of a query or mutation, or of one event of a subscription. */
+export function runnerOf(
+  context: RequestContext,
+  { operation, variableValues }: GraphQLResolveInfo,
+  models: ReadonlyMap<string, Model>,
+): QueryRunner {
+  const isEvent = operation.operation === OperationTypeNode.SUBSCRIPTION;
+  const key = isEvent ? variableValues : context.outgoing;
+  const runner = runners.get(key) ?? queryRunnerFor(context, models);
+  runners.set(key, runner);
+  return runner;
+}
+
+/** Returns the plans that a query or mutation has run. */
+export function plansOf({ outgoing }: RequestContext): QueryRunner['plans'] {
+  return runners.get(outgoing)?.plans ?? [];
+}
