@@ -1,5 +1,6 @@
 import { foldCase } from '../indexing/fold-case.ts';
 import { compareKeys } from '../placement/key-order.ts';
+import { memoize } from '../runtime/memoize.ts';
 import type { FieldFilter, Filter, Path, RelatedFilter, Scalar } from './query.ts';
 
 /** A record as its client sees it, with defaults. */
@@ -66,7 +67,7 @@ function matchesField(filter: FieldFilter, stored: unknown): boolean {
   const value = fold(stored);
   switch (filter.kind) {
     case 'in':
-      return filter.values.some((one) => fold(one) === value);
+      return valuesOf(filter).has(value);
     case 'has':
       return (stored as readonly unknown[]).some((item) => fold(item) === fold(filter.value));
     case 'startsWith':
@@ -77,6 +78,12 @@ function matchesField(filter: FieldFilter, stored: unknown): boolean {
       return bounds[filter.kind](compareValues(value, fold(filter.value)));
   }
 }
+
+/** A relation can become an `in` with thousands of IDs. */
+const valuesOf = memoize(
+  ({ values, ignoreCase }: Extract<FieldFilter, { kind: 'in' }>): ReadonlySet<Scalar> =>
+    new Set(values.map((one) => (ignoreCase && typeof one === 'string' ? foldCase(one) : one))),
+);
 
 const bounds = {
   lt: (order: number) => order < 0,

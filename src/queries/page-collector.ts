@@ -21,18 +21,19 @@ export class PageCollector<Item extends Sortable> {
   /** The start of the page, which is final. */
   readonly items: Item[] = [];
   readonly #order: SortOrder;
+  readonly #maxPageBytes: number;
   /** Two scans can both list a record, and one scan can meet it again after it has moved. */
   readonly #ids = new Set<string>();
   #pending: Item[] = [];
   #toSkip: number;
   #toTake: number;
-  #bytesLeft: number;
+  #pageBytes = 0;
 
   constructor(order: SortOrder, { offset, limit, bytes }: PageSize) {
     this.#order = order;
     this.#toSkip = offset;
     this.#toTake = limit;
-    this.#bytesLeft = bytes;
+    this.#maxPageBytes = bytes;
   }
 
   /** The number of matches that the offset and the page still need. */
@@ -48,8 +49,9 @@ export class PageCollector<Item extends Sortable> {
     return this.#pending.length > 0;
   }
 
-  get pendingBytes(): number {
-    return this.#pending.reduce((sum, { bytes }) => sum + bytes, 0);
+  /** The size of the page and its candidates. */
+  get heldBytes(): number {
+    return this.#pending.reduce((sum, { bytes }) => sum + bytes, this.#pageBytes);
   }
 
   /** The key at which the page would end if no more matches arrived. Undefined if there are too few to fill it. */
@@ -84,7 +86,7 @@ export class PageCollector<Item extends Sortable> {
       return;
     }
     this.items.push(item);
-    this.#bytesLeft -= item.bytes;
-    this.#toTake = this.#bytesLeft > 0 ? this.#toTake - 1 : 0;
+    this.#pageBytes += item.bytes;
+    this.#toTake = this.#pageBytes < this.#maxPageBytes ? this.#toTake - 1 : 0;
   }
 }

@@ -86,7 +86,8 @@ function bestPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
   const consider = (plan: Plan | undefined): void => {
     if (plan && isBetter(plan, best, planning)) best = plan;
   };
-  for (const index of planning.indexes) consider(indexPlan(planning, index, conjuncts));
+  for (const index of planning.indexes)
+    if (isRelevant(planning, index, conjuncts)) consider(indexPlan(planning, index, conjuncts));
   for (const filter of conjuncts)
     if (filter.kind === 'or') consider(unionPlan(planning, filter.filters, conjuncts));
   return best;
@@ -133,16 +134,23 @@ const fieldsByName = memoize(
     new Map(shape.fields.map((field) => [field.name, field])),
 );
 
+/** An index helps only if a condition or the order starts with its first field. */
+function isRelevant(
+  { sortFields }: Planning,
+  index: ModelIndex,
+  conjuncts: readonly Filter[],
+): boolean {
+  const [name] = index.fields;
+  return (
+    sortFields[0]?.path[0] === name ||
+    conjuncts.some((one) => 'path' in one && one.path[0] === name)
+  );
+}
+
 function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Filter[]): Plan {
-  const fields = index.fields.flatMap((name) => fieldsByName(planning.model).get(name) ?? []);
-  let prefixes: readonly Mark[] = [[]];
-  let fixed = 0;
-  for (const field of fields) {
-    const values = choiceOf(field, conjuncts)?.values;
-    if (!values || prefixes.length * values.length > maxScans) break;
-    prefixes = prefixes.flatMap((prefix) => values.map((value) => [...prefix, value]));
-    fixed += 1;
-  }
+  const byName = fieldsByName(planning.model);
+  const fields = index.fields.map((name) => byName.get(name)).filter((one) => one !== undefined);
+  const { prefixes, fixed } = prefixesOf(fields, conjuncts);
   const rest = fields.slice(fixed);
   const range = rest[0] && rangeOf(rest[0], conjuncts);
   if (range && !range.bounds) return toPlan(planning, [], 0);
@@ -154,8 +162,24 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
     const source = { kind: 'index', index: index.name, conditions } as const;
     return { source, isExact, isStable, ...sortingOf(planning, columns, prefix) };
   });
-  const isUnique = index.isUnique && rest.length === 0 && !prefixes.flat().includes(null);
+  const isUnique =
+    index.isUnique && rest.length === 0 && !prefixes.some((one) => one.includes(null));
   return toPlan(planning, scans, isUnique ? narrowings.unique : fixed + (range ? 0.5 : 0));
+}
+
+/** Returns the combinations of values that the conditions allow in the leading fields, and how many fields they fix. */
+function prefixesOf(fields: readonly Field[], conjuncts: readonly Filter[]) {
+  let prefixes: readonly Mark[] = [[]];
+  let fixed = 0;
+  for (const field of fields) {
+    const values = choiceOf(field, conjuncts)?.values;
+    if (!values || prefixes.length * values.length > maxScans) break;
+    const longer: Mark[] = [];
+    for (const prefix of prefixes) for (const value of values) longer.push([...prefix, value]);
+    prefixes = longer;
+    fixed += 1;
+  }
+  return { prefixes, fixed };
 }
 
 /** Matches the sort fields against a source that is sorted by `columns`, of which the first have the `fixed` values. */

@@ -49,7 +49,10 @@ export function frontierOf({ source, sortedBy }: Scan, key: Mark, isReverse: boo
     if (sortedBy[at] !== varies || at === key.length - 1) continue;
     const bytes = termBytesOf(JSON.stringify(value));
     if (bytes > left) {
-      const start = typeof value === 'string' ? [startOf(value, left, isReverse)] : [];
+      // A code point takes up to four bytes, and the string's tags take some too.
+      const points = Math.floor(left / 4) - 2;
+      const start =
+        typeof value === 'string' && points > 0 ? [startOf(value, points, isReverse)] : [];
       return [...mark.slice(0, at), ...start];
     }
     left -= bytes;
@@ -62,11 +65,10 @@ function termBytesOf(json: string): number {
   return Buffer.byteLength(json) + 8;
 }
 
-/** Returns a string that the scan passes before any value that shares the first bytes of this one. */
-function startOf(value: string, bytes: number, isReverse: boolean): string {
-  const points = Array.from(value.slice(0, Math.max(0, bytes))).slice(
-    0,
-    Math.max(0, bytes / 4 - 2),
-  );
-  return points.join('') + (isReverse ? '\u{10ffff}'.repeat(2) : '');
+/** Returns a string that the scan passes before any value that shares the first code points of this one. */
+function startOf(value: string, points: number, isReverse: boolean): string {
+  const start = Array.from(value.slice(0, 2 * points))
+    .slice(0, points)
+    .join('');
+  return isReverse ? `${start}\u{10ffff}\u{10ffff}` : start;
 }

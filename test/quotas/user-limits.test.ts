@@ -210,3 +210,11 @@ test('memory is bounded, but a user with something open is not forgotten', async
   expect(admission.users.size).toBe(size - 1);
   expect(await exhaust(reopen)).toEqual([1, 'userSubscriptions']);
 });
+
+test("the records that a query has examined delay its tenant's next request", async () => {
+  const { admission, request, clock } = createGate({ costPerSecond: 100 });
+  admission.chargeScan(writer, 10_000);
+  expect(await exhaust(() => request(writer))).toEqual([0, 'costPerSecond']);
+  await clock.advance(200_000);
+  request(writer);
+});

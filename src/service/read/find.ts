@@ -170,12 +170,16 @@ async function readQuery(
     hasPreviousPage: reverse ? page.more : query.after !== undefined,
     receipt: withLevel(keyspace, readOptions, page.receipt),
   };
-  // If rows have expired, the page may have no edge to continue from.
-  const hasLostRows = page.more && edges.length < page.rows.length;
-  const upTo = page.upTo ?? (hasLostRows ? page.rows.at(-1)?.position : undefined);
+  const upTo = scannedUpTo(page, edges.length);
   if (!upTo) return result;
   const scanCursor = signPosition(signer, keyspace, upTo);
   return { ...result, [reverse ? 'startCursor' : 'endCursor']: scanCursor };
+}
+
+/** If rows have expired, the page may have no edge to continue from. */
+function scannedUpTo({ rows, more, upTo }: FoundPage, edges: number): string | undefined {
+  const hasLostRows = more && edges < rows.length;
+  return upTo ?? (hasLostRows ? rows.at(-1)?.position : undefined);
 }
 
 function sessionAfter({ keyspace, readOptions }: IndexRead, pages: readonly Page[]): Session {

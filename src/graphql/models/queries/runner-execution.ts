@@ -18,6 +18,8 @@ import {
   type PlanOptions,
 } from '../../../queries/plan.ts';
 import type { Filter, Query, RelatedFilter } from '../../../queries/query.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { mapInSlices } from '../../../runtime/time-slices.ts';
 import { maxBatchSize } from '../../../service/request/validation.ts';
 import type { Entry } from '../../../service/store.ts';
 import { Exhausted, type ScanBudget } from './runner-budget.ts';
@@ -62,6 +64,7 @@ export interface Task extends Planned {
 
 export interface ExecutionDeps {
   readonly models: ReadonlyMap<string, Model>;
+  readonly clock: Clock;
   readonly reads: QueryReads;
   readonly budget: ScanBudget;
   /** Throws FORBIDDEN if the caller's credential excludes the model. */
@@ -127,7 +130,6 @@ export class Execution {
         for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
           if (this.#deps.budget.left <= 0) throw new Exhausted();
           if (!(await this.#read(model, call, { isRelated, report }))) break;
-          await this.#deps.reads.pause();
         }
       }
     } catch (error) {
@@ -140,7 +142,8 @@ export class Execution {
   /** Reads grow, so that a filter that rejects most records needs few round trips. */
   #stepsOf(tasks: readonly Task[]): readonly Step[] {
     const { budget, maxPageSize } = this.#deps;
-    const wanted = tasks.flatMap((task) => task.next().map((scan) => ({ task, scan })));
+    const wanted: Omit<Step, 'size'>[] = [];
+    for (const task of tasks) for (const scan of task.next()) wanted.push({ task, scan });
     const shareOfCall = Math.floor(this.#rowsPerCall / wanted.length);
     const usualSize = Math.min(maxFirstSize, Math.max(minFirstSize, shareOfCall));
     return wanted.map(({ task, scan }) => {
@@ -159,7 +162,7 @@ export class Execution {
     steps: readonly Step[],
     { isRelated, report }: { isRelated: boolean; report: PlanReport },
   ): Promise<boolean> {
-    const { reads, budget } = this.#deps;
+    const { reads, budget, clock } = this.#deps;
     const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
     const meter = this.#rowsPerCall > minFirstSize ? createMeter() : undefined;
     const requests = steps.map(({ scan, size }) => scan.nextRead(size));
@@ -175,13 +178,20 @@ export class Execution {
     for (const [at, { task, scan, size }] of steps.entries()) {
       const batch = batches[at];
       if (!batch) throw new Error('a read has no result');
-      const records = scan.entriesOf(batch).map((entry) => examine(model, task, entry));
+      const entries = scan.entriesOf(batch);
+      const check = (entry: Entry): Examined => examine(model, task, entry);
+      // A wide filter can take long on large values. That of an exact scan has only a few conditions.
+      const examining = scan.scan.isExact ? entries.map(check) : mapInSlices(clock, entries, check);
+      const records = examining instanceof Promise ? await examining : examining;
+      const pause = reads.pause();
+      if (pause) await pause;
       const count = scan.scan.source.kind === 'keys' ? size : records.length;
       budget.spend(count, task.keyWeight);
       report.examined += count;
       results.push({ task, scan, size, batch, records });
     }
-    await this.#decideRelations(model, results);
+    if (results.some(({ records }) => records.some(({ isMatch }) => isMatch === undefined)))
+      await this.#decideRelations(model, results);
     for (const { task, scan, size, batch, records } of results) {
       scan.advance(batch, size);
       task.add(scan, records);
@@ -222,6 +232,7 @@ export class Execution {
     this.#verdicts.set(related, verdicts);
     const ids = [...new Set(all)].filter((id) => !verdicts.has(id));
     if (ids.length === 0) return;
+    if (ids.length > this.#deps.budget.left) throw new Exhausted();
     // A `@belongsTo` reads all its keys in one query. A `@hasMany` has one for each parent, which ends at a match.
     const isByKey = theirs === idColumn;
     const queries = (isByKey ? [ids] : ids.map((id) => [id])).map((some) => {

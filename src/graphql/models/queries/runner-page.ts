@@ -19,7 +19,7 @@ export interface PageRequest {
   readonly isLate: () => boolean;
   /** Identifies the current build of an index, to which the store's cursors are bound. */
   readonly indexIdOf: (name: string) => string | undefined;
-  /** The size of the records that wait for their place. */
+  /** The size of the records on the pages, and of those that wait for their place. */
   readonly held: { bytes: number };
 }
 
@@ -42,7 +42,6 @@ export class PageTask implements Task {
   readonly #collector: PageCollector<Item>;
   readonly #progress = new Map<OpenScan, { frontier: Mark; lastKey?: Mark }>();
   #heldBytes = 0;
-  #isSettled = true;
 
   /** The task gives up once it has read `maxSorted` records. */
   constructor({ query, plan, order }: Planned, request: PageRequest, maxSorted = Infinity) {
@@ -97,7 +96,10 @@ export class PageTask implements Task {
       const frontier = order.compare(reached, before.frontier) > 0 ? reached : before.frontier;
       this.#progress.set(scan, { frontier, lastKey });
     }
-    this.#isSettled = false;
+    this.#collector.advance(this.#frontier());
+    const { heldBytes } = this.#collector;
+    held.bytes += heldBytes - this.#heldBytes;
+    this.#heldBytes = heldBytes;
     if (held.bytes > maxHeldBytes) throw new Exhausted('memory');
   }
 
@@ -140,18 +142,8 @@ export class PageTask implements Task {
     return lowest;
   }
 
-  #settle(): void {
-    if (this.#isSettled) return;
-    this.#isSettled = true;
-    this.#collector.advance(this.#frontier());
-    const { pendingBytes } = this.#collector;
-    this.#request.held.bytes += pendingBytes - this.#heldBytes;
-    this.#heldBytes = pendingBytes;
-  }
-
   /** Returns whether a match follows the page, or undefined if the page or this needs more reads. */
   #hasMore(): boolean | undefined {
-    this.#settle();
     const { missing, hasPending, items } = this.#collector;
     const unfinished = this.#unfinished();
     if (unfinished.length === 0) return hasPending;
@@ -166,8 +158,7 @@ export class PageTask implements Task {
   #shortPageEnd(): Position | undefined {
     const { order, start, cursors } = this.#request;
     const frontier = this.#frontier();
-    if (!frontier || !this.#collector.isPastOffset) return undefined;
-    if (this.plan.ordering === orderings.none) return undefined;
+    if (!frontier || !this.#canEndEarly()) return undefined;
     const skips: Record<string, string> = {};
     let hasAdvanced = order.compare(frontier, start?.mark ?? []) > 0;
     for (const [scan, { lastKey = [] }] of this.#unfinished()) {
@@ -178,6 +169,10 @@ export class PageTask implements Task {
     }
     const position = { mark: frontier, ...(Object.keys(skips).length > 0 && { skips }) };
     return hasAdvanced && cursors.fits(position) ? position : undefined;
+  }
+
+  #canEndEarly(): boolean {
+    return this.#collector.isPastOffset && this.plan.ordering !== orderings.none;
   }
 
   #idOf({ scan: { source }, isReverse }: OpenScan): string {

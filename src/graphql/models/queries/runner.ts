@@ -137,6 +137,7 @@ async function attempt<Result>(
     const indexes = usable(model, stored);
     const execution = new Execution({
       models,
+      clock: deps.clock,
       reads,
       budget,
       indexesOf: async (of) => (of === model ? indexes : usable(of, await storedOf(of))),
@@ -171,11 +172,10 @@ function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIn
   });
 }
 
-function definitionOf(
-  index: Pick<Index, 'fields'> & { caseInsensitiveFields?: readonly string[] | undefined },
-): string {
-  return `${index.fields.join()} ${index.caseInsensitiveFields?.join() ?? ''}`;
-}
+const definitionOf = memoize(
+  (index: Pick<Index, 'fields'> & { caseInsensitiveFields?: readonly string[] | undefined }) =>
+    `${index.fields.join()} ${index.caseInsensitiveFields?.join() ?? ''}`,
+);
 
 async function readPages(
   run: Run,
@@ -189,23 +189,21 @@ async function readPages(
   const maxSorted = Math.ceil(deps.maxScannedRecords / 10);
   const inOrder = planned.map((one) => orderedAlternative(run, one));
   let tasks = planned.map((one, at) => new PageTask(one, request, inOrder[at] && maxSorted));
-  let exhausted = new Exhausted();
+  let exhausted: Exhausted | undefined;
   try {
     await execution.run(model, tasks);
-    const before = tasks;
-    tasks = tasks.map((task, at) =>
-      task.hasGivenUp ? new PageTask(inOrder[at] ?? task, request) : task,
-    );
-    await execution.run(
-      model,
-      tasks.filter((task, at) => task !== before[at]),
-    );
+    if (tasks.some(({ hasGivenUp }) => hasGivenUp)) {
+      tasks = tasks.map((task, at) =>
+        task.hasGivenUp ? new PageTask(inOrder[at] ?? task, request) : task,
+      );
+      await execution.run(model, tasks);
+    }
   } catch (error) {
     if (!(error instanceof Exhausted)) throw error;
     exhausted = error;
   }
   const pages = tasks.map((task) => task.result());
-  if (!pages.every((page) => page !== undefined)) throw exhausted;
+  if (!pages.every((page) => page !== undefined)) throw exhausted ?? new Exhausted();
   if (!options.omitValues)
     for (const { edges } of pages)
       for (const { entry } of edges) options.responseSize?.add(valueBytes(entry.cell));
@@ -301,7 +299,7 @@ function limitError(
   const problem =
     resource === 'records'
       ? `would examine too many records (limit ${limit} for one operation)`
-      : `would sort too much data (limit ${limit} bytes)`;
+      : `would hold too much data (limit ${limit} bytes)`;
   const remedies = [
     ...unavailable.map(({ model, index }) => `Index "${index}" of ${model} is not available now.`),
     ...advice,

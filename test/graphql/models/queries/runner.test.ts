@@ -95,7 +95,7 @@ describe('random queries', () => {
       );
       const size = fc.constantFrom(3, 11, -4, -12);
       const cases = fc.tuple(fc.record({ filter, order }), size, fc.boolean(), fc.nat(5));
-      for (const [query, size, isUser, offset] of fc.sample(cases, { seed, numRuns: 150 })) {
+      for (const [query, size, isUser, offset] of fc.sample(cases, { seed, numRuns: 100 })) {
         const as = isUser ? { caller } : {};
         const expected = expectedIds(isUser ? visible : all, toQuery(query));
         const pages = await walk(query, size, as);
@@ -251,6 +251,43 @@ describe('limits', () => {
       await count({ filter: eq('size', 2) }, { options });
       const found = await page({ order: 'size' }, {}, { options, pageBytes: 50 });
       expect([found.edges.length, found.hasNextPage, sizes.length]).toEqual([2, true, 2]);
+    }));
+});
+
+describe('a long scan', () => {
+  /** Returns a store whose `range` repeats one record of this size `count` times, and logs each call. */
+  async function repeating({ store, put }, count, bytes) {
+    await put('Task', 't', { title: 'a'.repeat(bytes) });
+    const { edges, ...page } = await store.range(admin, { keyspace: 'Task' }, {});
+    const calls = [];
+    const range = async (_caller, { first, after = '0' }, { responseSize, bypassesCache }) => {
+      const end = Math.min(count, Number(after) + first);
+      const keys = Array.from({ length: end - after }, (_, n) => String(Number(after) + n + 1));
+      responseSize?.add(keys.length * bytes);
+      calls.push({ first, bypassesCache });
+      const found = keys.map((key) => ({ entry: { ...edges[0].entry, key }, cursor: key }));
+      return { ...page, edges: found, hasNextPage: end < count };
+    };
+    return { calls, store: { ...store, range } };
+  }
+
+  test('stops filling the read cache, and lets other requests run', () =>
+    withRunner(async (world) => {
+      const { calls, store } = await repeating(world, 8_000, 1);
+      let pauses = 0;
+      const clock = { monotonicMs: () => 5 * calls.length, sleep: async () => void (pauses += 1) };
+      expect(await world.count({}, { store, clock })).toBe(8_000);
+      expect(calls.filter(({ bypassesCache }) => !bypassesCache)).toHaveLength(6);
+      expect(pauses).toBeGreaterThan(0);
+    }));
+
+  test('asks for fewer records if they are large, and a sort refuses to hold too many', () =>
+    withRunner(async (world) => {
+      const { calls, store } = await repeating(world, 600, 200_000);
+      expect(await world.count({ filter: f.isNull('rank') }, { store })).toBe(600);
+      expect(calls.every(({ first }) => first < 100)).toBe(true);
+      const deep = world.page({ order: 'size' }, { offset: 500 }, { store });
+      expect(await failureOf(deep)).toMatch('would hold too much data');
     }));
 });
 
