@@ -173,7 +173,7 @@ function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIn
 }
 
 const definitionOf = memoize(
-  (index: Pick<Index, 'fields'> & { caseInsensitiveFields?: readonly string[] | undefined }) =>
+  (index: Pick<Index, 'fields' | 'caseInsensitiveFields'>) =>
     `${index.fields.join()} ${index.caseInsensitiveFields?.join() ?? ''}`,
 );
 

@@ -11,10 +11,12 @@ export const sdl = (settings = '') => `
   type Task @model${settings}
     @index(name: "byBoard", fields: ["boardId", "rank"])
     @index(name: "byTag", fields: ["tags", "title"])
+    @index(name: "byLabel", fields: ["label"])
     @index(name: "byTitle", fields: ["title"])
     @allow(to: [READ], when: "value.size != 99") {
     id: ID!
     title: String
+    label: String @caseInsensitive
     rank: Int
     size: Int
     level: Int! @default(value: 1)
@@ -31,6 +33,8 @@ export const numbered = (count, valueOf, prefix = 't') =>
 export function withRunner(body, { settings, ...options } = {}) {
   const run = (world) => {
     const { compiled, services, store } = world;
+    // A poll that is slower than usual becomes an ordinary read, so random delays would make cache hits random.
+    world.world.network.delay = () => 1;
     const runner = (changes) =>
       createQueryRunner({
         store,

@@ -128,7 +128,7 @@ describe('store calls', () => {
       let [theirs, ours] = [];
       for (let pages = 0; pages < 2; pages++) {
         const after = theirs?.edges.at(-1).cursor;
-        for (let n = 0; n < 3; n++) {
+        for (let n = 0; n < 5; n++) {
           theirs = await store.find(admin, { ...named, after }, {});
           await services.clock.sleep(50);
         }
@@ -141,15 +141,19 @@ describe('store calls', () => {
     }));
 
   test('the counts of twenty parents take one call, which is validated when repeated', () =>
-    withRunner(async ({ fill, runner, reads }) => {
+    withRunner(async ({ fill, runner, reads, services }) => {
       await fill('Task', tasks);
       const queries = tasks
         .slice(0, 20)
         .map(([, { boardId }]) => toQuery({ filter: eq('boardId', boardId) }));
       let found;
-      for (let n = 0; n < 3; n++) found = await runner().summaries(queries, { aggregates: [] }, {});
+      for (let n = 0; n < 5; n++) {
+        // A page is kept once the logs of its replicas are followed, and the first reads can meet different ones.
+        await services.clock.sleep(100);
+        found = await runner().summaries(queries, { aggregates: [] }, {});
+      }
       expect(found.map(({ count }) => count)).toEqual(Array(20).fill(10));
-      expect(reads.map(({ method }) => method)).toEqual(Array(3).fill('findEach'));
+      expect(reads.map(({ method }) => method)).toEqual(Array(5).fill('findEach'));
       expect(found[0].receipt.validated).toBe(true);
     }));
 
@@ -335,6 +339,32 @@ describe('unusual records and indexes', () => {
       },
       { validatesWrites: false },
     ));
+
+  test('a case-insensitive index serves filters, orders and cursors', () =>
+    withRunner(async ({ fill, runner }) => {
+      const labels = ['b', 'É', 'A', 'e\u0301', 'B', 'a', 'Ba'];
+      await fill(
+        'Task',
+        numbered(7, (n) => ({ label: labels[n] })),
+      );
+      const order = [{ path: ['label'], direction: 'ASC', ignoreCase: true }];
+      const queries = runner();
+      for (const [filter, expected] of [
+        [f.gt('label', 'A'), '04613'],
+        [f.lte('label', 'B'), '2504'],
+        [f.startsWith('label', 'B'), '046'],
+        [eq('label', 'é', 'É', 'a'), '2513'],
+      ]) {
+        const query = { model: 'Task', filter: { ...filter, ignoreCase: true }, order };
+        let [found, page] = ['', undefined];
+        do {
+          [page] = await queries.pages([query], { first: 1, after: page?.edges[0].cursor }, {});
+          found += idsOf(page)[0].at(-1);
+        } while (page.hasNextPage);
+        expect(found).toBe(expected);
+      }
+      expect(new Set(queries.plans.map(({ index }) => index))).toEqual(new Set(['byLabel']));
+    }));
 
   test('a query does without an index that is building or missing', () =>
     withRunner(async ({ fill, count, store }) => {
