@@ -1,6 +1,4 @@
 import {
-  getNamedType,
-  getNullableType,
   GraphQLError,
   isInputObjectType,
   isLeafType,
@@ -16,6 +14,7 @@ import {
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { badInput } from '../../errors.ts';
+import { rangeScalars } from '../../models/index-arguments.ts';
 import { memoize } from '../../runtime/memoize.ts';
 import { measureDocument, type DocumentMetrics } from './document-metrics.ts';
 import { minimumSizing } from './field-sizes.ts';
@@ -202,16 +201,13 @@ function valuesOfCorrectType(context: Parameters<ValidationRule>[0]): ReturnType
       value: (error: GraphQLError) => context.reportError(withCode(error, 'BAD_USER_INPUT')),
     },
   }) as typeof context;
-  const visitor = ValuesOfCorrectTypeRule(taggingContext);
-  return {
-    ...visitor,
-    Argument(node) {
-      const error = misplacedRangeError(node, context);
-      if (!error) return undefined;
-      taggingContext.reportError(error);
-      return false;
-    },
+  const Argument = (node: ArgumentNode): false | undefined => {
+    const error = misplacedRangeError(node, context);
+    if (!error) return undefined;
+    taggingContext.reportError(error);
+    return false; // skips the value, which would get a less helpful error
   };
+  return Object.assign(ValuesOfCorrectTypeRule(taggingContext), { Argument });
 }
 
 /** Explains a range that was given to an index argument that takes one value. */
@@ -220,11 +216,13 @@ function misplacedRangeError(
   context: Parameters<ValidationRule>[0],
 ): GraphQLError | undefined {
   if (node.value.kind !== Kind.OBJECT) return undefined;
-  const type = getNullableType(context.getArgument()?.type);
+  const type = context.getArgument()?.type;
   const where = context.getFieldDef()?.args.find(({ name }) => name === 'where');
-  const filter = where && getNamedType(where.type);
+  const filter = where?.type;
   const name = node.name.value;
-  if (!isLeafType(type) || type.name === 'JSON') return undefined;
+  if (!isLeafType(type)) return undefined;
+  // Any other scalar may take an object.
+  if (!rangeScalars.includes(type.name) && type.name !== 'ID') return undefined;
   if (!isInputObjectType(filter) || !filter.getFields()[name]) return undefined;
   return new GraphQLError(
     `Argument "${name}" takes one ${type.name} value. For a range, a prefix or several values, use where: { ${name}: { ... } } with an operator such as gte, lt, startsWith or in.`,

@@ -102,7 +102,7 @@ function readFilter(subject: Subject, input: unknown, at: string, scope: FilterS
       return readFilter(embeddedIn(subject, field), value, here, scope);
     if (field) return readOperators(subject, field, value, here);
     const relation = relations.find((candidate) => candidate.name === name);
-    if (relation) return readRelation(model, relation, value, here, scope);
+    if (relation) return readRelation({ model, relation }, value, here, scope);
     const members = [...fields, ...relations];
     const operators = isEmbedded ? ['and', 'or', 'not', 'isNull'] : ['and', 'or', 'not'];
     const names = operators.map((operator) => nameBeside(members, operator));
@@ -121,8 +121,7 @@ function readFilter(subject: Subject, input: unknown, at: string, scope: FilterS
 }
 
 function readRelation(
-  model: Model,
-  relation: Relation,
+  { model, relation }: { readonly model: Model; readonly relation: Relation },
   input: unknown,
   at: string,
   scope: FilterScope,
