@@ -9,6 +9,9 @@ import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 import { UnawareReplica } from './replicas.ts';
 
+/** For defects that few seeds show. The cache has no part in them, and its polls would change which seeds do. */
+const withoutCache = { readCache: { maxBytes: 0 } };
+
 /** Never raises the fence, so writes routed by an older topology still succeed. */
 class UnfencedLink extends PassingLink {
   override async raiseFence(): Promise<void> {
@@ -141,7 +144,7 @@ export const movingControls: readonly Control[] = [
     name: 'what was written while the new replicas were filled is not brought to them',
     scenario: 'quorum-moving',
     within: 200,
-    defects: () => ({ store: withoutComparing }),
+    defects: () => ({ store: withoutComparing, parts: withoutCache }),
   },
   {
     name: 'closing a replica does not wait for the writes under way',
@@ -171,7 +174,7 @@ export const movingControls: readonly Control[] = [
     name: 'deletions are forgotten by the old place alone',
     scenario: 'repair-moving',
     within: 150,
-    defects: () => ({ store: withEarlyReaping }),
+    defects: () => ({ store: withEarlyReaping, parts: withoutCache }),
   },
   skipCopyControl('linearizable-moving'),
   skipCopyControl('range-moving'),
