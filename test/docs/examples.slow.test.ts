@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { type RealEdge, startRealEdge } from '../support/real-edge.ts';
 import { parseExamples } from './examples/parse.ts';
-import { findMissingPrograms, runExamples } from './examples/runner.ts';
+import { findMissingPrograms, gatewaySetupOf, runExamples } from './examples/runner.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const read = (path: string): string => readFileSync(root + path, 'utf8');
@@ -30,7 +30,8 @@ for (const page of pages) {
     `the examples of ${page} work${reason}`,
     async () => {
       const examples = parseExamples(read(page));
-      const gateway = await startRealEdge({}, { shared: true });
+      const { settings, extensions } = await gatewaySetupOf(examples);
+      const gateway = await startRealEdge(settings, { shared: true, extensions });
       try {
         await runExamples(examples, gateway.origin);
       } finally {

@@ -18,7 +18,7 @@ export async function startRealEdge(
   {
     shared = false,
     ...options
-  }: Pick<GatewayOptions, 'idle'> & Pick<TestClusterOptions, 'shared'> = {},
+  }: Pick<GatewayOptions, 'idle' | 'extensions'> & Pick<TestClusterOptions, 'shared'> = {},
 ): Promise<RealEdge> {
   const cluster = await startTestCluster({ shared });
   const gateways: Edge[] = [];

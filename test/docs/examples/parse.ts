@@ -18,6 +18,7 @@ const dataLanguages = ['json', 'text', 'yaml', 'csv', 'jsonl', 'mermaid', 'http'
 const directives = [
   ...['', 'skip', 'file', 'fails', 'data', 'variables'],
   ...['terminal', 'background', 'background-output', 'hidden'],
+  ...['settings', 'extensions'],
 ];
 
 const elementPattern =
@@ -52,8 +53,10 @@ export function parseExamples(markdown: string): Example[] {
       continue;
     }
     if (previous && isOutput(block)) previous.expected = block.code;
-    const isRun = runnableLanguages.includes(language) && block.directive !== 'skip';
-    if (isRun || ['file', 'background-output'].includes(block.directive)) examples.push(block);
+    const isRun =
+      runnableLanguages.includes(language) && !['skip', 'extensions'].includes(block.directive);
+    if (isRun || ['file', 'background-output', 'settings', 'extensions'].includes(block.directive))
+      examples.push(block);
     const hasOutput = language !== 'console' && !['file', 'background'].includes(block.directive);
     previous = isRun && hasOutput ? block : undefined;
   }

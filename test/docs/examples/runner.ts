@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { parse as parseYaml } from 'yaml';
+import { toExtensions } from '../../../src/assembly/extensions.ts';
 import { compileCache } from '../../support/jest/compile-cache.js';
 import { type Example, matchOutput } from './parse.ts';
 
@@ -32,6 +34,18 @@ export function findMissingPrograms(examples: readonly Example[]): string[] {
       ),
     )
     .filter((program) => spawnSync(program, ['--version']).status !== 0);
+}
+
+/** Returns the settings and extensions that a page's gateway starts with. */
+export async function gatewaySetupOf(examples: readonly Example[]) {
+  const [settings, source] = ['settings', 'extensions'].map(
+    (name) => examples.find(({ directive }) => directive === name)?.code,
+  );
+  const exports = source && (await import(`data:text/javascript,${encodeURIComponent(source)}`));
+  return {
+    settings: parseYaml(settings ?? '{}'),
+    extensions: exports && toExtensions(exports, 'the page'),
+  };
 }
 
 /** Runs the examples of one page against the gateway at `origin`. Throws on the first failure. */
@@ -84,6 +98,7 @@ class Runner {
 
   async run(example: Example): Promise<void> {
     const { language, directive, argument, expected } = example;
+    if (directive === 'settings' || directive === 'extensions') return;
     const code = this.#substitute(example.code);
     if (directive === 'file') return this.#write(`work/${argument}`, code);
     if (directive === 'background') return this.#startBackground(code);
