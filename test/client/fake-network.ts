@@ -1,6 +1,9 @@
 import { selects } from '../../packages/client/src/sync/key-order.ts';
 import { parseExact } from '../../src/graphql/extensions/store/json.ts';
+import { toFilter } from '../../src/graphql/models/queries/arguments.ts';
+import { foldCase } from '../../src/indexing/fold-case.ts';
 import { positionIn, select } from '../../src/indexing/selection.ts';
+import { matches } from '../../src/queries/matches.ts';
 
 /** An unsigned JWT. Each user is a tenant, unless `claims` says otherwise. */
 export function tokenOf(user: string, claims = {}): string {
@@ -40,18 +43,35 @@ async function indexEvents(gateway, tenant, { keyspace, index, equal = [], from,
   const text = (value) => JSON.stringify(value);
   const bounds = { equal: equal.map(text), from: text(from), to: text(to), prefix };
   const selection = select(definition, bounds);
-  const matches = ({ key, current }) => {
+  const isSelected = ({ key, current }) => {
     const versions = current.siblings.slice(0, conflicts === 'MERGE' ? 1 : undefined);
     const values = versions.filter(({ value }) => value !== null).map(({ value }) => text(value));
     return positionIn(selection, key, values) !== undefined;
   };
   return (entry, position) => {
-    if (matches(entry)) return { __typename: 'EntryChanged', entry };
+    if (isSelected(entry)) return { __typename: 'EntryChanged', entry };
     const previous = gateway.log
       .slice(0, position)
       .findLast((one) => one.tenant === tenant && one.entry?.id === entry.id);
-    return previous && matches(previous.entry) && { __typename: 'EntryLeft', key: entry.key };
+    return previous && isSelected(previous.entry) && { __typename: 'EntryLeft', key: entry.key };
   };
+}
+
+/** Returns whether a typed subscription selects a record, or undefined if that depends on a relation. */
+function selectorOf(models, model, { where, ...equal }) {
+  const scope = {
+    models: new Map(models.map((one) => [one.name, one])),
+    principal: { role: 'ADMIN' },
+  };
+  const filter = toFilter(model, where, scope);
+  const isEqual = (record, [name, value]) =>
+    model.shape.fields.find((field) => field.name === name)?.isCaseInsensitive
+      ? record[name] !== null && foldCase(record[name]) === foldCase(value)
+      : record[name] === value;
+  return (record) =>
+    Boolean(record) &&
+    Object.entries(equal).every((condition) => isEqual(record, condition)) &&
+    matches(filter, { id: record.id, values: record }, () => undefined);
 }
 
 /** A `fetch` and a `WebSocket` that lead to a fake gateway, with the faults of a real network. */
@@ -119,7 +139,10 @@ export function createFakeNetwork(gateway) {
       send(text) {
         const { type, id, payload } = JSON.parse(text);
         if (type === 'ping') this.#emit({ type: 'pong' }, 0);
-        if (type === 'complete') gateway.followers.delete(this.feeds.get(id));
+        if (type === 'complete') {
+          gateway.followers.delete(this.feeds.get(id));
+          this.feeds.delete(id);
+        }
         if (type === 'subscribe' && payload.variables.keyspace)
           void this.#follow(id, payload.variables);
         else if (type === 'subscribe') this.#followRecords(id, payload);
@@ -171,22 +194,38 @@ export function createFakeNetwork(gateway) {
         follower();
       }
 
-      /** Serves a typed subscription whose arguments are all equalities. Departures have no revision, as for a USER. */
+      /**
+       * Serves a typed subscription that has equalities and `where`. Departures have no revision, as for a USER. Whatever
+       * depends on a relation is a gap.
+       */
       #followRecords(id, { query, variables }) {
         const [, field] = /(\w+Changed)/.exec(query);
         const event = (data) =>
           this.#emit({ id, type: 'next', payload: { data: { [field]: data } } });
-        const matches = (record) =>
-          record && Object.entries(variables).every(([name, value]) => record[name] === value);
+        const models = gateway.catalogs.get(this.tenant) ?? [];
+        const own = models.find(({ names }) => field.startsWith(names.one));
+        const related = own?.relations.filter(({ name }) =>
+          JSON.stringify(variables.where ?? {}).includes(`"${name}":`),
+        );
+        let isSelected;
+        try {
+          isSelected = selectorOf(models, own, variables);
+        } catch {
+          return this.#emit({ id, type: 'error', payload: [errorOf('BAD_USER_INPUT')] });
+        }
         let position = gateway.log.length;
         const follower = () => {
           for (; position < gateway.log.length; position++) {
             const { tenant, model, id: key, record } = gateway.log[position];
-            if (tenant !== this.tenant || !field.startsWith(model?.names.one)) continue;
+            if (tenant !== this.tenant || !model) continue;
+            if (related.some((one) => one.model === model.name)) event({ __typename: 'FeedGap' });
+            if (model.name !== own.name) continue;
             const isSame = (one) => one.tenant === tenant && one.model === model && one.id === key;
-            if (matches(record))
+            const previous = gateway.log.slice(0, position).findLast(isSame)?.record;
+            if (isSelected(record) === undefined) event({ __typename: 'FeedGap' });
+            else if (isSelected(record))
               event({ __typename: `${model.name}Changed`, [model.names.one]: record });
-            else if (matches(gateway.log.slice(0, position).findLast(isSame)?.record))
+            else if (isSelected(previous) !== false)
               event({ __typename: `${model.name}Left`, id: key, revision: null });
           }
         };

@@ -76,16 +76,29 @@ const keys = {
   },
 };
 
-const pageFields =
-  'nodes { id due votes project { id } } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
-const paging = 'first: $first, last: $last, after: $after, before: $before';
+const pageFields = `nodes { id due votes project { id } } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }
+  ... @include(if: $hasSummary) { totalCount aggregate { sum { due } max { id } } groups(by: [projectId]) { key { projectId } count } }`;
+const paging =
+  'first: $first, last: $last, after: $after, before: $before, where: $where, orderBy: $orderBy, offset: $offset';
 const queryOf = (fields) =>
-  `query ($first: Int, $last: Int, $after: Cursor, $before: Cursor) { ${fields} }`;
+  `query ($first: Int, $last: Int, $after: Cursor, $before: Cursor, $where: TaskFilter, $orderBy: [TaskOrder!], $offset: Int,
+    $hasSummary: Boolean = false) { ${fields} }`;
 const typedQueries = {
   all: queryOf(`list: tasks(${paging}) { ${pageFields} }`),
   index: queryOf(`list: tasksByProject(projectId: "p", ${paging}) { ${pageFields} }`),
-  nested: queryOf(`projects(first: 2) { nodes { id list: tasks(${paging}) { ${pageFields} } } }`),
+  nested: queryOf(`projects(first: 2) { nodes { id list: tasks(${paging}) { ${pageFields} }
+    count: tasks(where: { due: { gte: 20 } }) @include(if: $hasSummary) { totalCount } } }`),
 };
+/** The last two depend on the names of projects, and on other tasks. */
+const filters = [
+  { due: { gte: 15, lt: 55 } },
+  {
+    or: [{ projectId: { ne: 'p' } }, { not: { id: { in: ['b', 'g'] } }, title: { isNull: true } }],
+  },
+  { or: [{ project: { name: { ne: 'odd' } } }, { due: { lt: 25 } }] },
+  { project: { tasks: { none: { due: { gt: 62 } } } } },
+];
+const orders = [[{ due: 'DESC' }], [{ projectId: 'DESC' }, { due: 'ASC' }], [{ votes: 'DESC' }]];
 const listOf = (data) => data?.list ?? data?.projects?.nodes[0].list;
 const plain = (data) =>
   JSON.parse(
@@ -108,6 +121,8 @@ const models = {
       .catch(() => world.run(tenant, mutations.create, { input: { id, ...input } }))
       .catch(ignore),
   remove: (world, tenant, id) => world.run(tenant, mutations.remove, { id }).catch(ignore),
+  rename: (world, tenant, { projectId: id, due }) =>
+    world.run(tenant, mutations.rename, { id, name: due % 2 === 0 ? 'even' : 'odd' }),
   votes: async (world, tenant) =>
     (await world.run(tenant, '{ task(id: "tally") { votes } }')).task.votes,
   editor(world, client) {
@@ -123,15 +138,20 @@ const models = {
     };
   },
   /** Cursors belong to one tenant, so only histories with one user have them. */
-  async cursors(world, shape) {
+  async cursors(world, shape, { where, orderBy, offset } = {}) {
+    const query = { where, orderBy, offset: offset && 0 };
     const read = async (first) =>
-      listOf(await world.run('ann', typedQueries[shape === 'all' ? 'all' : 'index'], { first }))
-        .pageInfo.endCursor;
+      listOf(
+        await world.run('ann', typedQueries[shape === 'all' ? 'all' : 'index'], {
+          ...query,
+          first,
+        }),
+      ).pageInfo.endCursor;
     return { after: await read(1), before: await read(5) };
   },
-  view(world, client, { shape, size, isBackward, bounds }) {
+  view(world, client, { shape, size, isBackward, bounds, query }) {
     const count = isBackward ? 'last' : 'first';
-    const variables = { [count]: size, ...bounds };
+    const variables = { [count]: size, ...bounds, ...query };
     const text = typedQueries[shape];
     const page = world.query(client, text, variables);
     let isPaged = false;
@@ -217,10 +237,25 @@ const viewArbitrary = fc.record({
   size: fc.integer({ min: 1, max: 4 }),
   isBackward: fc.boolean(),
   cursors: fc.subarray(['after', 'before']),
+  query: fc.oneof(
+    { weight: 1, arbitrary: fc.constant({}) },
+    {
+      weight: 2,
+      arbitrary: fc.record(
+        {
+          where: fc.constantFrom(...filters),
+          orderBy: fc.constantFrom(...orders),
+          offset: fc.nat(2),
+          hasSummary: fc.constant(true),
+        },
+        { requiredKeys: [] },
+      ),
+    },
+  ),
 });
 const stepArbitrary = fc.record({
   kind: fc.constantFrom(
-    ...'mine mine theirs theirs theirs myDelete theirDelete vote vote more lag cut stall lose reload switchUser'.split(
+    ...'mine mine theirs theirs theirs myDelete theirDelete rename vote vote more lag cut stall lose reload switchUser'.split(
       ' ',
     ),
   ),
@@ -272,6 +307,7 @@ class Run {
   myDelete = ({ id }) => void this.editor.remove(id);
   theirs = ({ id, value }) => this.source.write(this.world, this.user, id, value);
   theirDelete = ({ id }) => this.source.remove(this.world, this.user, id);
+  rename = ({ value }) => this.source.rename?.(this.world, this.user, value);
   stall = () => void (this.isStalled = !this.isStalled);
   lose = () => void (this.lostResponses += 2);
 
@@ -339,7 +375,7 @@ async function play(source, views, steps, hasTwoUsers) {
   try {
     const specs = [];
     for (const [at, { cursors, ...view }] of views.entries()) {
-      const known = hasTwoUsers ? undefined : await source.cursors?.(world, shapes[at]);
+      const known = hasTwoUsers ? undefined : await source.cursors?.(world, shapes[at], view.query);
       // The cursors of one project's tasks are not valid for another's.
       const names = known && shapes[at] !== 'nested' ? cursors : [];
       const bounds = Object.fromEntries(names.map((name) => [name, known[name]]));
@@ -391,6 +427,27 @@ const controls = {
     failure: /BAD_USER_INPUT/,
     apply: () => jest.spyOn(Bindings.prototype, 'addKey').mockReturnValue(undefined),
   },
+  'a count is not read again': {
+    only: 'models',
+    query: { hasSummary: true },
+    steps: 'lag lag+5000 theirs:g:p:99',
+    failure: /"totalCount"/,
+    apply: () => jest.spyOn(ListState.prototype, 'outdate').mockReturnValue(undefined),
+  },
+  'an offset is not read again': {
+    only: 'models',
+    query: { offset: 2 },
+    steps: 'lag lag+5000 theirs:g:p:1',
+    failure: /"shown"/,
+    apply: () => jest.spyOn(ListState.prototype, 'outdate').mockReturnValue(undefined),
+  },
+  'a filter ignores its relations': {
+    only: 'models',
+    query: { where: filters[2] },
+    steps: 'lag lag+5000 rename:a:p:1',
+    failure: /"shown"/,
+    apply: () => jest.spyOn(ListState.prototype, 'admits').mockReturnValue(true),
+  },
   'a list has no window': {
     only: 'models',
     steps: 'lag lag+3000 theirs:g:p:1',
@@ -413,15 +470,18 @@ describe.each(Object.entries({ keys, models, generated }))('%s', (name, source) 
   const own = Object.entries(controls).filter(([, { only }]) =>
     only ? only === name : name !== 'generated',
   );
-  test.each(own)('control: the model fails when %s', async (_, { steps, failure, apply }) => {
-    const parsed = steps.split(' ').map((text) => {
-      const [action, thenMs = 0] = text.split('+');
-      const [kind, id, projectId, due = 1] = action.split(':');
-      return { kind, id, value: { projectId, due: Number(due) }, thenMs: Number(thenMs) };
-    });
-    const views = [{ shape: 'index', size: 3, isBackward: false, cursors: [] }];
-    await play(source, views, parsed, false);
-    apply();
-    await expect(play(source, views, parsed, false)).rejects.toThrow(failure);
-  });
+  test.each(own)(
+    'control: the model fails when %s',
+    async (_, { steps, query, failure, apply }) => {
+      const parsed = steps.split(' ').map((text) => {
+        const [action, thenMs = 0] = text.split('+');
+        const [kind, id, projectId, due = 1] = action.split(':');
+        return { kind, id, value: { projectId, due: Number(due) }, thenMs: Number(thenMs) };
+      });
+      const views = [{ shape: 'index', size: 3, isBackward: false, cursors: [], query }];
+      await play(source, views, parsed, false);
+      apply();
+      await expect(play(source, views, parsed, false)).rejects.toThrow(failure);
+    },
+  );
 });

@@ -33,6 +33,8 @@ export const generatedSdl = sdl.replaceAll('id: ID!', 'id: ID! @generated').repl
 
 export const mutations = {
   project: 'mutation ($id: ID!) { createProject(input: { id: $id }) { id } }',
+  rename:
+    'mutation ($id: ID!, $name: String) { updateProject(id: $id, input: { name: $name }) { id } }',
   create: 'mutation Create($input: CreateTaskInput!) { createTask(input: $input) { id } }',
   update:
     'mutation Update($id: ID!, $input: UpdateTaskInput!) { updateTask(id: $id, input: $input) { id } }',

@@ -6,6 +6,50 @@ import { documents, sdl, until, useGateways } from './support.ts';
 const world = useGateways();
 
 describe('a watched list', () => {
+  test("follows a USER's filter, order, relation and counts", async () => {
+    const [board, ada] = [await world.board('abc'), await world.open('ada')];
+    const query = gql`
+      query ($id: ID!) {
+        tasksByBoard(boardId: $id, where: { rank: { gte: 20 } }, orderBy: { rank: DESC }) {
+          totalCount
+          nodes {
+            title
+          }
+        }
+        named: tasks(where: { boardId: { eq: $id }, board: { name: { eq: "Launch" } } }) {
+          totalCount
+          nodes {
+            title
+          }
+        }
+        open: tasksByBoard(boardId: $id, status: OPEN) {
+          totalCount
+        }
+        done: tasksByBoard(boardId: $id, status: DONE) {
+          totalCount
+        }
+      }
+    `;
+    const view = ada.watch(query, { id: board.boardId });
+    const shows = (titles, counts) =>
+      until(() => {
+        const lists = Object.values(view.data());
+        const shown = lists.map(({ nodes = [] }) => nodes.map(({ title }) => title).join(''));
+        expect([shown.join(' ').trim(), lists.map(({ totalCount }) => totalCount)]).toEqual([
+          titles,
+          counts,
+        ]);
+      });
+    await shows('cb', [2, 0, 3, 0]);
+    await board.update('a', { rank: 99, status: 'DONE' });
+    await board.update('b', { rank: 1 });
+    await shows('ac', [2, 0, 2, 1]);
+    await board.change({ name: 'Launch' });
+    await shows('ac abc', [2, 3, 2, 1]);
+    await board.remove('c');
+    await shows('a ab', [1, 2, 1, 1]);
+  });
+
   test('follows records that enter, move and leave, unless it opts out', async () => {
     const [board, ada, bob] = [
       await world.board('abc'),

@@ -55,6 +55,9 @@ export class CatalogSource {
   }
 
   isBehind(version: number): boolean {
+    // A stored copy may predate an upgrade of the gateways, which does not change the version.
+    const isOlderCopy = !this.#isFetched && this.#catalog?.models.some((one) => !one.queryNames);
+    if (isOlderCopy && version > 0) return true;
     return version > Math.max(this.#catalog?.version ?? 0, this.#requestedVersion);
   }
 

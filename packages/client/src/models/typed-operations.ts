@@ -11,7 +11,13 @@ import type { AcceptOptions, Response } from './data/response-reader.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
 import { deferred, isDocumentRefused } from './exchange.ts';
 import { markStaleLists } from './live/stale-reads.ts';
-import { listSpecOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
+import {
+  rootListOf,
+  specOf,
+  summarySpecOf,
+  type ListSpec,
+  type ModelList,
+} from './schema/list-spec.ts';
 import type { UserModels } from './user-models.ts';
 import { withoutReadOnlyMembers } from './writes/read-only-members.ts';
 
@@ -95,8 +101,8 @@ function rereadsLiveList({ catalog, data, demand }: UserModels, operation: Opera
     return [...demand.liveLists].some((list) => isShownBy(demand.watchesOf.get(list), query));
   return selectedFields(operation).some(({ name, args }) => {
     const root = catalog.root(operation.operationType, name);
-    const list =
-      root?.kind === 'list' && data.lists.get(listSpecOf(root.model, root.index, args).key);
+    const spec = root && rootListOf(root, args);
+    const list = spec && data.lists.get(spec.key);
     return Boolean(list && list.edge && demand.liveLists.has(list));
   });
 }
@@ -157,10 +163,16 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
     .filter(([, watches]) => isShownBy(watches, query))
     .map(([list]) => list);
   const listOf = (spec: ListSpec): ModelList => {
-    if (spec.origin === undefined || shown.some((list) => list.spec.key === spec.key))
+    if (
+      (spec.origin === undefined && !spec.offset) ||
+      shown.some((list) => list.spec.key === spec.key)
+    )
       return data.list(spec);
-    const isContinued = ({ spec: { selection, isBackward } }: ModelList) =>
-      selection.key === spec.selection.key && isBackward === spec.isBackward;
+    const isContinued = (list: ModelList): boolean => {
+      const { selection, isBackward, isSummary, isLookup } = specOf(list);
+      const isSameOrder = selection.orderedKey === spec.selection.orderedKey;
+      return isSameOrder && isBackward === spec.isBackward && !isSummary && !isLookup;
+    };
     const continued = shown.filter(isContinued);
     // A query may show one selection under several aliases.
     const isSameSize = (list: ModelList) => list.spec.pageSize === spec.pageSize;
@@ -174,6 +186,8 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
         return;
       }
       applyMore(data, list, page);
+      // Rows may have moved since the offset was chosen, so the page may have skipped some.
+      if (spec.offset) list.neededAt = data.tick();
     },
   };
 }
@@ -184,11 +198,13 @@ function unloadDeniedLists(models: UserModels, request: Request, { errors = [] }
   for (const { key, name, args } of errors.length > 0 ? selectedFields(request) : []) {
     const root = catalog.root('query', name);
     const isDenied = errors.some((error) => isDenial(error) && error.path?.join() === key);
-    if (root?.kind !== 'list' || !isDenied) continue;
-    const list = data.list(listSpecOf(root.model, root.index, args));
-    for (const { id } of data.rows(list)) data.doubt(data.record(root.model.name, id));
-    list.edge = undefined;
-    data.listChanged(list);
+    const spec = root && isDenied && rootListOf(root, args);
+    if (!spec) continue;
+    for (const list of [data.list(spec), data.list(summarySpecOf(spec))]) {
+      for (const { id } of data.rows(list)) data.doubt(data.record(list.collection, id));
+      list.edge = undefined;
+      data.listChanged(list);
+    }
   }
 }
 

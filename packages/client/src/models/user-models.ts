@@ -16,12 +16,13 @@ import type { Watches } from './cache/watches.ts';
 import { CatalogSource, noModels } from './catalog-source.ts';
 import { PendingEdits } from './data/edits.ts';
 import { ResponseReader, type AcceptOptions, type Response } from './data/response-reader.ts';
+import { Summaries } from './data/summaries.ts';
 import { RecordSelections } from './documents/record-selections.ts';
 import { selectedFields, type Request, type Selected } from './documents/selections.ts';
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
 import type { Catalog, Values } from './schema/catalog.ts';
-import { listSpecOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
+import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 
 export interface UserModelsDeps {
   readonly client: ApolloClient;
@@ -44,6 +45,7 @@ export class UserModels implements PolicySource {
   readonly author: Author;
   readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
+  readonly summaries: Summaries;
   /** The records that a query shows as null until they are read. */
   readonly provisional = new Set<RecordState<Values>>();
   selections = new RecordSelections(noModels);
@@ -81,7 +83,8 @@ export class UserModels implements PolicySource {
     });
     this.data = this.#engine.data;
     this.demand = new ModelDemand(this);
-    this.#writer = new CacheWriter(deps.cache, this.data, this.provisional);
+    this.summaries = new Summaries(this.data, this.edits);
+    this.#writer = new CacheWriter(deps.cache, this.data, this.provisional, this.summaries);
   }
 
   get catalog(): Catalog {
@@ -103,13 +106,14 @@ export class UserModels implements PolicySource {
     response: Response,
     options: AcceptOptions,
   ): ReadonlySet<RecordState<Values>> {
-    const { data, catalog, provisional } = this;
+    const { data, catalog, provisional, summaries } = this;
     if (!this.isActive) return new Set();
     const reader = new ResponseReader(
       {
         data,
         catalog,
         provisional,
+        summaries,
         listOf: (spec) => data.list(spec),
         onPage: (list, page) => this.acceptFirstPage(list, page),
         ...options,
@@ -165,8 +169,10 @@ export class UserModels implements PolicySource {
   readDrafts({ query, variables }: Request): Values | undefined {
     const isDraft = ({ name, args }: Selected): boolean => {
       const root = this.catalog.root('query', name);
-      if (root?.kind !== 'list') return this.edits.isDraft(root?.model.name ?? '', args['id']);
-      return this.edits.belongsToDraft(listSpecOf(root.model, root.index, args).selection);
+      const spec = root && rootListOf(root, args);
+      return spec
+        ? this.edits.belongsToDraft(spec.selection)
+        : this.edits.isDraft(root?.model.name ?? '', args['id']);
     };
     if (!selectedFields({ query, variables }).every(isDraft)) return undefined;
     return this.#deps.cache.readQuery<Values>({ query, variables }) ?? undefined;
@@ -187,6 +193,7 @@ export class UserModels implements PolicySource {
       if (watch.query) this.selections.extend(watch.options.query);
       demand.add(watch, watch.isLive(isLiveByDefault));
     }
+    for (const [list, fields] of demand.summaryFields) this.summaries.select(list, fields);
     for (const record of provisional) {
       // React may not have subscribed yet to a query that has read a draft's relation.
       if (record.value === undefined && (demand.records.has(record) || edits.hasDrafts)) continue;

@@ -111,7 +111,8 @@ export class Engine<Value> {
           if (follower instanceof ListState) this.#attach(follower, feed);
           else data.doubt(follower, feed.readAfter);
     }
-    for (const list of demand.lists) rereads.follow(list);
+    const nowMs = Date.now();
+    for (const list of demand.lists) rereads.follow(list, nowMs);
     const shown = new Set([...demand.records, ...demand.lists].map(({ collection }) => collection));
     rereads.settle(data.doubted().filter(({ collection }) => shown.has(collection)));
     if (data.recordCount + data.lists.size < this.#sweepAtSize) return;
@@ -121,7 +122,9 @@ export class Engine<Value> {
     this.#sweepAtSize = Math.round(1.5 * (data.recordCount + data.lists.size)) + maxUnused;
   }
 
-  #attach(list: ListState<Value>, { phase, readAfter, error }: Feed<Value>): void {
+  #attach(list: ListState<Value>, feed: Feed<Value>): void {
+    const { phase, readAfter, error } = feed;
+    if (list.spec.dependsOn) list.outdate(feed.reportedAt, feed.reportedAtMs);
     const liveAt = phase === 'live' ? readAfter : Infinity;
     // A gap may mean that access has returned.
     if (phase === 'live' && liveAt !== list.liveAt) this.rereads.wake(list);

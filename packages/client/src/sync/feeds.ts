@@ -3,6 +3,7 @@ import { backoffMs, withJitter } from '../backoff.ts';
 import { asError } from '../errors.ts';
 import { feedRetryAfterMs } from '../links/resume-policy.ts';
 import { scheduleRetry } from '../network.ts';
+import type { Selection } from './list-spec.ts';
 import type { ListState } from './list-state.ts';
 import type { RecordState } from './record-state.ts';
 import type { Demand, FeedEvent, Source, Target } from './source.ts';
@@ -42,7 +43,7 @@ export class Feeds<Value> {
     const previous = this.#open;
     const followed = new Map<Feed<Value>, Follower<Value>[]>();
     this.#open = new Map();
-    for (const { target, followers } of planFeeds(demand, maxSubscriptions)) {
+    for (const { target, followers } of planFeeds(demand, source, maxSubscriptions)) {
       const key = JSON.stringify([keyOf(target), source.signatureOf(target.collection)]);
       const feed = previous.get(key) ?? new Feed(this.#deps, target);
       previous.delete(key);
@@ -87,7 +88,11 @@ function keyOf<Value>({ collection, selection, id }: Target<Value>): string {
 }
 
 /** Plans one feed for each record and selection. Beyond the limit, the collections with the most get a single one each. */
-function planFeeds<Value>(demand: Demand<Value>, maxSubscriptions: number): Plan<Value>[] {
+function planFeeds<Value>(
+  demand: Demand<Value>,
+  source: Source<Value>,
+  maxSubscriptions: number,
+): Plan<Value>[] {
   const byCollection = new Map<string, Map<string, Plan<Value>>>();
   const add = (target: Target<Value>, follower: Follower<Value>): void => {
     const plans = byCollection.get(target.collection) ?? new Map<string, Plan<Value>>();
@@ -98,16 +103,29 @@ function planFeeds<Value>(demand: Demand<Value>, maxSubscriptions: number): Plan
   };
   for (const record of demand.liveRecords)
     add({ collection: record.collection, id: record.id }, record);
-  for (const list of demand.liveLists)
-    add({ collection: list.collection, selection: list.spec.selection }, list);
+  const wider = source.share?.(shareable(demand.liveLists));
+  for (const list of demand.liveLists) {
+    const { selection } = list.spec;
+    add({ collection: list.collection, selection: wider?.get(selection) ?? selection }, list);
+  }
   const groups = [...byCollection].sort(([, a], [, b]) => b.size - a.size);
   let count = groups.reduce((sum, [, plans]) => sum + plans.size, 0);
   return groups.flatMap(([collection, plans]) => {
-    if (count <= maxSubscriptions || plans.size === 1) return [...plans.values()];
-    count -= plans.size - 1;
-    const followers = [...plans.values()].flatMap((plan) => plan.followers);
-    return [{ target: { collection }, followers }];
+    const all = [...plans.values()];
+    const merged = new Set(all.filter(({ target }) => !target.selection?.readsRelations));
+    if (count <= maxSubscriptions || merged.size < 2) return all;
+    count -= merged.size - 1;
+    const followers = [...merged].flatMap((plan) => plan.followers);
+    return [{ target: { collection }, followers }, ...all.filter((plan) => !merged.has(plan))];
   });
+}
+
+/** Returns the selections whose lists use an event only as the reason for a read, so that a wider feed serves as well. */
+function shareable<Value>(lists: ReadonlySet<ListState<Value>>): Selection<Value>[] {
+  const specs = [...lists].map(({ spec }) => spec);
+  const exact = specs.filter(({ isSummary, selection }) => !isSummary && !selection.readsRelations);
+  const keys = new Set(exact.map(({ selection }) => selection.key));
+  return specs.map(({ selection }) => selection).filter(({ key }) => !keys.has(key));
 }
 
 /**
@@ -121,6 +139,9 @@ export class Feed<Value> {
   readAfter = 0;
   /** The same moment in Unix milliseconds. */
   readAfterMs = 0;
+  /** When the feed last reported a change or a gap, and that moment in Unix milliseconds. */
+  reportedAt = 0;
+  reportedAtMs = -Infinity;
   /** Why the last attempt failed, until the feed is live again. */
   error: Error | undefined;
   readonly #deps: FeedDeps<Value>;
@@ -171,7 +192,7 @@ export class Feed<Value> {
   }
 
   #onEvent(event: FeedEvent): void {
-    const { data, onLive, onEvent } = this.#deps;
+    const { data, onChange, onLive, onEvent } = this.#deps;
     const { collection } = this.target;
     const isFirst = this.phase !== 'live';
     // The keyspace may also have been restored while the feed was disconnected.
@@ -182,6 +203,11 @@ export class Feed<Value> {
     this.error = undefined;
     this.#failures = 0;
     if (isFirst) onLive();
+    if (event.type !== 'bookmark') {
+      this.reportedAt = data.tick();
+      this.reportedAtMs = Date.now();
+      onChange();
+    }
     if (event.type === 'left') this.#onLeft(event.id);
     // A feed delivers each record's states in order, so this one replaces an earlier departure.
     if (event.type === 'changed' && this.#lists()[0]?.departures.delete(event.id))

@@ -18,6 +18,10 @@ export interface Position {
   /** The entry's values in the gateway's encoding, cut to `maxTermBytes`. */
   readonly term: string;
   readonly key: string;
+  /** The values to sort by, if the selection has its own order. */
+  readonly values?: readonly IndexValue[];
+  /** Set if the record is in the list only if a gateway says so. */
+  readonly isTentative?: true;
 }
 
 /** Returns the lowest selected position of a key with these JSON values, or undefined if none is selected. */

@@ -5,7 +5,7 @@ export type Locate<Value> = (value: Value) => Position | undefined;
 
 /** The records that a list selects, whichever page of them it shows. */
 export interface Selection<Value> {
-  /** Equal selections have equal keys, and share a subscription. */
+  /** Selections of the same records have equal keys, whatever their order, and share a subscription. */
   readonly key: string;
   /** A keyspace or a model. */
   readonly collection: string;
@@ -13,7 +13,11 @@ export interface Selection<Value> {
   readonly id?: string;
   /** Whether a record can leave by changing, rather than only by being deleted or hidden. */
   readonly isIndex: boolean;
+  /** Whether other records decide which ones are selected. Only a feed that has the same filter reports their changes. */
+  readonly readsRelations?: boolean;
   readonly createLocator: () => Locate<Value>;
+  /** Replaces the order of an index. */
+  readonly compare?: ((a: Position, b: Position) => number) | undefined;
 }
 
 /** A selection with its paging arguments. */
@@ -29,6 +33,15 @@ export interface ListSpec<Value> {
   readonly origin: string | undefined;
   /** The cursor on the other side. */
   readonly limit: string | undefined;
+  /** The number of rows that the list skips at its start. */
+  readonly offset?: number | undefined;
+  /** Set if the list has no rows, and its `extras` describe the whole selection, as a count does. */
+  readonly isSummary?: true;
+  /**
+   * Set if only a gateway can compute the list. It is then reread after every event of its feed, and after this client's
+   * writes to these collections.
+   */
+  readonly dependsOn?: readonly string[] | undefined;
 }
 
 export interface Row {

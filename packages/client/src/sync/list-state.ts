@@ -40,6 +40,9 @@ export class ListState<Value> {
   neededAt = 0;
   /** When a result that may come from a gateway's memory last affected the list. */
   staleAt = 0;
+  /** When an event or a write last may have changed a list that has `dependsOn`, and that moment in Unix milliseconds. */
+  outdatedAt = 0;
+  outdatedAtMs = -Infinity;
   /** The time since which the list's feed has missed nothing, or Infinity while there is no feed. */
   liveAt = Infinity;
   /** The number of rows that the application has asked for. */
@@ -68,7 +71,9 @@ export class ListState<Value> {
   readonly cursors = new Map<string, Row>();
   /** When each record was reported to have left. The lists of one selection share this map. */
   readonly departures: Map<string, number>;
-  /** The first position that is known to lie after `spec.origin`. */
+  /** The records with a tentative position that a gateway has returned. */
+  readonly members = new Set<string>();
+  /** The first position that is known to lie after `spec.origin` and `spec.offset`. */
   start: Position | undefined;
   #locate: Locate<Value>;
   #positions = new WeakMap<object, Position | undefined>();
@@ -112,8 +117,21 @@ export class ListState<Value> {
   }
 
   /** Orders positions in the list's direction. */
-  readonly compare = (a: Position, b: Position): number =>
-    this.spec.isBackward ? comparePositions(b, a) : comparePositions(a, b);
+  readonly compare = (a: Position, b: Position): number => {
+    const { compare = comparePositions } = this.spec.selection;
+    return this.spec.isBackward ? compare(b, a) : compare(a, b);
+  };
+
+  /** Returns whether the record at a position is known to be selected. */
+  admits({ isTentative, key }: Position): boolean {
+    return !isTentative || this.members.has(key);
+  }
+
+  outdate(at: number, atMs: number): void {
+    if (at <= this.outdatedAt) return;
+    this.outdatedAt = at;
+    this.outdatedAtMs = atMs;
+  }
 
   /** Returns whether a position is within the loaded part. */
   contains(position: Position, edge = this.edge): boolean {
@@ -144,7 +162,9 @@ export class ListState<Value> {
     this.head = { hasEarlier, firstCursor, startedAt };
     this.deniedAt = 0;
     const first = rows[0]?.position;
-    if (first && (!this.start || this.compare(first, this.start) < 0)) this.start = first;
+    // A cursor stays where it is, but an offset moves in both directions.
+    if (this.spec.offset) this.start = first;
+    else if (first && (!this.start || this.compare(first, this.start) < 0)) this.start = first;
   }
 
   noteCursors({ rows, firstCursor, lastCursor }: Page): void {
@@ -176,7 +196,7 @@ export class ListState<Value> {
   }
 
   #precedesStart(position: Position): boolean {
-    if (this.spec.origin === undefined) return false;
+    if (this.spec.origin === undefined && !this.spec.offset) return false;
     return !this.start || this.compare(position, this.start) < 0;
   }
 }

@@ -23,6 +23,7 @@ export function applyFirstPage<Value>(
     list.readAt = page.startedAt;
     if (!keepsLaterPages) [list.size, list.isPaged] = [list.spec.pageSize, false];
   }
+  distrust(data, list);
   finish(data, list, page, (position) => list.contains(position, edge));
 }
 
@@ -34,6 +35,12 @@ export function applyMore<Value>(data: SyncData<Value>, list: ListState<Value>, 
   list.isPaged = true;
   applyNextPage(data, list, page, list.isCoveredBy(edgeAfter(page, list.edge)));
   list.size = Math.max(list.size, data.confirmedRows(list).length);
+  distrust(data, list);
+}
+
+/** The application's read may be stale. Revisions correct that in other lists, but not in what only a gateway computes. */
+function distrust<Value>(data: SyncData<Value>, list: ListState<Value>): void {
+  if (list.spec.dependsOn) list.staleAt = data.tick();
 }
 
 /** Appends a page. Unless it `advances` the edge, it lies within the loaded part. */
@@ -73,6 +80,7 @@ export function applyReread<Value>(
   if (last?.cursor === undefined || last === rows.at(-1)) list.edge = edgeAfter(page);
   else list.edge = { position: last.position, cursor: last.cursor, hasMore: true };
   list.readAt = page.startedAt;
+  list.members.clear();
   finish(data, list, page, (position) => list.contains(position));
 }
 
@@ -98,7 +106,8 @@ export function missingFrom<Value>(
   const returned = new Set(page.rows.map(({ id }) => id));
   return data.candidatesOf(list).filter(({ id, value, confirmedAt }) => {
     const position = list.positionOf(value);
-    return position && !returned.has(id) && confirmedAt < page.startedAt && isInPage(position);
+    if (!position || position.isTentative) return false;
+    return !returned.has(id) && confirmedAt < page.startedAt && isInPage(position);
   });
 }
 
@@ -112,6 +121,11 @@ function finish<Value>(
   list.noteCursors(page);
   list.touchedAtMs = Date.now();
   list.reads++;
+  for (const id of list.members) {
+    const position = list.positionOf(data.peek(list.collection, id)?.value);
+    if (!position || isInPage(position)) list.members.delete(id);
+  }
+  if (list.spec.selection.readsRelations) for (const { id } of page.rows) list.members.add(id);
   for (const record of missingFrom(data, list, page, isInPage)) {
     const isFollowed = record.confirmedAt > list.liveAt;
     // The page may reflect a write of this client whose response has not arrived, or lag behind the feed.

@@ -17,7 +17,7 @@ export interface Evidence {
 type Verdict = 'accept' | 'ignore' | 'doubt';
 
 /** A feed can report a write before a majority has it, so a read that contradicts the feed this soon is repeated. */
-const settleMs = 2_000;
+export const settleMs = 2_000;
 /** How far a feed is assumed to lag behind responses. */
 const maxLagMs = 10_000;
 

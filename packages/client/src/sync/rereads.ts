@@ -6,8 +6,8 @@ import { scheduleRetry } from '../network.ts';
 import type { Position } from './index-order.ts';
 import { edgeAfter, type ListState } from './list-state.ts';
 import { applyDenial, applyNextPage, applyReread, missingFrom } from './pages.ts';
-import type { RecordState } from './record-state.ts';
-import type { Page, Row } from './list-spec.ts';
+import { settleMs, type RecordState } from './record-state.ts';
+import type { ListSpec, Page, Row } from './list-spec.ts';
 import type { Source } from './source.ts';
 import type { SyncData } from './sync-data.ts';
 
@@ -24,6 +24,8 @@ export interface RereadDeps<Value> {
 type Owner<Value> = ListState<Value> | string;
 
 const maxPageSize = 100;
+/** The shortest time between two rounds of reading a collection's lists that only a gateway can compute. */
+const roundMs = 1_000;
 const backoff = { firstMs: 500, maxMs: 15_000 };
 
 /** Makes the reads that events cannot replace: after a feed goes live or has a gap, to refill, and to settle a doubt. */
@@ -36,25 +38,50 @@ export class Rereads<Value> {
   readonly #failures = new Map<Owner<Value>, number>();
   /** The start of the quorum read of each record that is in flight. */
   readonly #verifying = new Map<RecordState<Value>, number>();
+  /** When each collection's last round started, in Unix milliseconds. */
+  readonly #rounds = new Map<string, number>();
 
   constructor(deps: RereadDeps<Value>) {
     this.#deps = deps;
   }
 
-  /** Starts whichever read a watched list needs. */
-  follow(list: ListState<Value>): void {
+  /** Starts whichever read a watched list needs. `nowMs` is the same for all lists of a pass. */
+  follow(list: ListState<Value>, nowMs = Date.now()): void {
     if (this.#waiting.has(list)) return;
     const task = this.#running.get(list);
     const neededAt = Math.max(list.neededAt, list.liveAt < Infinity ? list.staleAt : 0);
-    if (list.readAt < neededAt && (task?.startedAt ?? 0) < neededAt)
+    const isNeeded = list.readAt < neededAt && (task?.startedAt ?? 0) < neededAt;
+    if (isNeeded && !(list.spec.dependsOn && list.edge))
       return ignore(this.#runOnList(list, () => this.#reread(list)));
-    if (task || !list.edge) return;
-    const dueAtMs = this.#dueAtMs(list);
-    if (dueAtMs <= Date.now()) return ignore(this.#runOnList(list, () => this.#reread(list)));
+    if (!task && list.edge) this.#maintain(list, isNeeded, nowMs);
+  }
+
+  /** Keeps a loaded list exact and full. */
+  #maintain(list: ListState<Value>, isNeeded: boolean, nowMs: number): void {
+    let dueAtMs = isNeeded ? 0 : this.#dueAtMs(list);
+    if (list.spec.dependsOn) dueAtMs = this.#joinRound(list, dueAtMs, nowMs);
+    if (dueAtMs <= nowMs) return ignore(this.#runOnList(list, () => this.#reread(list)));
     if (dueAtMs < Infinity) this.#deps.schedule(dueAtMs);
     if (list.isLive && this.#missingRows(list) > 0)
       ignore(this.#runOnList(list, () => this.#fill(list)));
     if (list.liveAt < Infinity) this.#doubtLateRows(list);
+  }
+
+  /**
+   * Returns when to reread a list that only a gateway can compute, and starts a round if that is now. A majority may lack
+   * a change that a feed has just reported, so the read after an event is repeated once.
+   */
+  #joinRound(list: ListState<Value>, otherwiseAtMs: number, nowMs: number): number {
+    const { isLive, collection, outdatedAt, outdatedAtMs, readAt, readAtMs } = list;
+    // The clock may have been set back.
+    const settledAtMs = outdatedAtMs > nowMs ? -Infinity : outdatedAtMs + settleMs;
+    let dueAtMs = otherwiseAtMs;
+    if (isLive && outdatedAt > readAt) dueAtMs = 0;
+    else if (isLive && settledAtMs > readAtMs) dueAtMs = Math.min(dueAtMs, settledAtMs);
+    const lastMs = this.#rounds.get(collection) ?? -Infinity;
+    if (lastMs < nowMs) dueAtMs = Math.max(dueAtMs, lastMs + roundMs);
+    if (dueAtMs <= nowMs) this.#rounds.set(collection, nowMs);
+    return dueAtMs;
   }
 
   /** A late response may bring a record that left before the feed went live, and no event would remove it. */
@@ -139,7 +166,7 @@ export class Rereads<Value> {
     while (all.hasMore && wanted > 0 && !isEnough(list, all, loaded.at(-1))) {
       const missing = wanted - all.rows.length;
       const pageSize = Math.min(missing > 0 ? missing : spec.pageSize, maxRows);
-      const page = await source.readPage(list, { ...spec, pageSize, origin: all.lastCursor });
+      const page = await source.readPage(list, continuing(spec, all.lastCursor, pageSize));
       const { hasMore, lastCursor = all.lastCursor } = page;
       all = { ...all, rows: [...all.rows, ...page.rows], hasMore, lastCursor };
     }
@@ -155,7 +182,7 @@ export class Rereads<Value> {
       const { edge, spec } = list;
       if (edge?.cursor === undefined) return this.#reread(list);
       const pageSize = Math.min(missing, Math.max(spec.pageSize, maxPageSize));
-      const page = await source.readPage(list, { ...spec, origin: edge.cursor, pageSize });
+      const page = await source.readPage(list, continuing(spec, edge.cursor, pageSize));
       const end = edgeAfter(page, edge);
       await this.#crossCheck(
         list,
@@ -274,6 +301,15 @@ export class Rereads<Value> {
     });
     this.#waiting.set(owner, cancel);
   }
+}
+
+/** Returns the page that follows a cursor. The offset lies before it, but a list that has one may have other cursors. */
+function continuing<Value>(
+  spec: ListSpec<Value>,
+  origin: string | undefined,
+  pageSize: number,
+): ListSpec<Value> {
+  return { ...spec, origin, pageSize, offset: spec.offset && 0 };
 }
 
 /** Reads at `quorum`. If that is not allowed, it tries QUORUM, and last the default level, which may be weaker. */

@@ -14,6 +14,8 @@ export interface Target<Value> {
 export type FeedEvent =
   | { readonly type: 'bookmark' | 'gap' }
   | { readonly type: 'changed'; readonly id: string }
+  /** The record was deleted, and the source has passed that on. */
+  | { readonly type: 'deleted' }
   /** The subscription no longer selects the record. The event has no revision, and gives no reason. */
   | { readonly type: 'left'; readonly id: string };
 
@@ -38,6 +40,8 @@ export interface Source<Value> {
   readPage(list: ListState<Value>, spec: ListSpec<Value>): Promise<Page>;
   /** Fails with CombinedGraphQLErrors if a gateway refuses or ends the subscription. */
   subscribe(target: Target<Value>): Observable<FeedEvent>;
+  /** Returns a wider selection for each of these that can share a subscription with others. */
+  share?(selections: readonly Selection<Value>[]): ReadonlyMap<Selection<Value>, Selection<Value>>;
   /** Changes when a collection's open subscriptions must be replaced. */
   signatureOf(collection: string): string;
   /** Returns whether an error means that the user must no longer see the rows of a list. */

@@ -79,6 +79,7 @@ export class SyncData<Value> {
   /** Returns the known records that a list may select. */
   candidatesOf({ spec, collection }: ListState<Value>): RecordState<Value>[] {
     const { id } = spec.selection;
+    if (spec.isSummary) return [];
     return id === undefined ? this.records(collection) : [this.record(collection, id)];
   }
 
@@ -99,7 +100,7 @@ export class SyncData<Value> {
   accept(record: RecordState<Value>, value: Value, origin: Origin): void {
     const merged = record.value ? this.#type.merge(record.value, value) : value;
     record.accept(merged, this.#type.revisionOf(value), this.#evidenceOf(record, origin));
-    this.recordChanged(record);
+    this.#onEvidence(record, origin);
   }
 
   /** Takes in a record's absence. `revision` is that of the deletion, if the gateway reveals it. */
@@ -107,7 +108,7 @@ export class SyncData<Value> {
     const previous = record.tombstone;
     const merged = previous && tombstone ? this.#type.merge(previous, tombstone) : tombstone;
     record.remove(revision, this.#evidenceOf(record, origin), merged);
-    this.recordChanged(record);
+    this.#onEvidence(record, origin);
   }
 
   /** Drops a record's confirmed state. Its pending edits remain. */
@@ -197,6 +198,12 @@ export class SyncData<Value> {
     this.evict({ records, lists: new Set(this.lists.values()) });
   }
 
+  #onEvidence(record: RecordState<Value>, { kind }: Origin): void {
+    for (const list of kind === 'write' ? this.lists.values() : [])
+      if (list.spec.dependsOn?.includes(record.collection)) list.outdate(this.tick(), Date.now());
+    this.recordChanged(record);
+  }
+
   #evidenceOf({ collection }: RecordState<Value>, origin: Origin): Evidence {
     return {
       kind: origin.kind,
@@ -211,7 +218,7 @@ export class SyncData<Value> {
     const { id } = list.spec.selection;
     if (id !== undefined) return id === record.id;
     const rows = this.#rows.get(list);
-    if (!rows) return !this.#changes.lists.has(list);
+    if (!rows || list.spec.isSummary) return !this.#changes.lists.has(list);
     if (list.positionOf(this.view(record)) ?? list.positionOf(record.value)) return true;
     const isRecord = (row: Row) => row.id === record.id;
     return rows.viewed.some(isRecord) || rows.confirmed.some(isRecord);
@@ -230,7 +237,7 @@ export class SyncData<Value> {
       const leftAt = list.contradiction(record);
       const add = (rows: Row[], value: Value | null | undefined): void => {
         const position = list.positionOf(value);
-        if (!position || !list.contains(position)) return;
+        if (!position || !list.admits(position) || !list.contains(position)) return;
         if (leftAt === undefined) rows.push({ id: record.id, position });
         else this.doubt(record, leftAt);
       };

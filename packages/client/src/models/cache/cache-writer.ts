@@ -1,10 +1,12 @@
 import type { InMemoryCache } from '@apollo/client';
 import { parse, type DocumentNode } from 'graphql';
+import { hasCode } from '../../errors.ts';
 import { shownPage } from '../../sync/pages.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { Changes, SyncData } from '../../sync/sync-data.ts';
+import type { Summaries } from '../data/summaries.ts';
 import { recordKey, type Values } from '../schema/catalog.ts';
-import type { ModelList } from '../schema/list-spec.ts';
+import { isQuery, specOf, type ModelList } from '../schema/list-spec.ts';
 import { stateField } from './model-policies.ts';
 
 /** Copies records and lists to Apollo's cache, with their pending edits. Nothing else writes these entries. */
@@ -12,16 +14,19 @@ export class CacheWriter {
   readonly #cache: InMemoryCache;
   readonly #data: SyncData<Values>;
   readonly #provisional: ReadonlySet<RecordState<Values>>;
+  readonly #summaries: Summaries;
   readonly #documents = new Map<string, DocumentNode>();
 
   constructor(
     cache: InMemoryCache,
     data: SyncData<Values>,
     provisional: ReadonlySet<RecordState<Values>>,
+    summaries: Summaries,
   ) {
     this.#cache = cache;
     this.#data = data;
     this.#provisional = provisional;
+    this.#summaries = summaries;
   }
 
   /** Writes all changes at once, so that a record never appears in two lists or in none while it moves. */
@@ -31,7 +36,8 @@ export class CacheWriter {
       update: () => {
         for (const record of records) this.#publishRecord(record);
         for (const list of lists)
-          if (list.isShown) this.#write(list.spec.key, { [stateField]: this.connectionOf(list) });
+          if (list.isShown && !hasOutgrownLimit(list))
+            this.#write(list.spec.key, { [stateField]: this.connectionOf(list) });
           else this.#evict(list.spec.key);
       },
     });
@@ -49,6 +55,7 @@ export class CacheWriter {
 
   connectionOf(list: ModelList): Values {
     const { collection: name, spec, edge, extras } = list;
+    if (spec.isSummary) return { ...this.#summaries.shown(list), __typename: `${name}Connection` };
     const page = shownPage(this.#data, list);
     const edges = page.rows.map(({ id, cursor = '' }) => {
       return { __typename: `${name}Edge`, cursor, node: { __ref: recordKey(name, id) } };
@@ -89,4 +96,9 @@ export class CacheWriter {
     this.#cache.evict({ id });
     this.#cache.release(id);
   }
+}
+
+/** A query that now examines too many records must not keep its last result. Apollo refetches it, and shows the error. */
+function hasOutgrownLimit(list: ModelList): boolean {
+  return isQuery(specOf(list)) && hasCode(list.error, 'LIMIT_EXCEEDED');
 }

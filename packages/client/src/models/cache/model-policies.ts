@@ -1,7 +1,16 @@
 import type { FieldPolicy, InMemoryCache, Reference, TypePolicy } from '@apollo/client';
 import { canonicalStringify } from '@apollo/client/utilities';
-import { listFieldOf, membersOf, recordKey, type Catalog, type Model } from '../schema/catalog.ts';
-import { listSpecOf, relatedListOf, type ListSpec } from '../schema/list-spec.ts';
+import { noGroupsField } from '../data/summaries.ts';
+import { lacksOperand } from '../documents/selections.ts';
+import {
+  listFieldOf,
+  membersOf,
+  recordKey,
+  type Catalog,
+  type Model,
+  type Values,
+} from '../schema/catalog.ts';
+import { relatedListOf, rootListOf, summarySpecOf, type ListSpec } from '../schema/list-spec.ts';
 
 /** The field of a record's cache entry that says whether it exists, and of a list's entry that holds its connection. */
 export const stateField = 'quorateState';
@@ -29,22 +38,33 @@ export function addModelPolicies(
   for (const model of models) {
     const { name, names, indexes } = model;
     const roots = [undefined, ...indexes].map((index) => listFieldOf(model, index));
+    const lookups = Object.values(model.queryNames?.lookups ?? {});
+    // The least ID and a group's ID do not identify an entity.
+    const summaries = [`${name}Extremes`, `${name}GroupKey`].filter(
+      (type) => !models.some((other) => other.name === type),
+    );
     const fields = (list: readonly string[], policy: FieldPolicy) =>
       Object.fromEntries(list.map((field) => [field, policy]));
     const feeds = [names.one, ...roots].map((field) => `${field}Changed`);
     cache.policies.addTypePolicies({
-      Query: { fields: fields([names.one, ...roots], rootPolicy(current)) },
+      Query: { fields: fields([names.one, ...roots, ...lookups], rootPolicy(current)) },
       Subscription: { fields: fields(feeds, { merge: false }) },
       [name]: recordPolicy(model, current),
+      [`${name}Connection`]: { fields: { groups: groupsPolicy } },
       // A payload has its record's `id`, but is not an entity.
       [`${name}Payload`]: { keyFields: false },
       [`${name}Left`]: { keyFields: false },
+      ...Object.fromEntries(summaries.map((type) => [type, { keyFields: false }])),
     });
     cache.policies.addPossibleTypes({
       [`${name}Event`]: [`${name}Changed`, `${name}Left`, 'FeedBookmark', 'FeedGap'],
     });
   }
 }
+
+const groupsPolicy: FieldPolicy = {
+  read: (existing: unknown, { readField }): unknown => existing ?? readField(noGroupsField),
+};
 
 function rootPolicy(current: () => PolicySource | undefined): FieldPolicy {
   const rootOf = (field: string) => current()?.catalog.root('query', field);
@@ -58,8 +78,7 @@ function rootPolicy(current: () => PolicySource | undefined): FieldPolicy {
       const root = rootOf(options.fieldName);
       if (!root) return existing;
       const args = membersOf(options.args);
-      if (root.kind === 'list')
-        return readList(listSpecOf(root.model, root.index, args), options, current());
+      if (root.kind !== 'get') return readList(rootListOf(root, args), options, current());
       // A get that names a level must not be served by what another query read at a weaker one.
       if (args['consistency'] && existing === undefined) return undefined;
       return readRecord(root.model.name, String(args['id']), options);
@@ -121,8 +140,14 @@ function readRecord(model: string, id: string, { readField }: ReadOptions) {
 
 function readList(
   spec: ListSpec | undefined,
-  { readField }: ReadOptions,
+  { readField, field, variables }: ReadOptions,
   source: PolicySource | undefined,
 ): unknown {
-  return spec && (readField(stateField, { __ref: spec.key }) ?? source?.draftList(spec));
+  if (!spec || lacksOperand(field, variables)) return undefined;
+  const read = (one: ListSpec) =>
+    (readField(stateField, { __ref: one.key }) ?? source?.draftList(one)) as Values | undefined;
+  const page = read(spec);
+  if (spec.isLookup) return page && ((page['nodes'] as unknown[])[0] ?? null);
+  const summary = read(summarySpecOf(spec));
+  return summary ? { ...summary, ...page } : page;
 }

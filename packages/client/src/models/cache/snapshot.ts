@@ -4,7 +4,14 @@ import type { ListState } from '../../sync/list-state.ts';
 import type { Row } from '../../sync/list-spec.ts';
 import { isGenericQuery } from '../live/recovery.ts';
 import { recordKey, type CatalogData, type Values } from '../schema/catalog.ts';
-import { listSpecOf, specOf, type ModelList } from '../schema/list-spec.ts';
+import {
+  isQuery,
+  listSpecOf,
+  lookupSpecOf,
+  specOf,
+  summarySpecOf,
+  type ModelList,
+} from '../schema/list-spec.ts';
 import type { UserModels } from '../user-models.ts';
 import { stateField } from './model-policies.ts';
 
@@ -19,6 +26,8 @@ interface Snapshot {
   readonly format: 1;
   readonly catalog: CatalogData;
   readonly lists: readonly StoredList[];
+  /** These are apart, because an earlier release would ignore their arguments and take them for other lists. */
+  readonly queries?: readonly StoredList[];
 }
 
 interface StoredList {
@@ -29,6 +38,9 @@ interface StoredList {
     'edge' | 'head' | 'start' | 'size' | 'isPaged' | 'extras'
   >;
   readonly cursors: readonly Row[];
+  readonly members?: readonly string[];
+  readonly isSummary?: true | undefined;
+  readonly isLookup?: true | undefined;
 }
 
 const snapshotId = 'QuorateModels';
@@ -72,15 +84,25 @@ function withSnapshot(
     else entries[key] = { ...(value as StoreObject | null), [stateField]: value !== null };
   }
   const loaded = [...data.lists.values()].filter(({ edge, deniedAt }) => edge && deniedAt === 0);
-  const snapshot: Snapshot = { format: 1, catalog, lists: loaded.map(storedListOf) };
+  const lists = loaded.filter((list) => !isQuery(specOf(list))).map(storedListOf);
+  const queries = loaded.filter((list) => isQuery(specOf(list))).map(storedListOf);
+  const snapshot: Snapshot = { format: 1, catalog, lists, queries };
   return { ...entries, [snapshotId]: { json: JSON.stringify(snapshot) } };
 }
 
 function storedListOf(list: ModelList): StoredList {
   const { edge, head, start, size, isPaged, extras, cursors } = list;
-  const { selection, args } = specOf(list);
+  const { selection, args, isSummary, isLookup } = specOf(list);
   const state = { edge, head: head && { ...head, startedAt: 0 }, start, size, isPaged, extras };
-  return { field: selection.field, args, state, cursors: [...cursors.values()] };
+  return {
+    field: selection.field,
+    args,
+    state,
+    cursors: [...cursors.values()],
+    members: [...list.members],
+    isSummary,
+    isLookup,
+  };
 }
 
 function parseSnapshot(json: unknown): Snapshot | undefined {
@@ -106,11 +128,16 @@ function hydrate(models: UserModels, snapshot: Snapshot, entries: NormalizedCach
     if (exists) data.accept(record, value, origin);
     else data.remove(record, origin);
   }
-  for (const { field, args, state, cursors } of snapshot.lists) {
-    const root = models.catalog.root('query', field);
-    const list = root && data.list(listSpecOf(root.model, root.index, args));
-    if (!list || list.edge) continue;
-    Object.assign(list, state);
-    for (const row of cursors) list.cursors.set(row.id, row);
+  for (const stored of [...snapshot.lists, ...(snapshot.queries ?? [])]) {
+    const root = models.catalog.root('query', stored.field);
+    if (!root) continue;
+    const spec = listSpecOf(root.model, root.index, stored.args);
+    const list = data.list(
+      stored.isSummary ? summarySpecOf(spec) : stored.isLookup ? lookupSpecOf(spec) : spec,
+    );
+    if (list.edge) continue;
+    Object.assign(list, stored.state);
+    for (const row of stored.cursors) list.cursors.set(row.id, row);
+    for (const id of stored.members ?? []) list.members.add(id);
   }
 }

@@ -76,6 +76,18 @@ export class PendingEdits implements ValueType<Values> {
     return this.#byRecord.has(recordKey(collection, id));
   }
 
+  /** Returns whether a gateway may already have applied a pending edit of a record. */
+  isSent({ collection, id }: RecordState<Values>): boolean {
+    return this.#byRecord.get(recordKey(collection, id))?.[0]?.counters !== undefined;
+  }
+
+  /** Returns the records of a model that have pending edits. */
+  recordsOf(model: string): RecordState<Values>[] {
+    return [...this.#byRecord.values()].flatMap(([edit]) =>
+      edit?.model === model ? [this.#data().record(model, edit.id)] : [],
+    );
+  }
+
   get hasDrafts(): boolean {
     return [...this.#byRecord.values()].some(([edit]) => edit && this.isDraft(edit.model, edit.id));
   }

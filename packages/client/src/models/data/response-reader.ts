@@ -2,10 +2,17 @@ import type { GraphQLFormattedError } from 'graphql';
 import { isDenial, isZeroRevision } from '../../access.ts';
 import { named, project, valueOf, type Selected } from '../documents/selections.ts';
 import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
-import { listSpecOf, relatedListOf, type ListSpec, type ModelList } from '../schema/list-spec.ts';
+import {
+  relatedListOf,
+  rootListOf,
+  summarySpecOf,
+  type ListSpec,
+  type ModelList,
+} from '../schema/list-spec.ts';
 import type { Evidence, RecordState } from '../../sync/record-state.ts';
 import type { Page, Row } from '../../sync/list-spec.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
+import { summaryFields, type Summaries } from './summaries.ts';
 
 export interface Response {
   readonly data?: unknown;
@@ -15,6 +22,7 @@ export interface Response {
 export interface ReaderDeps {
   readonly data: SyncData<Values>;
   readonly catalog: Catalog;
+  readonly summaries: Summaries;
   readonly kind: Evidence['kind'];
   readonly startedAt: number;
   /** The records that a query shows as null until they are read. */
@@ -37,6 +45,12 @@ interface Node {
 }
 
 const connectionFields = ['__typename', 'nodes', 'edges', 'pageInfo'];
+const onlyPage = {
+  hasEarlier: false,
+  hasMore: false,
+  firstCursor: undefined,
+  lastCursor: undefined,
+};
 
 /** Passes the records and pages in one response or event to the user's data. */
 export class ResponseReader {
@@ -56,10 +70,12 @@ export class ResponseReader {
     for (const field of fields) {
       const root = this.#deps.catalog.root(operation, field.name);
       if (!root) continue;
-      const { kind, model, index } = root;
+      const { kind, model } = root;
+      const spec = rootListOf(root, field.args);
       const node = childOf(top, field);
       if (kind === 'get') this.#readGet(model, String(field.args['id']), node, this.#deps.kind);
-      else if (kind === 'list') this.#readList(listSpecOf(model, index, field.args), node);
+      else if (spec?.isLookup) this.#readLookup(spec, node);
+      else if (spec) this.#readConnection(spec, node);
       else this.#readHolder(model, node, kind === 'feed');
     }
   }
@@ -107,7 +123,7 @@ export class ResponseReader {
     const node = childOf(parentNode, field);
     if (relation.kind === 'hasMany') {
       const spec = relatedListOf(catalog, relation, parent['id'], field.args);
-      return spec && this.#readList(spec, node);
+      return spec && this.#readConnection(spec, node);
     }
     const ids = parent[relation.field];
     if (typeof ids === 'string') this.#readRelated(target, ids, node);
@@ -126,9 +142,32 @@ export class ResponseReader {
     data.recordChanged(record);
   }
 
+  #readLookup(spec: ListSpec, node: Node): void {
+    const { listOf, onPage, startedAt } = this.#deps;
+    if (!node.value && (node.value !== null || this.#errorAt(node.path))) return;
+    const list = listOf(spec, String(node.path[0]));
+    const position = list.positionOf(this.#readRecord(spec.selection.model, node, this.#listKind));
+    const rows = position ? [{ id: position.key, position }] : [];
+    onPage(list, { ...onlyPage, rows, kind: this.#listKind, startedAt }, spec);
+  }
+
+  #readConnection(spec: ListSpec, node: Node): void {
+    const { listOf, onPage, summaries, startedAt } = this.#deps;
+    if (!node.value) return;
+    const summary = node.fields.filter(({ name }) => summaryFields.includes(name));
+    const others = node.fields.filter((field) => !summary.includes(field));
+    const hasRows = others.some(({ name }) => name === 'nodes' || name === 'edges');
+    if (hasRows) this.#readList(spec, { ...node, fields: others });
+    if (summary.length === 0) return;
+    const summarySpec = summarySpecOf(spec);
+    const list = listOf(summarySpec, String(node.path[0]));
+    const extras = node.fields.filter(({ name }) => !connectionFields.includes(name));
+    summaries.accept(list, node.value, hasRows ? summary : extras, startedAt);
+    onPage(list, { ...onlyPage, rows: [], kind: this.#listKind, startedAt }, summarySpec);
+  }
+
   #readList(spec: ListSpec, node: Node): void {
     const { listOf, onPage, startedAt } = this.#deps;
-    if (!node.value) return;
     const list = listOf(spec, String(node.path[0]));
     const rows = this.#readRows(list, spec.selection.model, node);
     const info = Object.assign(

@@ -4,6 +4,7 @@ import {
   visit,
   type DocumentNode,
   type FieldNode,
+  type FragmentDefinitionNode,
   type OperationDefinitionNode,
   type SelectionNode,
   type SelectionSetNode,
@@ -15,6 +16,7 @@ import {
   type Model,
   type RootField,
 } from '../schema/catalog.ts';
+import { summaryFields } from '../data/summaries.ts';
 import { fragmentsOf } from './selections.ts';
 
 type Role = 'record' | 'meta' | 'connection' | 'edge' | 'payload' | 'event';
@@ -27,6 +29,7 @@ interface Scope {
 
 const rootRoles: Readonly<Record<RootField['kind'], Role>> = {
   get: 'record',
+  lookup: 'record',
   list: 'connection',
   feed: 'event',
   create: 'payload',
@@ -72,12 +75,16 @@ export class RecordSelections {
     const scopes = this.#scopesOf(document);
     const fieldOf = aliasAvoiding(document);
     const models = new Set<Model>();
+    const ownFragments = fragmentsOf(document);
     const { kind, definitions } = visit(document, {
       Field: {
         enter(node) {
           const scope = scopes.get(node);
           if (!scope || !node.selectionSet) return undefined;
-          const added = additionsTo(node.selectionSet, scope, fieldOf);
+          const added =
+            scope.role === 'connection'
+              ? additionsToConnection(node.selectionSet, scope.model, fieldOf, ownFragments)
+              : additionsTo(node.selectionSet, scope, fieldOf);
           if (added.includes('...Quorate')) models.add(scope.model);
           const selections = [...node.selectionSet.selections, ...parseSelections(added)];
           return { ...node, selectionSet: { ...node.selectionSet, selections } };
@@ -183,6 +190,7 @@ function additionsTo(set: SelectionSetNode, { role, model }: Scope, fieldOf: Fie
   const identity = `${fieldOf('id')} ${fieldOf('revision')}`;
   switch (role) {
     case 'meta':
+    case 'connection':
       return '';
     case 'record':
       return record;
@@ -192,12 +200,39 @@ function additionsTo(set: SelectionSetNode, { role, model }: Scope, fieldOf: Fie
       return `${identity} ${holder}`;
     case 'event':
       return `... on ${model.name}Changed { ${holder} } ... on ${model.name}Left { ${identity} }`;
-    case 'connection': {
-      const info = ['hasNextPage', 'hasPreviousPage', 'startCursor', 'endCursor'].map(fieldOf);
-      const rows = unlessSelected(set, ['nodes', 'edges'], `${fieldOf('nodes')} { ${record} }`);
-      return `${fieldOf('pageInfo')} { ${info.join(' ')} } ${rows}`;
-    }
   }
+}
+
+function additionsToConnection(
+  set: SelectionSetNode,
+  model: Model,
+  fieldOf: FieldOf,
+  fragments: ReadonlyMap<string, FragmentDefinitionNode>,
+): string {
+  const names = fieldNamesOf(set, fragments);
+  const info = ['hasNextPage', 'hasPreviousPage', 'startCursor', 'endCursor'].map(fieldOf);
+  const pageInfo = `${fieldOf('pageInfo')} { ${info.join(' ')} }`;
+  // A count must not download its records, not even if the query skips its `nodes` by a directive.
+  if (summaryFields.some((name) => names.has(name)) && !names.has('pageInfo'))
+    return names.has('nodes') || names.has('edges') ? pageInfo : '';
+  const nodes = `${fieldOf('nodes')} { ...Quorate${model.name} }`;
+  return `${pageInfo} ${unlessSelected(set, ['nodes', 'edges'], nodes)}`;
+}
+
+/** Returns the names of the fields in a selection set and in its fragments. */
+function fieldNamesOf(
+  set: SelectionSetNode,
+  fragments: ReadonlyMap<string, FragmentDefinitionNode>,
+): Set<string> {
+  const names = new Set<string>();
+  // Iteration also visits the sets that are added meanwhile, each of them once.
+  const sets = new Set<SelectionSetNode | undefined>([set]);
+  for (const one of sets)
+    for (const node of one?.selections ?? [])
+      if (node.kind === Kind.FIELD) names.add(node.name.value);
+      else if (node.kind === Kind.INLINE_FRAGMENT) sets.add(node.selectionSet);
+      else sets.add(fragments.get(node.name.value)?.selectionSet);
+  return names;
 }
 
 /** Avoids selecting a page's records twice, which would double the operation's cost. */

@@ -1,7 +1,12 @@
 /** Builds the requests that keep watched queries current. `RecordSelections` adds the fields of their records. */
 import { parse, type DocumentNode } from 'graphql';
 import type { Model, Values } from '../schema/catalog.ts';
-import { filterTypesOf, type ListSelection, type ListSpec } from '../schema/list-spec.ts';
+import {
+  argumentName,
+  argumentTypesOf,
+  type ListSelection,
+  type ListSpec,
+} from '../schema/list-spec.ts';
 import type { Request } from './selections.ts';
 
 const maxDocuments = 500;
@@ -55,13 +60,24 @@ const pageTypes = {
   consistency: 'ConsistencyLevel',
 };
 
+/** Returns the fragments with which `pagesRequest` reads rows. */
+export function rowFragments(model: Model, recordFragment: string): string {
+  const rows = `edges { cursor node { ...Quorate${model.name} } }`;
+  const info = 'pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
+  return `${pageFragment(model, `${rows} ${info}`)} ${recordFragment}`;
+}
+
+export function pageFragment({ name }: Model, selections: string): string {
+  return `fragment QuoratePage on ${name}Connection { ${selections} }`;
+}
+
 /**
  * Reads a page of each list, under the keys `page0`, `page1` and so on. The document is complete, and shares its
  * fragments and equal variables, so that many pages fit within a gateway's limit on tokens.
  */
 export function pagesRequest(
   specs: readonly ListSpec[],
-  recordFragment: string,
+  fragments: string,
   consistency?: string,
 ): Request {
   const names = new Map<string, string>();
@@ -77,23 +93,31 @@ export function pagesRequest(
     }
     return `$${names.get(key) ?? ''}`;
   };
-  const fields = specs.map(({ selection, pageSize, isBackward, origin, limit }, at) => {
-    const page = isBackward
-      ? { last: pageSize, before: origin, after: limit }
-      : { first: pageSize, after: origin, before: limit };
-    const types: Readonly<Record<string, string>> = { ...filterTypesOf(selection), ...pageTypes };
-    const args = Object.entries({ ...selection.filter, ...page, consistency })
+  const fields = specs.map((spec, at) => {
+    const { selection } = spec;
+    const types: Readonly<Record<string, string>> = { ...argumentTypesOf(selection), ...pageTypes };
+    const args = Object.entries({ ...selection.filter, ...pageArgumentsOf(spec), consistency })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}: ${variableOf(value, types[name])}`);
     return `page${at}: ${selection.field}(${args.join(' ')}) { ...QuoratePage }`;
   });
-  const model = specs[0]?.selection.collection ?? '';
-  const text = `query QuoratePage(${definitions.join(' ')}) { ${fields.join(' ')} }
-    fragment QuoratePage on ${model}Connection {
-      edges { cursor node { ...Quorate${model} } }
-      pageInfo { hasNextPage hasPreviousPage startCursor endCursor }
-    } ${recordFragment}`;
+  const header = definitions.length > 0 ? `(${definitions.join(' ')})` : '';
+  const text = `query QuoratePage${header} { ${fields.join(' ')} } ${fragments}`;
   return { query: documentOf(text), variables };
+}
+
+function pageArgumentsOf(spec: ListSpec): Values {
+  const { selection, pageSize, origin, limit, offset } = spec;
+  if (spec.isSummary) return {};
+  const page = spec.isBackward
+    ? { last: pageSize, before: origin, after: limit }
+    : { first: pageSize, after: origin, before: limit };
+  const { index, orderBy } = selection;
+  return {
+    ...page,
+    [argumentName(index, 'orderBy')]: orderBy,
+    [argumentName(index, 'offset')]: offset,
+  };
 }
 
 /** Subscribes to a list, to one record, or to all records of a model. */
@@ -109,6 +133,6 @@ export function feedRequest(model: Model, target: ListSelection | string | undef
       args: { id: target },
       types: { id: 'ID!' },
     });
-  const types = filterTypesOf(target);
+  const types = argumentTypesOf(target);
   return requestOf({ ...call, field: `${target.field}Changed`, args: target.filter, types });
 }

@@ -7,6 +7,7 @@ import {
   type FieldNode,
   type FragmentDefinitionNode,
   type SelectionNode,
+  type ValueNode,
 } from 'graphql';
 import { membersOf, type Values } from '../schema/catalog.ts';
 
@@ -21,6 +22,7 @@ export interface Selected {
   readonly name: string;
   readonly node: FieldNode;
   readonly args: Values;
+  readonly lacksOperand: boolean;
   readonly fields: readonly Selected[];
 }
 
@@ -43,7 +45,15 @@ export function selectedFields({ query, variables }: Request): Selected[] {
     selections.forEach(add);
     return [...groups].map(([key, { node, children }]) => {
       const args = argumentsOf(node, variables);
-      return { key, name: node.name.value, node, args, fields: collect(children) };
+      const fields = collect(children);
+      return {
+        key,
+        name: node.name.value,
+        node,
+        args,
+        fields,
+        lacksOperand: lacksOperand(node, variables),
+      };
     });
   };
   return collect(scoped(getMainDefinition(query).selectionSet.selections, []));
@@ -85,6 +95,30 @@ export function argumentsOf(node: FieldNode | DirectiveNode, variables: Values):
       name.value,
       valueFromASTUntyped(value, variables),
     ]),
+  );
+}
+
+/** Returns whether a variable inside a field's `where` was not supplied. A gateway refuses that, so the client must too. */
+export function lacksOperand(field: FieldNode | null, variables: Values | undefined): boolean {
+  return (field?.arguments ?? []).some(
+    ({ name, value }) =>
+      /^where_*$/.test(name.value) && isFilter(value) && lacksVariable(value, variables),
+  );
+}
+
+/** An index can have a field named `where`, and the members of its range are optional. */
+function isFilter(node: ValueNode): boolean {
+  return (
+    node.kind === Kind.OBJECT &&
+    !node.fields.every(({ name }) => /^(eq|from|to|prefix)$/.test(name.value))
+  );
+}
+
+function lacksVariable(node: ValueNode, variables: Values | undefined): boolean {
+  if (node.kind === Kind.VARIABLE) return variables?.[node.name.value] === undefined;
+  if (node.kind === Kind.LIST) return node.values.some((item) => lacksVariable(item, variables));
+  return (
+    node.kind === Kind.OBJECT && node.fields.some(({ value }) => lacksVariable(value, variables))
   );
 }
 

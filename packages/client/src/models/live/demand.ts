@@ -4,9 +4,17 @@ import type { Demand } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Watch } from '../cache/watches.ts';
 import type { PendingEdits } from '../data/edits.ts';
+import { summaryFields } from '../data/summaries.ts';
 import { named, type Selected } from '../documents/selections.ts';
 import type { Catalog, Model, Values } from '../schema/catalog.ts';
-import { listSpecOf, relatedListOf, type ListSpec, type ModelList } from '../schema/list-spec.ts';
+import {
+  relatedListOf,
+  rootListOf,
+  specOf,
+  summarySpecOf,
+  type ListSpec,
+  type ModelList,
+} from '../schema/list-spec.ts';
 
 export interface DemandDeps {
   readonly data: SyncData<Values>;
@@ -23,6 +31,8 @@ export class ModelDemand implements Demand<Values> {
   readonly liveRecords = new Set<RecordState<Values>>();
   readonly liveLists = new Set<ModelList>();
   readonly watchesOf = new Map<ModelList, Set<Watch>>();
+  /** The fields that the watched queries select of each summary. */
+  readonly summaryFields = new Map<ModelList, readonly Selected[]>();
   /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
   readonly levels = new Map<ModelList | string, Set<unknown>>();
   readonly #data: SyncData<Values>;
@@ -41,14 +51,15 @@ export class ModelDemand implements Demand<Values> {
     const walk: Walk = { watch, isLive, isComplete: true, isNested: false, level: undefined };
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
-    for (const { name, args, fields } of watch.fields) {
+    for (const { name, args, fields, lacksOperand } of watch.fields) {
       const root = this.#catalog.root('query', name);
-      if (!root) continue;
+      if (!root || lacksOperand) continue;
       walk.isNested = false;
       walk.level = args['consistency'] ?? watch.level;
-      if (root.kind === 'list')
-        this.#addList(walk, listSpecOf(root.model, root.index, args), fields);
-      else if (args['id'] !== undefined) this.#addGet(walk, root.model, args['id'], fields);
+      const spec = rootListOf(root, args);
+      if (spec?.isLookup) this.#addRows(walk, this.#addList(walk, spec, {}), fields);
+      else if (spec) this.#addConnection(walk, spec, fields);
+      else if (root.kind === 'get') this.#addGet(walk, root.model, args['id'], fields);
     }
     watch.isEstablished ||= walk.isComplete;
   }
@@ -76,27 +87,41 @@ export class ModelDemand implements Demand<Values> {
     this.#addRecord(walk, model, record, fields);
   }
 
-  #addList(walk: Walk, spec: ListSpec, fields: readonly Selected[]): void {
+  #addConnection(walk: Walk, spec: ListSpec, fields: readonly Selected[]): void {
+    const summary = fields.filter(({ name }) => summaryFields.includes(name));
+    if (summary.length > 0) {
+      const list = this.#addList(walk, summarySpecOf(spec), {});
+      this.summaryFields.set(list, [...(this.summaryFields.get(list) ?? []), ...summary]);
+      if (!fields.some(({ name }) => ['nodes', 'edges', 'pageInfo'].includes(name))) return;
+    }
+    const inEdges = named(fields, 'edges').flatMap((edges) => named(edges.fields, 'node'));
+    const rowFields = [...named(fields, 'nodes'), ...inEdges].flatMap((node) => node.fields);
+    this.#addRows(walk, this.#addList(walk, spec, detailsOf(fields)), rowFields);
+  }
+
+  #addList(walk: Walk, spec: ListSpec, details: Details): ModelList {
     const data = this.#data;
     const list = data.list(spec);
-    list.details = { ...(this.lists.has(list) && list.details), ...detailsOf(fields) };
+    list.details = { ...(this.lists.has(list) && list.details), ...details };
     this.lists.add(list);
     this.watchesOf.set(list, (this.watchesOf.get(list) ?? new Set<Watch>()).add(walk.watch));
     for (const owner of [list, spec.selection.model.name]) this.#noteLevel(owner, walk);
     // A gateway has no children for a draft, and a rule that looks the parent up would deny the read.
     const isOfDraft = !list.edge && this.#edits.belongsToDraft(spec.selection);
     if (walk.isLive && !isOfDraft) this.liveLists.add(list);
-    if (!list.isShown) {
-      if (!isOfDraft && !isPatched(walk)) return void (walk.isComplete = false);
+    if (!list.isShown && (isOfDraft || isPatched(walk))) {
       list.isProvisional = true;
       data.listChanged(list);
     }
+    walk.isComplete &&= list.isShown;
     if (list.isProvisional && !list.edge && !isOfDraft) list.neededAt ||= data.tick();
-    const inEdges = named(fields, 'edges').flatMap((edges) => named(edges.fields, 'node'));
-    const rowFields = [...named(fields, 'nodes'), ...inEdges].flatMap((node) => node.fields);
-    const { model } = spec.selection;
-    for (const { id } of data.rows(list))
-      this.#addRecord(walk, model, data.record(model.name, id), rowFields);
+    return list;
+  }
+
+  #addRows(walk: Walk, list: ModelList, fields: readonly Selected[]): void {
+    const { model } = specOf(list).selection;
+    for (const { id } of list.isShown ? this.#data.rows(list) : [])
+      this.#addRecord(walk, model, this.#data.record(model.name, id), fields);
   }
 
   #addRecord(
@@ -109,17 +134,17 @@ export class ModelDemand implements Demand<Values> {
     const view = this.#data.view(record);
     if (!view) return;
     const { level } = walk;
-    for (const { name, args, fields: inner } of fields) {
+    for (const { name, args, fields: inner, lacksOperand } of fields) {
       const relation = model.relations.find((other) => other.name === name);
       const target = relation && this.#catalog.model(relation.model);
-      if (!target) continue;
+      if (!target || lacksOperand) continue;
       walk.isNested = true;
       walk.level = args['consistency'] ?? level;
       if (relation.kind === 'belongsTo')
         for (const id of [view[relation.field]].flat()) this.#addGet(walk, target, id, inner);
       else {
         const spec = relatedListOf(this.#catalog, relation, record.id, args);
-        if (spec) this.#addList(walk, spec, inner);
+        if (spec) this.#addConnection(walk, spec, inner);
       }
     }
     walk.level = level;

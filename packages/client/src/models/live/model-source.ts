@@ -1,24 +1,32 @@
 import { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isDenied, isZeroRevision } from '../../access.ts';
-import { asError, isUnauthenticated } from '../../errors.ts';
+import { asError, hasCode, isUnauthenticated } from '../../errors.ts';
 import { quorumCovering, type RereadLevel } from '../../links/named-level.ts';
 import { isTransientWriteError } from '../../links/retry-policy.ts';
 import { withResolvers } from '../../sync/queue.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import { lacksQuorum, readAtQuorum } from '../../sync/rereads.ts';
-import type { ListSpec, Page } from '../../sync/list-spec.ts';
+import type { ListSpec, Page, Selection } from '../../sync/list-spec.ts';
 import type { FeedEvent, Source, Target } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Transport } from '../../sync/transport.ts';
 import type { CatalogSource } from '../catalog-source.ts';
 import type { AcceptOptions, Response } from '../data/response-reader.ts';
+import type { Summaries } from '../data/summaries.ts';
 import type { RecordSelections } from '../documents/record-selections.ts';
-import { feedRequest, pagesRequest, recordsRequest } from '../documents/requests.ts';
+import {
+  feedRequest,
+  pageFragment,
+  pagesRequest,
+  recordsRequest,
+  rowFragments,
+} from '../documents/requests.ts';
 import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
 import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
 import type { ListSelection, ListSpec as ModelListSpec, ModelList } from '../schema/list-spec.ts';
+import { shareFeeds } from './shared-feeds.ts';
 
 /** The parts of a user's typed data that the source needs. */
 export interface ModelHost {
@@ -27,6 +35,7 @@ export interface ModelHost {
   readonly catalog: Catalog;
   readonly source: CatalogSource;
   readonly selections: RecordSelections;
+  readonly summaries: Summaries;
   readonly noteVersion: (version: number) => void;
   extend(request: Request): Request;
   accept(request: Request, response: Response, options: AcceptOptions): unknown;
@@ -38,6 +47,8 @@ interface PageRead extends ReturnType<typeof withResolvers<Page>> {
   readonly list: ModelList;
   readonly spec: ModelListSpec;
   readonly level: RereadLevel;
+  /** The fields to select, if the list is a summary. */
+  readonly summary: string | undefined;
 }
 
 type PageHandlers = Pick<AcceptOptions, 'listOf' | 'onPage'>;
@@ -66,6 +77,10 @@ export class ModelSource implements Source<Values> {
   signatureOf(name: string): string {
     const model = this.#models.catalog.model(name);
     return model ? this.#models.selections.signatureOf(model) : '';
+  }
+
+  share(selections: readonly Selection<Values>[]): Map<Selection<Values>, Selection<Values>> {
+    return shareFeeds(selections as readonly ListSelection[]);
   }
 
   isDenied(error: unknown): boolean {
@@ -98,7 +113,8 @@ export class ModelSource implements Source<Values> {
   readPage(list: ModelList, pageSpec: ListSpec<Values>): Promise<Page> {
     const spec = pageSpec as ModelListSpec;
     const level = rereadLevel(spec.selection.model, this.#models.levelsOf(list));
-    const read = { list, spec, level, ...withResolvers<Page>() };
+    const summary = spec.isSummary && this.#models.summaries.selectionsOf(list);
+    const read = { list, spec, level, summary, ...withResolvers<Page>() };
     if (this.#waiting.push(read) === 1) queueMicrotask(() => this.#sendBatches());
     return read.outcome;
   }
@@ -149,7 +165,9 @@ export class ModelSource implements Source<Values> {
     const isShared = !errors[0] || isTransientWriteError(failure) || isUnauthenticated(failure);
     const others = [...unread].filter((read) => {
       const own = errors.filter(({ path }) => path?.[0] === `page${batch.indexOf(read)}`);
-      if (own.length === 0 && batch.length > 1 && !isShared) return true;
+      // The lists of a request share its limit on examined records.
+      const mayPassAlone = own.length === 0 || hasCode(failure, 'LIMIT_EXCEEDED');
+      if (mayPassAlone && batch.length > 1 && !isShared) return true;
       read.reject(own.length > 0 ? errorsOf({ errors: own }) : failure);
       return false;
     });
@@ -160,13 +178,15 @@ export class ModelSource implements Source<Values> {
   }
 
   async #readPages(batch: readonly PageRead[], onPage: (read: PageRead, page: Page) => void) {
-    const [{ level, spec }] = batch as [PageRead];
+    const [{ level, spec, summary }] = batch as [PageRead];
     const specs = batch.map((read) => read.spec);
     const model = this.#models.catalog.model(spec.selection.collection) ?? spec.selection.model;
-    const fragment = this.#models.selections.fragmentOf(model);
+    const fragments = summary
+      ? pageFragment(model, summary)
+      : rowFragments(model, this.#models.selections.fragmentOf(model));
     const pages = new Map<PageRead, Page>();
     let current: PageRead | undefined;
-    const response = await this.#readAtQuorum(level, (at) => pagesRequest(specs, fragment, at), {
+    const response = await this.#readAtQuorum(level, (at) => pagesRequest(specs, fragments, at), {
       listOf: (_, key) => (current = batch[Number(key.replace('page', ''))] as PageRead).list,
       onPage: (_, page) => current && pages.set(current, page),
     });
@@ -207,19 +227,30 @@ export class ModelSource implements Source<Values> {
   }
 }
 
-/** Returns the first read, with as many others of the same field and level as fit in one request. */
+/** Returns the first read, with as many others of the same field, level and selections as fit in one request. */
 function firstBatchOf(reads: readonly PageRead[]): PageRead[] {
   const [first, ...others] = reads as [PageRead, ...PageRead[]];
   const batch = [first];
   let rows = first.spec.pageSize;
+  let pages = sizeOf(first.spec);
   for (const read of others) {
     const { spec, level } = read;
     if (spec.selection.field !== first.spec.selection.field || level !== first.level) continue;
+    if (read.summary !== first.summary) continue;
     rows += spec.pageSize;
-    if (batch.length >= maxPagesPerRead || rows > maxRowsPerRead) break;
+    pages += sizeOf(spec);
+    if (pages > maxPagesPerRead || rows > maxRowsPerRead) break;
     batch.push(read);
   }
   return batch;
+}
+
+/** Returns the tokens that a list adds to a document, relative to one without `where`, `orderBy` and `offset`. */
+function sizeOf({ selection, offset, isSummary }: ModelListSpec): number {
+  if (isSummary) return 1;
+  return (
+    1 + [selection.where, selection.orderBy, offset].filter((one) => one !== undefined).length / 4
+  );
 }
 
 function feedEventOf({ name, names }: Model, event: Values): FeedEvent {
@@ -227,9 +258,10 @@ function feedEventOf({ name, names }: Model, event: Values): FeedEvent {
   if (type === 'FeedGap') return { type: 'gap' };
   if (type === `${name}Changed`)
     return { type: 'changed', id: membersOf(event[names.one])['id'] as string };
+  if (type !== `${name}Left`) return { type: 'bookmark' };
   // With a revision, the event has already removed the record.
-  const isUndated = type === `${name}Left` && (revision === null || isZeroRevision(revision));
-  return isUndated ? { type: 'left', id: id as string } : { type: 'bookmark' };
+  const isUndated = revision === null || isZeroRevision(revision);
+  return isUndated ? { type: 'left', id: id as string } : { type: 'deleted' };
 }
 
 /** Returns the level for rereading what was read at `named`, where undefined stands for the model's default. */

@@ -16,6 +16,7 @@ export interface Field {
   /** From `@counter(min, max)`. */
   readonly bounds?: object;
   readonly isImmutable?: true;
+  readonly isCaseInsensitive?: true;
   /** Set if the gateway gives the field its value, by the directive of this name. */
   readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
 }
@@ -45,13 +46,20 @@ export interface Model {
   };
   readonly indexes: readonly ModelIndex[];
   readonly relations: readonly Relation[];
+  /** Older gateways do not have the query API. */
+  readonly queryNames?: {
+    readonly filter: string;
+    readonly order: string;
+    /** The root field of each unique index, by the index's name. */
+    readonly lookups: Readonly<Record<string, string>>;
+  };
 }
 
 export type WriteKind = 'create' | 'update' | 'delete';
 
 /** The meaning of a generated root field. */
 export interface RootField {
-  readonly kind: 'get' | 'list' | 'feed' | WriteKind;
+  readonly kind: 'get' | 'lookup' | 'list' | 'feed' | WriteKind;
   readonly model: Model;
   readonly index?: ModelIndex;
 }
@@ -95,6 +103,10 @@ export class Catalog implements CatalogData {
       this.#roots.set(`query ${name}`, { kind: 'list', model, ...(index && { index }) });
       this.#roots.set(`subscription ${name}Changed`, { kind: 'feed', model });
     }
+    for (const [indexName, name] of Object.entries(model.queryNames?.lookups ?? {})) {
+      const index = model.indexes.find((one) => one.name === indexName);
+      if (index) this.#roots.set(`query ${name}`, { kind: 'lookup', model, index });
+    }
   }
 }
 
@@ -102,6 +114,11 @@ export class Catalog implements CatalogData {
 export function listFieldOf({ names }: Model, index: ModelIndex | undefined): string {
   const name = index?.name ?? '';
   return names.many + name.charAt(0).toUpperCase() + name.slice(1);
+}
+
+/** Returns the name of an argument or operator, such as `where` or `not`, that stands beside fields of these names. */
+export function nameBeside(fields: readonly string[], preferred: string): string {
+  return fields.includes(preferred) ? nameBeside(fields, `${preferred}_`) : preferred;
 }
 
 /** Returns the type itself, or the type of a list's elements. */

@@ -5,28 +5,39 @@ import type { ListSpec as EngineListSpec, Locate, Selection } from '../../sync/l
 import {
   listFieldOf,
   membersOf,
+  nameBeside,
   namedTypeOf,
   type Catalog,
-  type Field,
   type Model,
   type ModelIndex,
   type Relation,
+  type RootField,
   type Values,
 } from './catalog.ts';
+import { compileFilter, compileOrder, fieldOf, folded } from './filter.ts';
 import { coerce } from './values.ts';
 
 export interface ListSelection extends Selection<Values> {
   readonly model: Model;
   readonly index: ModelIndex | undefined;
-  /** The root field and its arguments, without those of the page. A relation has those of its index query. */
+  /** The root field and the arguments that its subscription shares. A relation has those of its index query. */
   readonly field: string;
   readonly filter: Values;
+  /** The member of `filter` that is not an argument of the index. */
+  readonly where: Values | undefined;
+  readonly orderBy: unknown;
+  /** Equal for the same records in the same order. */
+  readonly orderedKey: string;
+  /** The model, and those of the relations that `where` names. */
+  readonly models: readonly string[];
 }
 
 /** A list field with its arguments. Its key is the list's cache ID. */
 export interface ListSpec extends EngineListSpec<Values> {
   readonly selection: ListSelection;
   readonly args: Values;
+  /** Set if the list stands for a unique lookup, which shows its first row. */
+  readonly isLookup?: true;
 }
 
 export type ModelList = ListState<Values>;
@@ -43,9 +54,64 @@ export function listSpecOf(model: Model, index: ModelIndex | undefined, args: Va
   const pageSize = (args['last'] ?? args['first'] ?? defaultPageSize) as number;
   const cursors = [args['after'] ?? undefined, args['before'] ?? undefined];
   const [origin, limit] = (isBackward ? cursors.reverse() : cursors) as (string | undefined)[];
+  const offset = queryArgument(index, args, 'offset') as number | undefined;
   const page = JSON.stringify([pageSize, isBackward, origin, limit, args['consistency']]);
-  const key = `QuorateList:${selection.key}${page}`;
-  return { key, selection, args, pageSize, isWindow: true, isBackward, origin, limit };
+  const key = `QuorateList:${selection.orderedKey}${page}${offset ?? ''}`;
+  const dependsOn = offset || selection.readsRelations ? selection.models : undefined;
+  const paging = { pageSize, isWindow: true, isBackward, origin, limit, offset };
+  return { key, selection, args, ...paging, dependsOn };
+}
+
+/** Returns the list that a root field stands for, if any. A gateway refuses a lookup that lacks an argument. */
+export function rootListOf({ kind, model, index }: RootField, args: Values): ListSpec | undefined {
+  if (kind === 'list') return listSpecOf(model, index, args);
+  if (kind !== 'lookup' || !index) return undefined;
+  if (index.fields.some((name) => (args[name] ?? null) === null)) return undefined;
+  const equal = argumentsOf(model, index).map(({ name, isRange }): [string, unknown] => [
+    name,
+    isRange ? { eq: args[name] } : args[name],
+  ]);
+  const { consistency } = args;
+  const spec = listSpecOf(model, index, { first: 1, consistency, ...Object.fromEntries(equal) });
+  return lookupSpecOf(spec);
+}
+
+/** A lookup has no cursors, so it must not serve the index query for the same record. */
+export function lookupSpecOf(spec: ListSpec): ListSpec {
+  return { ...spec, key: `${spec.key}lookup`, isLookup: true };
+}
+
+/** Returns the list that holds a selection's count, aggregates and groups. All of its pages and orders share it. */
+export function summarySpecOf({ selection, args }: ListSpec): ListSpec {
+  return {
+    key: `QuorateSummary:${selection.key}${JSON.stringify([args['consistency']])}`,
+    selection,
+    args,
+    pageSize: 0,
+    isWindow: true,
+    isBackward: false,
+    origin: undefined,
+    limit: undefined,
+    isSummary: true,
+    dependsOn: selection.models,
+  };
+}
+
+/** Returns whether a list uses anything that earlier releases and gateways lack. */
+export function isQuery({ selection, offset, isSummary, isLookup }: ListSpec): boolean {
+  return (selection.where ?? selection.orderBy ?? offset ?? isSummary ?? isLookup) !== undefined;
+}
+
+const queryArguments = ['where', 'orderBy', 'offset'] as const;
+type QueryArgument = (typeof queryArguments)[number];
+
+/** Returns the name that an argument has in a root field. The index's own fields come first. */
+export function argumentName(index: ModelIndex | undefined, name: QueryArgument): string {
+  return nameBeside(index?.fields ?? [], name);
+}
+
+function queryArgument(index: ModelIndex | undefined, args: Values, name: QueryArgument): unknown {
+  return args[argumentName(index, name)] ?? undefined;
 }
 
 /** Returns the list that a `@hasMany` field of the record `id` stands for. */
@@ -58,47 +124,85 @@ export function relatedListOf(
   const model = catalog.model(relation.model);
   const index = model?.indexes.find(({ name }) => name === relation.index);
   const parentField = index?.fields[0];
-  if (!model || parentField === undefined) return undefined;
-  return listSpecOf(model, index, { ...args, [parentField]: id });
+  if (!model || !index || parentField === undefined) return undefined;
+  // The relation has no argument for the parent's field, so none of its own gives way to that name.
+  const renamed = queryArguments.map((name): [string, unknown] => [
+    argumentName(index, name),
+    args[nameBeside(index.fields.slice(1), name)],
+  ]);
+  return listSpecOf(model, index, { ...args, ...Object.fromEntries(renamed), [parentField]: id });
 }
 
-function selectionOf(model: Model, index: ModelIndex | undefined, args: Values): ListSelection {
+export function selectionOf(
+  model: Model,
+  index: ModelIndex | undefined,
+  args: Values,
+): ListSelection {
   const names = index?.fields ?? ['prefix'];
   const given = names.filter((name) => args[name] !== undefined);
-  const filter = Object.fromEntries(given.map((name) => [name, args[name]]));
+  const where = queryArgument(index, args, 'where') as Values | undefined;
+  const filter = {
+    ...Object.fromEntries(given.map((name) => [name, args[name]])),
+    ...(where && { [argumentName(index, 'where')]: where }),
+  };
+  const orderBy = queryArgument(index, args, 'orderBy');
   const field = listFieldOf(model, index);
+  const key = `${field}${canonicalStringify([names, filter])}`;
+  const { matches, related } = compileFilter(model, where);
+  const order = compileOrder(model, orderBy);
   return {
-    key: `${field}${canonicalStringify([names, filter])}`,
+    key,
+    orderedKey: orderBy === undefined ? key : key + canonicalStringify(orderBy),
     collection: model.name,
-    isIndex: index !== undefined,
-    createLocator: () => createLocator(model, index, filter),
+    isIndex: index !== undefined || where !== undefined,
+    readsRelations: related.length > 0,
+    createLocator() {
+      const locate = createLocator(model, index, filter);
+      return (record) => {
+        const isMatch = matches(record);
+        const inIndex = isMatch === false ? undefined : locate(record);
+        const position = inIndex && order ? order.locate(record) : inIndex;
+        return position && !isMatch ? { ...position, isTentative: true } : position;
+      };
+    },
+    compare: order?.compare,
     model,
     index,
     field,
     filter,
+    where,
+    orderBy,
+    models: [model.name, ...related],
   };
 }
 
-/** Returns the GraphQL type of each argument in a selection's filter. */
-export function filterTypesOf({ model, index }: ListSelection): Readonly<Record<string, string>> {
-  if (!index) return { prefix: 'String' };
-  return Object.fromEntries(
-    argumentsOf(model, index).map(({ name, type, isRange }) => [
-      name,
-      isRange ? `${type.name}Range` : type.name,
-    ]),
-  );
+/** Returns the GraphQL type of each argument that selects or orders a list's records. */
+export function argumentTypesOf({ model, index }: ListSelection): Readonly<Record<string, string>> {
+  const { filter = `${model.name}Filter`, order = `${model.name}Order` } = model.queryNames ?? {};
+  const query = {
+    [argumentName(index, 'where')]: filter,
+    [argumentName(index, 'orderBy')]: `[${order}!]`,
+    [argumentName(index, 'offset')]: 'Int',
+  };
+  if (!index) return { ...query, prefix: 'String' };
+  const own = argumentsOf(model, index).map(({ name, type, isRange }): [string, string] => [
+    name,
+    isRange ? `${type.name}Range` : type.name,
+  ]);
+  return { ...query, ...Object.fromEntries(own) };
 }
 
 const rangeScalars = ['String', 'Int', 'Float', 'DateTime'];
 
-function argumentsOf({ shape }: Model, { fields }: ModelIndex) {
+function argumentsOf(model: Model, { fields }: ModelIndex) {
   return fields.map((name, position) => {
-    const field: Field | undefined = shape.fields.find((other) => other.name === name);
+    const field = fieldOf(model, name);
     const type = namedTypeOf(field?.type ?? { kind: 'scalar', name: 'ID' });
     const isLast = position > 0 && position === fields.length - 1;
     const pointer = field?.type.kind === 'list' ? `/${name}/*` : `/${name}`;
-    return { name, type, pointer, isRange: isLast && rangeScalars.includes(type.name) };
+    const isRange = isLast && rangeScalars.includes(type.name);
+    const termOf = (value: unknown) => (field?.isCaseInsensitive ? folded(value) : value);
+    return { name, type, pointer, isRange, termOf };
   });
 }
 
@@ -112,15 +216,22 @@ function createLocator(
     return ({ id }) =>
       (id as string).startsWith(prefix) ? { term: '', key: id as string } : undefined;
   }
-  const pointers = argumentsOf(model, index).map(({ pointer }) => pointer);
+  const fields = argumentsOf(model, index);
+  const pointers = fields.map(({ pointer }) => pointer);
   const match = createMatcher(pointers, conditionsOf(model, index, filter));
-  return (record) => match(record['id'] as string, [record]);
+  return (record) => {
+    const terms = fields.map(({ name, termOf }) => {
+      const value = record[name];
+      return [name, Array.isArray(value) ? value.map(termOf) : termOf(value)];
+    });
+    return match(record['id'] as string, [Object.fromEntries(terms)]);
+  };
 }
 
 function conditionsOf(model: Model, index: ModelIndex, filter: Values): Conditions {
   const equal: IndexValue[] = [];
-  for (const { name, type, isRange } of argumentsOf(model, index)) {
-    const valueOf = (input: unknown) => coerce(model, type, input) as IndexValue;
+  for (const { name, type, isRange, termOf } of argumentsOf(model, index)) {
+    const valueOf = (input: unknown) => termOf(coerce(model, type, input)) as IndexValue;
     if (filter[name] === undefined) break;
     if (isRange) return withRange(equal, membersOf(filter[name]), valueOf);
     equal.push(valueOf(filter[name]));
@@ -134,7 +245,7 @@ function withRange(
   valueOf: (input: unknown) => IndexValue,
 ): Conditions {
   if (eq !== undefined) return { equal: [...equal, valueOf(eq)] };
-  if (typeof prefix === 'string') return { equal, prefix };
+  if (typeof prefix === 'string') return { equal, prefix: valueOf(prefix) as string };
   const [lower, upper] = [valueOf(from), valueOf(to)];
   if (upper === null) return lower === null ? { equal } : { equal, from: lower };
   // `false` is the lowest value after null. As on a gateway, a record without a value is not before anything.

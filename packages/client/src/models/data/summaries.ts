@@ -1,0 +1,193 @@
+/** Holds the `totalCount`, `aggregate` and `groups` of selections. Each selection's are the `extras` of a list without rows. */
+import { canonicalStringify } from '@apollo/client/utilities';
+import type { RecordState } from '../../sync/record-state.ts';
+import type { SyncData } from '../../sync/sync-data.ts';
+import type { Selected } from '../documents/selections.ts';
+import { membersOf, type Model, type Values } from '../schema/catalog.ts';
+import { specOf, type ModelList } from '../schema/list-spec.ts';
+import type { PendingEdits } from './edits.ts';
+
+export const summaryFields = ['totalCount', 'aggregate', 'groups'];
+
+/** Marks the summary of a list that has not been read, whose `groups` are empty for any arguments. */
+export const noGroupsField = 'quorateNoGroups';
+
+/** Selected fields by their text, such as `groups(by: [status])`. */
+interface Shape {
+  readonly [call: string]: Shape;
+}
+
+interface State {
+  /** The fields that the watched queries select, as GraphQL text. */
+  selections: string;
+  /** The start of the latest read. */
+  readAt: number;
+  /** For each record that this client has edited, whether `totalCount` includes it. */
+  readonly counted: Map<RecordState<Values>, boolean>;
+  /** The number of consecutive counts that were discarded. */
+  discards: number;
+}
+
+/** Keeps a count from freezing while a write waits, or while the user keeps writing. */
+const maxDiscards = 3;
+
+export class Summaries {
+  readonly #data: SyncData<Values>;
+  readonly #edits: PendingEdits;
+  readonly #states = new WeakMap<ModelList, State>();
+
+  constructor(data: SyncData<Values>, edits: PendingEdits) {
+    this.#data = data;
+    this.#edits = edits;
+  }
+
+  /** Sets the fields that rereads select. An earlier read may have left an old value in a field that is added. */
+  select(list: ModelList, fields: readonly Selected[]): void {
+    const state = this.#stateOf(list);
+    const selections = print(shapeOf(fields));
+    if (state.selections !== '' && state.selections !== selections)
+      list.staleAt = this.#data.tick();
+    state.selections = selections;
+  }
+
+  selectionsOf(list: ModelList): string {
+    return this.#stateOf(list).selections || 'totalCount';
+  }
+
+  /** Takes in the `fields` of a connection. */
+  accept(
+    list: ModelList,
+    connection: unknown,
+    fields: readonly Selected[],
+    startedAt: number,
+  ): void {
+    const state = this.#stateOf(list);
+    const values = membersOf(byStoreName(connection, fields));
+    if (startedAt < state.readAt) return void (list.extras = membersOf(merge(values, list.extras)));
+    state.readAt = startedAt;
+    const { totalCount } = list.extras;
+    list.extras = membersOf(merge(list.extras, values));
+    if (values['totalCount'] === undefined) return;
+    const mayDiscard = list.isLive && totalCount !== undefined && state.discards < maxDiscards;
+    if (mayDiscard && this.#overlapsWrite(list, startedAt)) {
+      state.discards++;
+      list.extras = { ...list.extras, totalCount };
+      list.staleAt = this.#data.tick();
+    } else {
+      state.discards = 0;
+      state.counted.clear();
+    }
+  }
+
+  /** Returns the fields to show. The count includes this client's edits, from when they are made until it is reread. */
+  shown(list: ModelList): Values {
+    const isRead = list.edge !== undefined && list.deniedAt === 0;
+    const values = isRead ? list.extras : emptySummary(specOf(list).selection.model);
+    let count = values['totalCount'];
+    if (typeof count !== 'number') return values;
+    const { counted } = this.#stateOf(list);
+    for (const record of this.#edits.recordsOf(list.collection)) {
+      // An update or a deletion does not say what an unread record was.
+      const isKnown = record.value !== undefined || this.#data.view(record);
+      const isCounted = isKnown ? selects(list, record.value) : undefined;
+      if (isCounted !== undefined && !counted.has(record)) counted.set(record, isCounted);
+    }
+    for (const [record, isCounted] of counted)
+      count += Number(selects(list, this.#data.view(record)) ?? isCounted) - Number(isCounted);
+    return { ...values, totalCount: Math.max(0, count) };
+  }
+
+  /** Returns whether a count that was requested at `startedAt` may or may not include an edit of this client. */
+  #overlapsWrite(list: ModelList, startedAt: number): boolean {
+    return [...this.#stateOf(list).counted].some(([record, isCounted]) => {
+      const confirmed = selects(list, record.value);
+      if (record.changedAt > startedAt && confirmed !== isCounted) return true;
+      return this.#edits.isSent(record) && confirmed !== selects(list, this.#data.view(record));
+    });
+  }
+
+  #stateOf(list: ModelList): State {
+    const state = this.#states.get(list) ?? {
+      selections: '',
+      readAt: 0,
+      counted: new Map(),
+      discards: 0,
+    };
+    this.#states.set(list, state);
+    return state;
+  }
+}
+
+/** Returns undefined if only a gateway can decide. */
+function selects(list: ModelList, value: Values | null | undefined): boolean | undefined {
+  const position = list.positionOf(value);
+  return position?.isTentative ? undefined : position !== undefined;
+}
+
+function emptySummary({ name, shape }: Model): Values {
+  const nulls = Object.fromEntries(shape.fields.map((field) => [field.name, null]));
+  const sum = { ...nulls, __typename: `${name}Numbers` };
+  const min = { ...nulls, id: null, __typename: `${name}Extremes` };
+  const aggregate = { __typename: `${name}Aggregate`, sum, avg: sum, min, max: min };
+  return { totalCount: 0, aggregate, [noGroupsField]: [] };
+}
+
+function shapeOf(fields: readonly Selected[]): Shape {
+  const groups = new Map<string, Selected[]>();
+  for (const { name, args, fields: inner } of fields) {
+    const given = Object.entries(args).filter(([, value]) => value !== undefined);
+    const list = given.map(([key, value]) => `${key}: ${literalOf(value)}`).join(' ');
+    const call = list === '' ? name : `${name}(${list})`;
+    groups.set(call, [...(groups.get(call) ?? []), ...inner]);
+  }
+  return Object.fromEntries([...groups].map(([call, inner]) => [call, shapeOf(inner)]));
+}
+
+/** The arguments of a summary hold enum values and numbers. Anything else is quoted, so that a gateway refuses it. */
+function literalOf(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(literalOf).join(' ')}]`;
+  const text = String(value);
+  return /^\w+$/.test(text) ? text : JSON.stringify(text);
+}
+
+function print(shape: Shape): string {
+  const calls = Object.keys(shape).sort();
+  return calls
+    .map((call, at) => {
+      const inner = print(shape[call] ?? {});
+      const alias = call.includes('(') ? `summary${at}: ` : '';
+      return alias + call + (inner && ` { __typename ${inner} }`);
+    })
+    .join(' ');
+}
+
+/** Replaces a response's aliases with the names under which Apollo's cache looks for the fields. */
+function byStoreName(value: unknown, fields: readonly Selected[]): unknown {
+  if (fields.length === 0 || typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item) => byStoreName(item, fields));
+  const result: Record<string, unknown> = {};
+  for (const { key, name, args, fields: inner } of fields) {
+    if (!Object.hasOwn(value, key)) continue;
+    const stored = Object.keys(args).length > 0 ? `${name}(${canonicalStringify(args)})` : name;
+    result[stored] = merge(result[stored], byStoreName(membersOf(value)[key], inner));
+  }
+  return result;
+}
+
+/** Keeps the fields that other queries have selected. Those of a group are kept only while the groups stay the same. */
+function merge(older: unknown, newer: unknown): unknown {
+  if (typeof older !== 'object' || typeof newer !== 'object' || !older || !newer) return newer;
+  if (Array.isArray(older) && Array.isArray(newer)) {
+    const isSame =
+      older.length === newer.length && newer.every((group, at) => hasSameKey(older[at], group));
+    return isSame ? newer.map((group, at) => merge(older[at], group)) : newer;
+  }
+  const [before, after] = [membersOf(older), membersOf(newer)];
+  const merged = Object.entries(after).map(([name, value]) => [name, merge(before[name], value)]);
+  return { ...before, ...Object.fromEntries(merged) };
+}
+
+function hasSameKey(a: unknown, b: unknown): boolean {
+  const [one, other] = [membersOf(membersOf(a)['key']), membersOf(membersOf(b)['key'])];
+  return Object.keys(one).every((name) => !Object.hasOwn(other, name) || one[name] === other[name]);
+}
