@@ -115,6 +115,28 @@ describe('the rules', () => {
     expect((await as('olga', olgas)).tasksByAssignee.nodes).toHaveLength(2);
   });
 
+  test('let every list of the app read an index', async () => {
+    const query = readFileSync(join(board, 'src/operations.graphql'), 'utf8');
+    const variables = { me: 'olga', boardId: 'team', status: 'TODO' };
+    const indexes = {
+      MyBoards: ['byBoard', 'byMember'],
+      BoardTasks: ['byBoard'],
+      MyOpenTasks: ['byAssignee'],
+      RecentTransfers: ['byBoard'],
+      MyNotes: ['byOwner'],
+    };
+    for (const [operationName, expected] of Object.entries(indexes)) {
+      const response = await fetch(gateways[0].url, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ query, operationName, variables, extensions: { plan: true } }),
+      });
+      const { errors, extensions } = await response.json();
+      expect(errors).toBeUndefined();
+      expect(new Set(extensions.plan.map(({ index }) => index))).toEqual(new Set(expected));
+    }
+  });
+
   test('reject writes outside a user’s boards, and change nothing', async () => {
     const before = await mustSend(gateways[0].url, allIds);
     const rejected = [
@@ -134,12 +156,12 @@ describe('the rules', () => {
       ['sam', newNote('ownerId: "olga"')],
       ['sam', newNote(`createdAt: ${day}`)],
       ['sam', 'updateUser(id: "olga", input: { name: "nobody" })'],
-      ['sam', 'updateUser(id: "sam", input: { name: "Olga" })', 'BAD_USER_INPUT'],
+      ['sam', 'updateUser(id: "sam", input: { name: "ölga" })', 'BAD_USER_INPUT'],
+      ['sam', 'updateUser(id: "sam", input: { name: "Olga" })', 'UNIQUE_VIOLATION'],
       ['sam', 'updateUser(id: "sam", input: { name: "olga" })', 'UNIQUE_VIOLATION'],
       ['max', 'updateBoard(id: "team", input: { memberIds: { add: ["sam"] } })'],
       ['max', 'updateBoard(id: "team", input: { ownerId: "max" })', 'BAD_USER_INPUT'],
       ['max', 'updateTask(id: "team", input: { assigneeId: "sam" })'],
-      ['max', 'updateTask(id: "team", input: { status: DONE })'],
       ['max', newTask('team', 'sam')],
       ['max', newTransfer('team', 'userId: "olga"')],
       ['olga', 'deleteBoard(id: "team")'],
@@ -184,6 +206,8 @@ describe('the rules', () => {
   const press = (page, name) => page.getByRole('button', { name, exact: true }).press('Enter');
   const region = (page, name) => page.getByRole('region', { name });
   const titles = (page, name) => region(page, name).locator('.title').allInnerTexts();
+  const counts = (page) => page.locator('.column h2 small').allInnerTexts();
+  const boardNames = (page) => page.locator('nav li').allTextContents();
   const saved = (page) => page.getByText('All changes saved').waitFor();
   const until = (check) => eventually(check, waitMs);
 
@@ -208,6 +232,11 @@ describe('the rules', () => {
       const shown = () =>
         Promise.all(['To do', 'In progress', 'Done'].map((name) => titles(page, name)));
       await until(async () => expect(await shown()).toEqual(expected));
+      const totals = expected.map(({ length }) => length);
+      await until(async () => {
+        expect(await counts(page)).toEqual(totals.map(String));
+        expect(await boardNames(page)).toContain(`Launch ${totals[0] + totals[1]} open`);
+      });
       await saved(page);
     }
   }
@@ -248,7 +277,7 @@ describe('the rules', () => {
     await press(ben, 'Sign in as Ben');
     await enter(ada, 'Choose a user name', 'ada');
     await ada.getByRole('heading', { name: 'Welcome, ada' }).waitFor();
-    await enter(ben, 'Choose a user name', 'ada');
+    await enter(ben, 'Choose a user name', 'ADA');
     await ben.getByText('That name is taken.').waitFor();
     expect(await axeViolations(ben)).toEqual([]);
     await enter(ben, 'Choose a user name', 'ben');
@@ -260,7 +289,7 @@ describe('the rules', () => {
     await enter(ada, 'Add note', 'Secret note');
     await enter(ada, 'New board', 'Launch');
     await ada.getByRole('heading', { name: 'Launch' }).waitFor();
-    await enter(ada, 'Add member', 'ben');
+    await enter(ada, 'Add member', 'Ben');
     for (const [index, title] of ['Design', 'Build', 'Test', 'Hire'].entries()) {
       await enter(region(ada, 'To do'), 'Add task', title);
       await edit(ada, title, { Due: `2020-01-0${index + 1}` });
@@ -282,6 +311,7 @@ describe('the rules', () => {
     await press(ben, 'Finish Design');
     await ben.getByText('Offline. 3 changes are saved on this device.').waitFor();
     expect(await titles(ben, 'Done')).toEqual(['Design']);
+    await until(async () => expect(await counts(ben)).toEqual(['4', '0', '1']));
     await edit(ada, 'Build', { Assignee: 'ben', Due: '2020-01-09' });
     await edit(ada, 'Hire', { Board: 'Secret plans' });
     await saved(ada);
@@ -292,6 +322,7 @@ describe('the rules', () => {
     await until(async () => {
       expect(await titles(ben, 'My open tasks')).toEqual(['Test', 'Build it', 'Ship']);
       expect(await titles(ada, 'My open tasks')).toEqual(['Hire', 'Secret task']);
+      expect(await boardNames(ada)).toEqual(['Launch 3 open', 'Secret plans 2 open']);
     });
     await ben.getByText('ada moved Hire to another board').waitFor();
     await ben.reload();

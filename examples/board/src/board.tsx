@@ -12,7 +12,7 @@ import { daysFromToday, Due } from './due.tsx';
 import { List, Placeholder, QuickAdd } from './lists.tsx';
 import { useReport } from './notices.tsx';
 import { Avatar, Members } from './people.tsx';
-import { statuses, withStatus } from './statuses.ts';
+import { statuses } from './statuses.ts';
 
 interface Props {
   board: BoardFieldsFragment;
@@ -45,27 +45,23 @@ function Column({ column, board, me, onEdit }: Props & { column: (typeof statuse
   const query = useQuery(BoardTasksDocument, { variables: { boardId: board.id, status } });
   const [createTask] = useMutation(CreateTaskDocument);
   const [updateTask] = useMutation(UpdateTaskDocument);
-  const page = query.data?.tasksByBoard;
+  const page = query.data?.tasks;
 
   function add(title: string) {
-    const input = { title, boardId: board.id, assigneeId: me, due: daysFromToday(7) };
-    createTask({ variables: { input: { ...input, ...withStatus(status) } } }).catch(report);
+    const input = { title, status, boardId: board.id, assigneeId: me, due: daysFromToday(7) };
+    createTask({ variables: { input } }).catch(report);
   }
 
   function advance(id: string) {
     // The card leaves this column, and would take the keyboard focus with it.
     heading.current?.focus();
-    updateTask({ variables: { id, input: withStatus(next) } }).catch(report);
+    updateTask({ variables: { id, input: { status: next } } }).catch(report);
   }
 
   return (
     <section className="column" data-status={status} aria-label={label}>
       <h2 ref={heading} tabIndex={-1}>
-        {label}{' '}
-        <small>
-          {page?.nodes.length}
-          {page?.pageInfo.hasNextPage && '+'}
-        </small>
+        {label} <small>{page?.totalCount}</small>
       </h2>
       <List query={query} page={page} empty="No tasks.">
         {(task) => (
@@ -92,25 +88,22 @@ function Column({ column, board, me, onEdit }: Props & { column: (typeof statuse
 
 function Transfers({ boardId }: { boardId: string }) {
   const query = useQuery(RecentTransfersDocument, { variables: { boardId } });
-  const transfers = query.data?.transfersByBoard.nodes.filter((transfer) => transfer !== null);
+  const transfers = query.data?.transfers.nodes.filter((transfer) => transfer !== null);
   if (!transfers) return query.error && <Placeholder query={query} />;
   if (transfers.length === 0) return null;
   return (
     <section className="transfers" aria-label="Recent moves">
       <h2>Recent moves</h2>
       <ul>
-        {transfers
-          .slice(-5)
-          .toReversed()
-          .map(({ id, user, title, direction }) => (
-            <li key={id}>
-              <Avatar name={user?.name} isDecorative />
-              <span>
-                {user?.name} moved <strong>{title}</strong>{' '}
-                {direction === 'IN' ? 'here from' : 'to'} another board
-              </span>
-            </li>
-          ))}
+        {transfers.map(({ id, user, title, direction }) => (
+          <li key={id}>
+            <Avatar name={user?.name} isDecorative />
+            <span>
+              {user?.name} moved <strong>{title}</strong> {direction === 'IN' ? 'here from' : 'to'}{' '}
+              another board
+            </span>
+          </li>
+        ))}
       </ul>
     </section>
   );

@@ -1,3 +1,5 @@
+import type { TaskFieldsFragment } from './api.generated.ts';
+
 const dayMs = 86_400_000;
 const format = new Intl.DateTimeFormat('en-US', {
   month: 'short',
@@ -11,11 +13,12 @@ export function daysFromToday(days: number): string {
   return new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() + days)).toISOString();
 }
 
-export function Due({ task: { due, isOpen } }: { task: { due: string; isOpen: boolean } }) {
+export function Due({ task: { due, status } }: { task: TaskFieldsFragment }) {
   const days = Math.floor((Date.parse(due) - Date.parse(daysFromToday(0))) / dayMs);
   const date = ['Today', 'Tomorrow'][days] ?? format.format(new Date(due));
-  const isLate = isOpen && days < 0;
-  const urgency = isLate ? 'late' : isOpen && days <= 1 ? 'soon' : '';
+  const isDone = status === 'DONE';
+  const isLate = !isDone && days < 0;
+  const urgency = isLate ? 'late' : !isDone && days <= 1 ? 'soon' : '';
   return (
     <time className={`due ${urgency}`} dateTime={due.slice(0, 10)}>
       {isLate ? `Overdue, ${date}` : date}

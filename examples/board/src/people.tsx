@@ -41,10 +41,10 @@ export function Members({ board, me }: { board: BoardFieldsFragment; me: string 
   async function invite(name: string) {
     const { data } = await client.query({
       query: UserByNameDocument,
-      variables: { name: name.toLowerCase() },
+      variables: { name },
       fetchPolicy: 'network-only',
     });
-    const user = data?.usersByName.nodes[0];
+    const user = data?.userByName;
     if (!user) throw new Error(`Nobody has the user name "${name}".`);
     await change({ add: [user.id] });
   }

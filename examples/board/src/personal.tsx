@@ -23,7 +23,7 @@ export function MyTasks({
       <h2>
         My open tasks <small>by due date</small>
       </h2>
-      <List query={query} page={query.data?.tasksByAssignee} empty="Nothing is assigned to you.">
+      <List query={query} page={query.data?.tasks} empty="Nothing is assigned to you.">
         {(task) => (
           <>
             <button className="title" onClick={() => onEdit(task)}>
@@ -53,7 +53,7 @@ export function Notes({ me }: { me: string }) {
       <h2>
         Private notes <small>only you</small>
       </h2>
-      <List query={query} page={query.data?.notesByOwner} empty="No notes.">
+      <List query={query} page={query.data?.notes} empty="No notes.">
         {({ id, text }) => (
           <>
             <span>{text}</span>

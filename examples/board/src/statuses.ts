@@ -6,8 +6,3 @@ export const statuses: readonly { status: Status; label: string; action: string;
     { status: 'DOING', label: 'In progress', action: 'Finish', next: 'DONE' },
     { status: 'DONE', label: 'Done', action: 'Reopen', next: 'TODO' },
   ];
-
-/** Returns the fields to write for a status. The schema's rules reject one without the other. */
-export function withStatus(status: Status) {
-  return { status, isOpen: status !== 'DONE' };
-}

@@ -10,7 +10,7 @@ import {
   type UpdateTaskInput,
 } from './api.generated.ts';
 import { useReport } from './notices.tsx';
-import { statuses, withStatus } from './statuses.ts';
+import { statuses } from './statuses.ts';
 
 interface Props {
   task: TaskFieldsFragment;
@@ -26,9 +26,8 @@ function changesTo(task: TaskFieldsFragment, form: FormData): UpdateTaskInput {
   for (const name of ['title', 'boardId', 'assigneeId'] as const)
     if (text(name) !== task[name]) input[name] = text(name);
   if (text('due') !== task.due.slice(0, 10)) input.due = new Date(text('due')).toISOString();
-  return text('status') === task.status
-    ? input
-    : { ...input, ...withStatus(text('status') as Status) };
+  if (text('status') !== task.status) input.status = text('status') as Status;
+  return input;
 }
 
 export function TaskEditor({ task, boards, me, onClose }: Props) {

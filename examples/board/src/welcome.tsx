@@ -46,13 +46,13 @@ export function ChooseName({ id }: { id: string }) {
         <input
           name="name"
           defaultValue={id}
-          pattern="[a-z0-9\-]{2,24}"
+          pattern="[A-Za-z0-9\-]{2,24}"
           aria-describedby="name-hint"
           required
           autoFocus
         />
       </label>
-      <small id="name-hint">Use 2 to 24 lowercase letters, digits or hyphens.</small>
+      <small id="name-hint">Use 2 to 24 letters, digits or hyphens.</small>
       {error && (
         <p role="alert" className="error">
           {isTaken ? 'That name is taken. Choose another one.' : error.message}

@@ -19,7 +19,7 @@ export function Workspace({ me, onSignOut }: { me: PersonFragment; onSignOut: ()
   const [createBoard] = useMutation(CreateBoardDocument);
   const [boardId, setBoardId] = useState<string>();
   const [editing, setEditing] = useState<TaskFieldsFragment>();
-  const page = query.data?.boardsByMember;
+  const page = query.data?.boards;
   const boards = page?.nodes.filter((board) => board !== null) ?? [];
   const board = boards.find(({ id }) => id === boardId) ?? boards[0];
   // Stay on this board when another one appears before it.
@@ -40,9 +40,9 @@ export function Workspace({ me, onSignOut }: { me: PersonFragment; onSignOut: ()
         <nav aria-label="Boards">
           <h2>Boards</h2>
           <List query={query} page={page} empty="No boards yet.">
-            {({ id, name }) => (
+            {({ id, name, openTasks }) => (
               <button aria-current={id === board?.id} onClick={() => setBoardId(id)}>
-                {name}
+                {name} <small>{openTasks.totalCount} open</small>
               </button>
             )}
           </List>
