@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { find, signIn, signOut } from '../../packages/client/src/quorate-link.ts';
-import { isDenied, useFind } from '../../packages/client/src/react.ts';
+import { isDenied, useEntry, useFind } from '../../packages/client/src/react.ts';
 import { storeOf } from '../../packages/client/src/keys/client-store.ts';
 import { tokenOf } from './fake-network.ts';
 import { createTaskWorld, keysOf, listsSince, openTasks, task } from './find-support.ts';
@@ -235,4 +235,22 @@ test('find reads pages in both directions, and skips empty ones', async () => {
   expect(entries).toMatchObject([{ key: 'a', value: task(10), inConflict: false }]);
   useShortPages('acd');
   expect(await pagesOf({})).toEqual(['b', 'e', 'f']);
+});
+
+test("a list follows a model's index that ignores case", async () => {
+  const sdl = `type Person @model @index(name: "byName", fields: ["name"]) {
+    id: ID!  name: String! @caseInsensitive
+  }`;
+  await finish(world.gateway.push('ann', sdl));
+  for (const [key, name] of Object.entries({ a: 'MARY', b: 'marc', c: 'Max' }))
+    await world.put('Person', key, { name });
+  const page = await world.open(world.client, () => ({
+    list: useFind('Person', { index: 'byName', prefix: 'mAr' }),
+    d: useEntry('Person', 'd'),
+  }));
+  expect(keysOf(page.now.list)).toBe('ba');
+  world.network.cut();
+  void page.now.d.set({ name: 'Mark' });
+  await pass(100);
+  expect(keysOf(page.now.list)).toBe('bda');
 });

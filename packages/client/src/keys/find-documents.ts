@@ -77,6 +77,25 @@ export const findQuery: TypedDocumentNode<
   ${entryFields}
 `;
 
+export interface IndexCases {
+  readonly keyspace: {
+    readonly indexes: readonly { name: string; caseInsensitiveFields: readonly string[] }[];
+  } | null;
+}
+
+/** It is not part of `findQuery`, which older gateways and existing lists of trusted documents must keep accepting. */
+export const indexCasesQuery: TypedDocumentNode<IndexCases, { keyspace: string }> = gql`
+  query QuorateIndexCases($keyspace: String!) {
+    keyspace(name: $keyspace) {
+      id
+      indexes {
+        name
+        caseInsensitiveFields
+      }
+    }
+  }
+`;
+
 /** Declares `after` and selects every cursor, so that it can resume unmodified as a trusted document. */
 export const findSubscription: TypedDocumentNode<
   { changes: FeedEvent },

@@ -23,7 +23,13 @@ import {
   type RangePage,
   type ReadReceipt,
 } from './documents.ts';
-import { findQuery, findSubscription, type IndexSelection } from './find-documents.ts';
+import {
+  findQuery,
+  findSubscription,
+  indexCasesQuery,
+  type IndexCases,
+  type IndexSelection,
+} from './find-documents.ts';
 import {
   learnIndex,
   pageOf,
@@ -185,12 +191,25 @@ export class KeySource implements Source<EntryNode> {
       return (await this.#transport.request(query, variables as { keyspace: string })).range;
     }
     const args = { ...(variables as IndexSelection), withIndexes: cursor === undefined };
-    const response = await this.#transport.request(documentFor(findQuery, paging), args);
-    if (!args.withIndexes || learnIndex(list, response)) return response.find;
+    const finding = this.#transport.request(documentFor(findQuery, paging), args);
+    // Only a model's indexes can ignore case, and a model's name starts with a capital letter.
+    const [response, cases] =
+      args.withIndexes && /^[A-Z]/.test(args.keyspace)
+        ? await Promise.all([finding, this.#readIndexCases(args.keyspace)])
+        : [await finding];
+    if (!args.withIndexes || learnIndex(list, response, cases)) return response.find;
     // `find` reloads a gateway's list of indexes if it lacks the name, but `keyspace` may have used the old list.
     const message = `The definition of index "${args.index}" is not available yet. Try again.`;
     throw new CombinedGraphQLErrors({
       errors: [{ message, extensions: { code: 'INDEX_BUILDING', retryable: true } }],
+    });
+  }
+
+  /** Returns undefined if the gateway refuses the document, because it is older or requires trusted ones. */
+  #readIndexCases(keyspace: string): Promise<IndexCases | undefined> {
+    return this.#transport.request(indexCasesQuery, { keyspace }).catch((error: unknown) => {
+      if (isTransientWriteError(error)) throw error;
+      return undefined;
     });
   }
 

@@ -1,4 +1,5 @@
 /** Selects and orders entries as a gateway's index does, so that a list can place a value before the gateway has it. */
+import { foldCase } from './fold-case.ts';
 import { parsePointer } from './json-pointer.ts';
 import { compareKeys } from './key-order.ts';
 
@@ -27,16 +28,29 @@ export interface Position {
 /** Returns the lowest selected position of a key with these JSON values, or undefined if none is selected. */
 export type Matcher = (key: string, documents: readonly unknown[]) => Position | undefined;
 
+/** Encodes a value of the index's field at this position. */
+type EncodeAt = (value: IndexValue, at: number) => string;
+
 /** The gateway sorts by this many bytes of a term, and then by key. */
 const maxTermBytes = 1_024;
 
-/** Creates a matcher for an index's `fields`, which are JSON Pointers. */
-export function createMatcher(fields: readonly string[], conditions: Conditions): Matcher {
+/** Creates a matcher for an index's `fields`, which are JSON Pointers. Those in `caseInsensitive` are folded. */
+export function createMatcher(
+  fields: readonly string[],
+  conditions: Conditions,
+  caseInsensitive: readonly string[] = [],
+): Matcher {
   const paths = fields.map(parsePointer);
-  const isSelected = createFilter(conditions);
+  const encodeAt: EncodeAt = (value, at) =>
+    encode(
+      typeof value === 'string' && caseInsensitive.includes(fields[at] ?? '')
+        ? foldCase(value)
+        : value,
+    );
+  const isSelected = createFilter(conditions, encodeAt);
   return (key, documents) =>
     documents
-      .flatMap((document) => termsOf(paths, document))
+      .flatMap((document) => termsOf(paths, document, encodeAt))
       .filter(isSelected)
       .map((values) => ({ term: cut(values.join('')), key }))
       .sort(comparePositions)[0];
@@ -47,22 +61,29 @@ export function comparePositions(a: Position, b: Position): number {
   return compareKeys(a.term, b.term) || compareKeys(a.key, b.key);
 }
 
-function createFilter({ equal = [], from, to, prefix }: Conditions) {
-  const fixed = equal.map(encode);
+function createFilter({ equal = [], from, to, prefix }: Conditions, encodeAt: EncodeAt) {
+  const fixed = equal.map(encodeAt);
+  const encodeNext = (value: IndexValue): string => encodeAt(value, fixed.length);
   return (values: readonly string[]): boolean => {
     if (fixed.some((value, field) => value !== values[field])) return false;
     const next = values[fixed.length] ?? '';
-    if (prefix !== undefined) return next.startsWith(encode(prefix).slice(0, -1));
-    if (from !== undefined && compareKeys(next, encode(from)) < 0) return false;
-    return to === undefined || compareKeys(next, encode(to)) < 0;
+    if (prefix !== undefined) return next.startsWith(encodeNext(prefix).slice(0, -1));
+    if (from !== undefined && compareKeys(next, encodeNext(from)) < 0) return false;
+    return to === undefined || compareKeys(next, encodeNext(to)) < 0;
   };
 }
 
 /** Returns a document's encoded values: one combination, or one for each element of a list field. */
-function termsOf(paths: readonly (readonly string[])[], document: unknown): string[][] {
+function termsOf(
+  paths: readonly (readonly string[])[],
+  document: unknown,
+  encodeAt: EncodeAt,
+): string[][] {
   let terms: string[][] = [[]];
-  for (const path of paths) {
-    const values = valuesAt(document, path).filter(isIndexable).map(encode);
+  for (const [at, path] of paths.entries()) {
+    const values = valuesAt(document, path)
+      .filter(isIndexable)
+      .map((value) => encodeAt(value, at));
     terms = terms.flatMap((term) => values.map((value) => [...term, value]));
   }
   return terms;

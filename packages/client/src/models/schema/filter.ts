@@ -1,4 +1,5 @@
 /** Evaluates `where` and `orderBy` as a gateway does. Both sides must match `test/fixtures/filters.json`. */
+import { foldCase } from '../../sync/fold-case.ts';
 import type { IndexValue, Position } from '../../sync/index-order.ts';
 import { compareKeys } from '../../sync/key-order.ts';
 import {
@@ -150,14 +151,7 @@ function asValue(value: unknown): IndexValue {
   return (value ?? null) as IndexValue;
 }
 
-/** Returns one spelling for all strings that differ only in case or Unicode composition. Other values stay as they are. */
+/** Folds the case of a string. Other values stay as they are. */
 export function folded(value: unknown): IndexValue {
-  if (typeof value !== 'string') return asValue(value);
-  // Unicode's case folding keeps the dotless i, has no final sigma, and turns Cherokee into uppercase.
-  return value
-    .normalize('NFD')
-    .replace(/[^ı]+/g, (run) => run.toLowerCase().toUpperCase().toLowerCase())
-    .replaceAll('ς', 'σ')
-    .replace(/\p{Script=Cherokee}+/gu, (run) => run.toUpperCase())
-    .normalize('NFC');
+  return typeof value === 'string' ? foldCase(value) : asValue(value);
 }
