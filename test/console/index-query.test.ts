@@ -5,13 +5,11 @@ import { fieldValue } from '../../console/src/data/field-values.ts';
 import {
   findProblems,
   fitToFields,
-  noConditions,
   parseScalar,
   toSelection,
   withEqual,
 } from '../../console/src/data/conditions.ts';
 import { pageArguments, toPage } from '../../console/src/data/paged-list.ts';
-import { readDraft } from '../../console/src/data/query-draft.ts';
 import { fromSearch, toSearch } from '../../console/src/keys/index-query.ts';
 import { linkTo, parseRoute } from '../../console/src/shell/route.ts';
 import { defaultRangeLevel, levelsFor } from '../../console/src/write/levels.ts';
@@ -91,19 +89,6 @@ describe('a query', () => {
     [{ prefix: '"a', to: 'b' }, ['prefix']],
   ])('%j has problems at %j', (search, inputs) => {
     expect([...findProblems(query(search), fields).keys()]).toEqual(inputs);
-  });
-
-  test.each([
-    [undefined, { equal: ['5'] }, { equal: ['5'] }, []],
-    ['text', { equal: ['5'] }, { equal: ['"5"'] }, []],
-    ['text', { from: '[', to: 'null' }, { from: '"["', to: '"null"' }, []],
-    ['date', { to: '2027-03-09T14:30' }, { to: '2027-03-09T14:30:00.000Z' }, []],
-    ['number', { equal: [' 1.50 '], from: 'hidden' }, { equal: ['1.50'] }, []],
-    ['number', { from: 'five', to: '9' }, { from: 'five', to: '9' }, ['from']],
-  ])('on a %s field reads %j as %j, with problems at %j', (kind, draft, expected, inputs) => {
-    const field = { label: 'due', editor: kind && { kind } };
-    const { conditions, problems } = readDraft({ ...noConditions, ...draft }, [field]);
-    expect([conditions, [...problems.keys()]]).toEqual([{ ...noConditions, ...expected }, inputs]);
   });
 
   test('loses its bounds only when every field is fixed', () => {

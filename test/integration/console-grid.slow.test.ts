@@ -29,6 +29,15 @@ const schema = `
     tags: [String!]! @set
   }
   enum Status { OPEN DONE }
+  type Book @model @allow(to: [READ], when: "value.owner == auth.sub") {
+    id: ID!
+    title: String!
+    owner: String!
+    status: Status!
+    pages: Int
+    shelf: BookFilter
+  }
+  type BookFilter { row: Int }
   type Post @model @allow(to: [READ, CREATE, UPDATE], when: "has(auth.sub)") {
     id: ID! @generated
     title: String!
@@ -46,7 +55,7 @@ let adminKey;
 let opened = [];
 beforeAll(async () => {
   await updateConsole();
-  edge = await startRealEdge();
+  edge = await startRealEdge({ limits: { scannedRecords: 40 } });
   if (hasBrowser()) browser = await launchBrowser();
   await run('mutation($s: String!) { pushSchema(sdl: $s) { version } }', { s: schema });
   adminKey = await createKey('ADMIN');
@@ -138,6 +147,14 @@ async function addFilter(page, path, input, value) {
   await field(page, 'Field').selectOption(path);
   await field(page, input).fill(value);
   await page.keyboard.press('Enter');
+}
+
+async function addCondition(page, path, condition, enter = async () => undefined) {
+  await click(page, 'Add filter');
+  await field(page, 'Field').selectOption(path);
+  await field(page, 'Condition').selectOption(condition);
+  await enter(field(page, 'Value'));
+  await click(page, 'Apply filter');
 }
 
 async function viewAs(page, user) {
@@ -317,26 +334,80 @@ browserTest('filters a model with inputs of its fields’ types', async () => {
     `mutation { createTask(input: { id: "due", title: "due", due: "2027-03-09T14:30:00Z" }) { id } }`,
   );
   const page = await open('data/Task');
-  await click(page, 'Add filter');
-  await field(page, 'Field').selectOption('/status');
-  await click(page, 'Apply filter');
-  await see(page, 'Enter a value.');
-  await field(page, 'status equals').selectOption('OPEN');
+  await addCondition(page, '/status', 'equals');
+  await expectRefusal(page, 'Value', 'Enter a value.');
+  await field(page, 'Value').selectOption('OPEN');
   await click(page, 'Apply filter');
   await expectKeys(page, ['ada', 'due']);
-  await addFilter(page, '/points', 'From', 'many');
-  await expectRefusal(page, 'From', 'Enter a number');
+  await addCondition(page, '/points', 'is at least', (value) => value.fill('many'));
+  await expectRefusal(page, 'Value', 'Enter a number');
   await field(page, 'Field').selectOption('/due');
-  await field(page, 'From').fill('2027-03-09T00:00');
-  await field(page, 'Before').fill('2027-03-10T00:00');
+  await field(page, 'Condition').selectOption('is at or after');
+  await field(page, 'Value').fill('2027-03-09T00:00');
   await expectAccessible(page, 'filter');
   await click(page, 'Apply filter');
   await expectKeys(page, ['due']);
-  await click(page, 'Add filter');
-  await field(page, 'Field').selectOption('/due');
-  await field(page, 'Is null or missing').check();
-  await click(page, 'Apply filter');
+  await addCondition(page, '/due', 'is null or missing');
   await expectKeys(page, ['ada']);
+});
+
+browserTest('filters, sorts and counts a model without indexes, up to the scan limit', async () => {
+  const ids = Array.from({ length: 45 }, (_, n) => `book-${10 + n}`);
+  const add = (from, to) =>
+    Promise.all(
+      ids.slice(from, to).map((id, at) => {
+        const n = from + at;
+        const book = { title: `${n % 10 ? 'Atlas' : 'The "Post"'} ${n}`, pages: 100 - n };
+        const rest = { owner: n < 10 ? 'ada' : 'bob', status: 'OPEN', shelf: { row: n } };
+        return put('Book', id, JSON.stringify({ ...book, ...rest }));
+      }),
+    );
+  const expectTotal = (text) =>
+    page.locator('.grid-total').getByText(text, { exact: true }).waitFor();
+  const header = (name) => page.getByRole('columnheader', { name });
+  await add(0, 30);
+  const page = await open('data/Book');
+  await expectTotal('30 rows');
+  await header('pages').getByRole('button').press('Enter');
+  await expectKeys(page, ids.slice(5, 30).toReversed());
+  expect(await header('pages').getAttribute('aria-sort')).toBe('ascending');
+  await click(page, 'Next');
+  await expectKeys(page, ids.slice(0, 5).toReversed());
+
+  await addCondition(page, '/title', 'contains', async (value) => {
+    await value.fill('"post"');
+    await field(page, 'Ignore case').check();
+  });
+  await addCondition(page, '/status', 'is one of', () => field(page, 'OPEN').check());
+  await page.reload();
+  await expectKeys(page, ['book-30', 'book-20', 'book-10']);
+  await expectTotal('3 matching rows');
+  await type(page, 'book-20', 0, 'Renamed');
+  await save(page);
+  await expectKeys(page, ['book-30', 'book-10']);
+  await expectTotal('2 matching rows');
+  await run(`mutation { updateBook(id: "book-21", input: { title: "A \\"POST\\"" }) { id } }`);
+  await expectKeys(page, ['book-30', 'book-21', 'book-10']);
+  await expectTotal('3 matching rows');
+  await click(page, 'Sort');
+  await field(page, 'Field').selectOption('/shelf/row');
+  await click(page, 'Apply sort order');
+  await expectKeys(page, ['book-10', 'book-21', 'book-30']);
+  await expectAccessible(page, 'counted');
+
+  await add(30, 45);
+  await page.goto(`${edge.origin}/console#/data/Book?eq/owner=ada&sort=/pages`);
+  await see(page, 'The sort order is not applied');
+  await see(page, 'The rows are not counted');
+  await see(page, /^@index\(.*"owner", "pages"/);
+  await expectKeys(page, ids.slice(0, 10));
+  await expectAccessible(page, 'limit');
+
+  await page.goto(`${edge.origin}/console#/data/Book?starts/id=book-1&gt/pages=97`);
+  await expectTotal('3 matching rows');
+  await viewAs(page, 'bob');
+  await expectTotal('0 matching rows');
+  await expectKeys(page, []);
 });
 
 browserTest('a user sees and edits only what the rules allow', async () => {

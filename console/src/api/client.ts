@@ -7,19 +7,28 @@ export class RequestError extends Error {
   readonly code: string;
   /** The other `extensions`, such as `retryAfterMs`, `writeId` and `outcome`. */
   readonly details: Readonly<Record<string, unknown>>;
+  /** The whole response, which can have partial data and more errors. */
+  readonly response: GraphqlResponse<unknown> | undefined;
 
-  constructor(code: string, message: string, details: Readonly<Record<string, unknown>> = {}) {
+  constructor(
+    code: string,
+    message: string,
+    details: Readonly<Record<string, unknown>> = {},
+    response?: GraphqlResponse<unknown>,
+  ) {
     super(message);
     this.code = code;
     this.details = details;
+    this.response = response;
   }
 }
 
-interface GraphqlResponse<Data> {
+export interface GraphqlResponse<Data> {
   readonly data?: Data | null;
   readonly errors?: readonly {
     readonly message: string;
-    readonly extensions?: { readonly code?: string };
+    readonly path?: readonly (string | number)[];
+    readonly extensions?: { readonly code?: string; readonly key?: string };
   }[];
 }
 
@@ -104,12 +113,13 @@ async function post<Data, Variables extends Readonly<Record<string, unknown>>>(
     throw toUnreachableError(error);
   });
   updateClockOffset(response);
-  const { data, errors } = await readResponse<Data>(response);
+  const body = await readResponse<Data>(response);
+  const { data, errors } = body;
   const [firstError] = errors ?? [];
   if (firstError) {
     const { code = 'INTERNAL_SERVER_ERROR', ...details } = firstError.extensions ?? {};
     if (code === 'UNAUTHENTICATED') onRejected();
-    throw new RequestError(code, firstError.message, details);
+    throw new RequestError(code, firstError.message, details, body);
   }
   if (!data) throw new RequestError('UNREACHABLE', 'The gateway returned a response with no data.');
   return data;

@@ -635,6 +635,15 @@ export type RangeQueryVariables = Exact<{
 
 export type RangeQuery = { readonly range: { readonly nodes: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }>, readonly pageInfo: { readonly hasNextPage: boolean, readonly hasPreviousPage: boolean, readonly startCursor: string | null, readonly endCursor: string | null } } };
 
+export type RowsByKeyQueryVariables = Exact<{
+  keyspace: string;
+  keys: ReadonlyArray<string> | string;
+  consistency?: ConsistencyLevel | null | undefined;
+}>;
+
+
+export type RowsByKeyQuery = { readonly getMany: { readonly entries: ReadonlyArray<{ readonly key: string, readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }> } };
+
 export type KeyRangeQueryVariables = Exact<{
   keyspace: string;
   prefix?: string | null | undefined;
@@ -1811,6 +1820,31 @@ fragment State on Revision {
     json: value
   }
 }`) as unknown as TypedDocumentString<RangeQuery, RangeQueryVariables>;
+export const RowsByKeyDocument = new TypedDocumentString(`
+    query RowsByKey($keyspace: String!, $keys: [String!]!, $consistency: ConsistencyLevel) {
+  getMany(keyspace: $keyspace, keys: $keys, consistency: $consistency) {
+    entries {
+      key
+      current {
+        ...State
+      }
+    }
+  }
+}
+    fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}`) as unknown as TypedDocumentString<RowsByKeyQuery, RowsByKeyQueryVariables>;
 export const KeyRangeDocument = new TypedDocumentString(`
     query KeyRange($keyspace: String!, $prefix: String, $first: Int, $after: Cursor) {
   range(keyspace: $keyspace, prefix: $prefix, first: $first, after: $after) {

@@ -7,6 +7,12 @@ const throttleMs = 700;
 /** The polling interval that covers missed events and blocked WebSockets. */
 const fallbackPollMs = 15_000;
 
+interface ChangesOptions {
+  readonly notifyWhenLive?: boolean;
+  /** A subscription to use in place of `changes`. It selects the same fields. */
+  readonly subscription?: typeof ChangesDocument | undefined;
+}
+
 /**
  * Calls `onChange` when a selected key changes, and periodically in case an event was missed. Returns the reason for
  * the subscription's latest gap, if it has had one. Does nothing while `variables` is undefined.
@@ -17,11 +23,11 @@ const fallbackPollMs = 15_000;
 export function useChanges(
   variables: ChangesSubscriptionVariables | undefined,
   onChange: () => void,
-  { notifyWhenLive = false } = {},
+  { notifyWhenLive = false, subscription }: ChangesOptions = {},
 ): string | undefined {
   const listener = useRef(onChange);
   listener.current = onChange;
-  const variablesKey = JSON.stringify(variables);
+  const variablesKey = JSON.stringify([subscription?.toString(), variables]);
   const [attempt, setAttempt] = useState(0);
   const [gap, setGap] = useState<{ readonly variablesKey: string; readonly reason: string }>();
   useEffect(() => {
@@ -33,7 +39,7 @@ export function useChanges(
       timer = undefined;
       listener.current();
     };
-    const stop = subscribe(ChangesDocument, variables, {
+    const stop = subscribe(subscription ?? ChangesDocument, variables, {
       connected: () => (awaitsBookmark = notifyWhenLive),
       next: ({ data }) => {
         if (!data || (data.changes.__typename === 'FeedBookmark' && !awaitsBookmark)) return;

@@ -28,21 +28,30 @@ export function useQuery<Data, Variables extends Readonly<Record<string, unknown
   pollIntervalMs?: number,
   send: Send = request,
 ): QueryResult<Data> {
-  const key = JSON.stringify(variables);
+  const load = variables && (() => send(document, variables));
+  return useLoader(JSON.stringify([document.toString(), variables]), load, pollIntervalMs);
+}
+
+/** Like `useQuery`, for a result that can take several requests. It loads again when `key` changes. */
+export function useLoader<Data>(
+  key: string,
+  load: (() => Promise<Data>) | undefined,
+  pollIntervalMs?: number,
+): QueryResult<Data> {
   const [state, setState] = useState<State<Data>>({ variablesKey: key });
-  const variablesRef = useRef(variables);
-  variablesRef.current = variables;
+  const loadRef = useRef(load);
+  loadRef.current = load;
   const triggerRef = useRef<() => void>(() => undefined);
   useEffect(() => {
     const controller = new AbortController();
     let hasFetched = false;
     let isDue = false;
     const poller = new Poller(async () => {
-      if (!variablesRef.current) return;
+      if (!loadRef.current) return;
       isDue = hasFetched && window.document.hidden;
       if (isDue) return;
       hasFetched = true;
-      const next = await send(document, variablesRef.current).then(
+      const next = await loadRef.current().then(
         (data) => (): State<Data> => ({ variablesKey: key, data }),
         (error: unknown) => (previous: State<Data>) => toErrorState(previous, key, error),
       );
@@ -60,7 +69,7 @@ export function useQuery<Data, Variables extends Readonly<Record<string, unknown
       controller.abort();
       poller.stop();
     };
-  }, [document, key, pollIntervalMs]);
+  }, [key, pollIntervalMs]);
   const refetch = useCallback(() => triggerRef.current(), []);
   return { data: state.data, isCurrent: state.variablesKey === key, error: state.error, refetch };
 }

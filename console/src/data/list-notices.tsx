@@ -3,6 +3,7 @@ import { isViewingAsUser } from '../api/user-session.ts';
 import { BuildProgress } from '../indexes/build-progress.tsx';
 import { buildPollMs, useProgress } from '../indexes/use-indexes.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
+import { isScanLimit } from './model-page.ts';
 import type { PagedList } from './paged-list.ts';
 
 export function ListError({ list }: { readonly list: PagedList<unknown> }) {
@@ -21,6 +22,10 @@ export function ListError({ list }: { readonly list: PagedList<unknown> }) {
     );
   if (error.details['field'] === 'after' || error.details['field'] === 'before')
     return <ErrorMessage error={error} advice="Go to the first page." />;
+  if (isScanLimit(error))
+    return (
+      <ErrorMessage error={error} advice="Change the filters, or the schema." onRetry={refetch} />
+    );
   const canRetry = error.code !== 'BAD_USER_INPUT';
   return <ErrorMessage error={error} onRetry={canRetry ? refetch : undefined} />;
 }
@@ -52,10 +57,10 @@ export function EmptyList({ list, noun, children }: EmptyListProps) {
 }
 
 function describeEmpty(
-  { selection, error, isCurrent, paging }: PagedList<unknown>,
+  { selection, isTyped, error, isCurrent, paging }: PagedList<unknown>,
   noun: string,
 ): readonly [title: string, text: string] {
-  if (!selection) return ['', 'Change the filters, or add the index that they need.'];
+  if (!selection) return ['', 'No rows can be shown for these filters.'];
   if (error) return ['', `The ${noun} could not be loaded.`];
   if (!isCurrent) return ['', `Loading ${noun}…`];
   if (paging.next !== undefined)
@@ -64,6 +69,9 @@ function describeEmpty(
       'The gateway reached its scan limit before it found a match. Continue on the next page.',
     ];
   if (paging.cursors.length > 0) return ['', `There are no more ${noun}.`];
+  if (isTyped && isViewingAsUser())
+    return [`No ${noun} match`, `This view has only the ${noun} that the user can read.`];
+  if (isTyped) return [`No ${noun} match`, `Matching ${noun} appear here automatically.`];
   if (isViewingAsUser())
     return [
       `No ${noun} that this user can read`,

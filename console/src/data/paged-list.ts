@@ -1,21 +1,21 @@
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { RequestError } from '../api/client.ts';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { request, type RequestError } from '../api/client.ts';
 import {
   FindDocument,
   KeyRangeDocument,
   RangeDocument,
+  type ChangesSubscription,
   type ConsistencyLevel,
   type CursorsFragment,
-  type FindQueryVariables,
   type KeyRangeQuery,
   type ReceiptFragment,
   type RowsFragment,
-  type TypedDocumentString,
 } from '../api/operations.generated.ts';
 import { useChanges } from '../api/use-changes.ts';
-import { useQuery } from '../api/use-query.ts';
+import { useLoader } from '../api/use-query.ts';
 import { buildPollMs } from '../indexes/use-indexes.ts';
 import type { IndexSelection } from './conditions.ts';
+import { documentOf, readModelPage, type ModelOperations } from './model-page.ts';
 
 export type Row = RowsFragment['nodes'][number];
 /** A row without its values. */
@@ -27,6 +27,8 @@ export type Selection = IndexSelection | { readonly index?: undefined; readonly 
 export interface Scan {
   readonly selection: Selection;
   readonly isDescending: boolean;
+  /** Set if a model's typed API filters and sorts the rows. */
+  readonly model?: ModelOperations;
 }
 
 /** A page in the order in which it is shown. */
@@ -41,6 +43,8 @@ export interface Page<Node> {
 export interface PagedList<Node> {
   readonly keyspace: string;
   readonly selection: Selection | undefined;
+  /** Whether a model's typed API filters or sorts the rows. */
+  readonly isTyped: boolean;
   /** The page to show. While another one loads, it is the previous page. */
   readonly page: Page<Node> | undefined;
   /** False while `page` belongs to an earlier request, or could not be refreshed. */
@@ -57,34 +61,53 @@ export interface PagedList<Node> {
   };
 }
 
-/** Lists rows with their values, by key or by index. Without a scan, it loads nothing. */
+/** Values are fetched again on every change, so pages are small. */
+const rowsPerPage = 25;
+
+/**
+ * Lists rows with their values, by key, by index or by a model's query. Without a scan, it loads nothing. `onRefetch`
+ * is called whenever the rows may have changed.
+ */
 export function useRows(
   keyspace: string,
   scan: Scan | undefined,
   consistency: ConsistencyLevel,
+  onRefetch?: () => void,
 ): PagedList<Row> {
-  const document = scan?.selection.index === undefined ? RangeDocument : FindDocument;
-  // Values are fetched again on every change, so pages are small.
-  return usePagedList<Row>(keyspace, scan, { document, pageSize: 25, consistency });
+  const read = (current: Scan, after: string | undefined): Promise<Page<Row>> => {
+    const { model, selection, isDescending } = current;
+    if (model)
+      return readModelPage(keyspace, model.page, { first: rowsPerPage, after, consistency });
+    const position = pageArguments(isDescending, rowsPerPage, after);
+    const args = { ...position, consistency };
+    const connection =
+      selection.index === undefined
+        ? request(RangeDocument, { keyspace, ...selection, ...args }).then(({ range }) => range)
+        : request(FindDocument, { keyspace, ...selection, ...args }).then(({ find }) => find);
+    return connection.then((rows) => toPage<Row>(isDescending, rows));
+  };
+  return usePagedList(keyspace, scan, { read, consistency, onRefetch });
 }
 
 /** Lists the keys that have a prefix, at the keyspace's default level. */
 export function useKeys(keyspace: string, prefix: string): PagedList<KeyRow> {
   const scan = { selection: prefix === '' ? {} : { prefix }, isDescending: false };
-  return usePagedList<KeyRow>(keyspace, scan, { document: KeyRangeDocument, pageSize: 50 });
+  const read = async ({ selection }: Scan, after: string | undefined): Promise<Page<KeyRow>> => {
+    const args = { keyspace, ...selection, first: 50, after: after ?? null };
+    return toPage(false, (await request(KeyRangeDocument, args)).range);
+  };
+  return usePagedList(keyspace, scan, { read });
 }
 
 interface Connection<Node> extends Omit<Page<Node>, 'next'> {
   readonly pageInfo: CursorsFragment;
 }
 
-type ListData<Node> = { readonly range: Connection<Node> } | { readonly find: Connection<Node> };
-
 interface Reader<Node> {
-  /** The variables of `range` are a subset of those of `find`. */
-  readonly document: TypedDocumentString<ListData<Node>, FindQueryVariables>;
-  readonly pageSize: number;
+  readonly read: (scan: Scan, cursor: string | undefined) => Promise<Page<Node>>;
+  /** The level that `read` uses. A new one reloads the current page. */
   readonly consistency?: ConsistencyLevel;
+  readonly onRefetch?: (() => void) | undefined;
 }
 
 /**
@@ -94,17 +117,19 @@ interface Reader<Node> {
 function usePagedList<Node>(
   keyspace: string,
   scan: Scan | undefined,
-  { document, pageSize, consistency }: Reader<Node>,
+  { read, consistency, onRefetch }: Reader<Node>,
 ): PagedList<Node> {
   const { cursors, setCursors, pageKey } = useCursors(JSON.stringify([keyspace, scan]));
-  const { selection, isDescending } = scan ?? { isDescending: false };
-  const watched = selection && { keyspace, ...selection };
-  const position = pageArguments(isDescending, pageSize, cursors.at(-1));
-  const result = useQuery(
-    document,
-    watched && ({ ...watched, ...position, consistency } as FindQueryVariables),
+  const { selection, model } = scan ?? {};
+  const result = useLoader(
+    JSON.stringify([pageKey, consistency]),
+    scan && (() => read(scan, cursors.at(-1))),
   );
-  const { data, refetch } = result;
+  const loaded = result.data;
+  const refetch = (): void => {
+    result.refetch();
+    onRefetch?.();
+  };
   const isSettled = scan !== undefined && result.isCurrent;
   const error = isSettled ? result.error : undefined;
   const isBuilding = error?.code === 'INDEX_BUILDING';
@@ -112,16 +137,17 @@ function usePagedList<Node>(
     const timer = isBuilding ? setTimeout(refetch, buildPollMs) : undefined;
     return () => clearTimeout(timer);
   }, [error]);
-  const gap = useChanges(isBuilding ? undefined : watched, refetch, { notifyWhenLive: true });
+  const filter = model && { ...model.changes.variables, consistency: 'QUORUM' };
+  const watched = selection && { keyspace, ...selection, ...filter };
+  const gap = useChanges(isBuilding ? undefined : watched, refetch, {
+    notifyWhenLive: true,
+    subscription: model && documentOf<ChangesSubscription>(model.changes),
+  });
 
-  const loaded = useMemo(
-    () => data && toPage(isDescending, 'find' in data ? data.find : data.range),
-    [data],
-  );
   const isCurrent = isSettled && !error && loaded !== undefined;
   const page = useShownPage(scan && loaded, pageKey, { isCurrent, error });
   const paging = { cursors, next: isCurrent ? loaded.next : undefined, onChange: setCursors };
-  return { keyspace, selection, page, isCurrent, error, gap, refetch, paging };
+  return { keyspace, selection, isTyped: !!model, page, isCurrent, error, gap, refetch, paging };
 }
 
 /** Holds the cursors that led to the current page of a scan. `pageKey` identifies that page. */

@@ -2,10 +2,32 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { focusInvalid, TextField } from '../ui/text-field.tsx';
 import { UserText } from '../ui/user-text.tsx';
-import { equalInput, fitToFields, parseScalar, withEqual, type Conditions } from './conditions.ts';
-import { DraftField } from './draft-input.tsx';
-import type { Editor } from './drafts.ts';
-import { readDraft, type QueryField } from './query-draft.ts';
+import {
+  equalInput,
+  findProblems,
+  fitToFields,
+  parseScalar,
+  withEqual,
+  type Conditions,
+} from './conditions.ts';
+
+interface QueryField {
+  readonly label: string;
+  /** Set on the first field if the query must have a condition. */
+  readonly isRequired?: boolean;
+}
+
+/** Returns a message for each invalid input, by the input's name. */
+function problemsOf(draft: Conditions, fields: readonly QueryField[]): ReadonlyMap<string, string> {
+  const conditions = fitToFields(draft, fields);
+  const { equal, from, to, prefix } = conditions;
+  if (fields[0]?.isRequired && [...equal, from, to, prefix].join('') === '')
+    return new Map([[equalInput(0), 'Enter a value.']]);
+  return findProblems(
+    conditions,
+    fields.map(({ label }) => label),
+  );
+}
 
 /**
  * Edits a draft of `query`, and starts again when it or the fields change. The caller puts `inputs` in a form. `run`
@@ -27,16 +49,15 @@ export function useQueryForm<Query extends Conditions>(
   useLayoutEffect(() => focusInvalid(container.current), [submitted]);
   // The query that the form starts with can be invalid, if it comes from a URL, but it may be blank.
   const initialFields = fields.map((field) => ({ ...field, isRequired: false }));
-  const shown = readDraft(submitted, submitted === query ? initialFields : fields);
-  const remaining = readDraft(draft, fields);
+  const shown = problemsOf(submitted, submitted === query ? initialFields : fields);
+  const remaining = problemsOf(draft, fields);
   const errorOf = (input: string): string | undefined =>
-    shown.problems.has(input) ? remaining.problems.get(input) : undefined;
+    shown.has(input) ? remaining.get(input) : undefined;
   const run = (changes?: Partial<Query>): void => {
     const next = fitToFields({ ...draft, ...changes }, fields);
     setDraft(next);
     setSubmitted(next);
-    const { conditions, problems } = readDraft(next, fields);
-    if (problems.size === 0) onRun({ ...next, ...conditions });
+    if (problemsOf(next, fields).size === 0) onRun(next);
   };
 
   const bounded = fields[draft.equal.length];
@@ -48,7 +69,7 @@ export function useQueryForm<Query extends Conditions>(
   const inputs = (
     <>
       <div ref={container} class="conditions">
-        {fields.map(({ label, editor }, position) => (
+        {fields.map(({ label }, position) => (
           <Operand
             key={label}
             label={
@@ -56,32 +77,27 @@ export function useQueryForm<Query extends Conditions>(
                 <UserText>{label}</UserText> equals
               </>
             }
-            editor={editor}
             placeholder="any value"
             value={draft.equal[position] ?? ''}
             error={errorOf(equalInput(position))}
             onChange={(text) => setDraft(withEqual(draft, position, text))}
           />
         ))}
-        {bounded && bounded.editor?.kind !== 'choice' && (
+        {bounded && (
           <fieldset>
             <legend>
               Range of <UserText>{bounded.label}</UserText>
             </legend>
-            <Operand label="From" editor={bounded.editor} {...boundProps('from')} />
-            <Operand label="Before" editor={bounded.editor} {...boundProps('to')} />
-            {(bounded.editor?.kind ?? 'text') === 'text' && (
-              <TextField label="Starts with" {...boundProps('prefix')} />
-            )}
+            <Operand label="From" {...boundProps('from')} />
+            <Operand label="Before" {...boundProps('to')} />
+            <TextField label="Starts with" {...boundProps('prefix')} />
           </fieldset>
         )}
       </div>
-      {fields.some(({ editor }) => !editor) && (
-        <p class="muted">
-          <code>5</code>, <code>true</code> and <code>null</code> are read as JSON. Other text is a
-          string, and so is <code>"5"</code>. Strings are case-sensitive.
-        </p>
-      )}
+      <p class="muted">
+        <code>5</code>, <code>true</code> and <code>null</code> are read as JSON. Other text is a
+        string, and so is <code>"5"</code>. Strings are case-sensitive.
+      </p>
     </>
   );
   return { draft, inputs, run };
@@ -89,20 +105,13 @@ export function useQueryForm<Query extends Conditions>(
 
 interface OperandProps {
   readonly label: ComponentChildren;
-  readonly editor: Editor | undefined;
   readonly placeholder?: string;
   readonly value: string;
   readonly error: string | undefined;
   readonly onChange: (text: string) => void;
 }
 
-const hints: Readonly<Partial<Record<Editor['kind'], string>>> = {
-  text: 'Case-sensitive.',
-  date: 'In UTC.',
-};
-
-function Operand({ editor, ...props }: OperandProps) {
-  if (editor) return <DraftField {...props} editor={editor} hint={hints[editor.kind] ?? ''} />;
+function Operand(props: OperandProps) {
   return <TextField {...props} hint={describe(props.value)} />;
 }
 

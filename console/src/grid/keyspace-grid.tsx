@@ -1,7 +1,7 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { Caller } from '../api/models.ts';
 import { EmptyList, ListError } from '../data/list-notices.tsx';
-import { useRows, type Row } from '../data/paged-list.ts';
+import type { Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
 import { hasRole, mayWrite } from '../shell/roles.ts';
 import { linkTo, navigate } from '../shell/route.ts';
@@ -12,8 +12,10 @@ import { columnsOf, maxColumns, observe, type Observed } from './columns.ts';
 import { useEditing } from './edit/use-editing.tsx';
 import { GridTable } from './grid-table.tsx';
 import { toSearch, type GridQuery } from './query/grid-query.ts';
+import { LimitNotice } from './query/limit-notice.tsx';
 import { PlanNotice } from './query/plan-notice.tsx';
-import { planQuery, type Scan } from './query/plan-query.ts';
+import type { Scan } from './query/plan-query.ts';
+import { useGridRows } from './query/use-grid-rows.ts';
 import { readLevelOf, writeLevelOf, type Source } from './source.ts';
 import { Toolbar } from './toolbar.tsx';
 
@@ -28,15 +30,15 @@ const noRows: readonly Row[] = [];
 
 export function KeyspaceGrid({ caller, source, query, onIndexCreated }: KeyspaceGridProps) {
   const { keyspace } = source;
-  const plan = planQuery(query, source.indexes);
-  const { scan } = plan;
   const level = query.level ?? readLevelOf(keyspace);
-  const found = useRows(keyspace.name, scan, level);
+  const { plan, list: found, total, sortError, retrySort } = useGridRows(source, query, level);
+  const { scan } = plan;
   const loaded = found.page?.nodes ?? noRows;
   const { known, addField, isTruncated } = useColumns(source, loaded);
   const editing = useEditing({ source, columns: known, loaded, onWritten: found.refetch });
   const { rows, columns, editorOf, panel } = editing;
   const canWrite = mayWrite(caller);
+  const canManage = hasRole(caller, 'ADMIN');
   const onQuery = (next: GridQuery, options?: { replace: boolean }): void =>
     navigate(linkTo(['data', keyspace.name], toSearch(next)), options);
   return (
@@ -46,9 +48,18 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
         onAddRow={canWrite ? editing.addRow : undefined}
         onAddField={canWrite ? addField : undefined}
       />
-      <PlanNotice
-        {...{ source, columns, plan, onIndexCreated }}
-        canManage={hasRole(caller, 'ADMIN')}
+      <PlanNotice {...{ source, columns, plan, canManage, onIndexCreated }} />
+      <LimitNotice
+        effect="The sort order is not applied."
+        error={sortError}
+        canManage={canManage}
+        onRetry={retrySort}
+      />
+      <LimitNotice
+        effect="The rows are not counted."
+        error={found.error ? undefined : total.error}
+        canManage={canManage}
+        onRetry={total.refetch}
       />
       <ListError list={found} />
       <GridTable
@@ -62,6 +73,9 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
         }
       />
       <div class="grid-footer">
+        {plan.total && !total.error && (
+          <p class="grid-total">{describeTotal(total.count, query)}</p>
+        )}
         <p role="status">{editing.status}</p>
         <Pager {...found.paging} />
         <LevelSelect
@@ -76,6 +90,12 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
       {editing.dialog}
     </>
   );
+}
+
+function describeTotal(count: number | undefined, { filters, prefix }: GridQuery): string {
+  if (count === undefined) return 'Counting…';
+  const kind = filters.length > 0 || prefix !== '' ? 'matching ' : '';
+  return `${count.toLocaleString('en')} ${kind}${count === 1 ? 'row' : 'rows'}`;
 }
 
 function useColumns(source: Source, rows: readonly Row[]) {

@@ -7,7 +7,7 @@ import { levelNames } from '../write/levels.ts';
 export interface Source {
   readonly keyspace: Keyspace;
   /** Undefined if the keyspace stores untyped values. */
-  readonly model: Pick<Model, 'name' | 'names' | 'shape'> | undefined;
+  readonly model: Pick<Model, 'name' | 'names' | 'shape' | 'relations'> | undefined;
   readonly indexes: readonly Index[];
   /** Whether the caller is a USER, whom the gateway records as the author of a new row. */
   readonly isUser: boolean;

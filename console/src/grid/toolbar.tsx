@@ -5,6 +5,8 @@ import type { Column } from './columns.ts';
 import { ModalForm } from './modal-form.tsx';
 import { FilterDialog } from './query/filter-dialog.tsx';
 import type { GridQuery } from './query/grid-query.ts';
+import { ModelFilterDialog, ModelSortDialog } from './query/model-dialogs.tsx';
+import { modelFields } from './query/model-fields.ts';
 import { QueryChips } from './query/query-chips.tsx';
 import type { Source } from './source.ts';
 
@@ -19,10 +21,12 @@ interface ToolbarProps {
 }
 
 export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField }: ToolbarProps) {
-  const [dialog, setDialog] = useState<'filter' | 'field'>();
+  const [dialog, setDialog] = useState<'filter' | 'sort' | 'field'>();
   const filterButton = useRef<HTMLButtonElement>(null);
   const onClose = (): void => setDialog(undefined);
-  const canFilter = columns.some(({ indexPath }) => indexPath !== undefined);
+  const fields = source.model && modelFields(source.model.shape);
+  const canFilter =
+    fields !== undefined || columns.some(({ indexPath }) => indexPath !== undefined);
   const removeChip = (next: GridQuery): void => {
     filterButton.current?.focus();
     onQuery(next);
@@ -43,6 +47,11 @@ export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField 
         >
           Add filter
         </button>
+        {fields?.some(({ names, isSortable }) => isSortable && names.length > 1) && (
+          <button type="button" onClick={() => setDialog('sort')}>
+            Sort
+          </button>
+        )}
         <span class="actions">
           {onAddField && !source.model && columns.length > 0 && (
             <button type="button" onClick={() => setDialog('field')}>
@@ -57,10 +66,23 @@ export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField 
         </span>
       </div>
       <QueryChips {...{ columns, query }} onQuery={removeChip} />
-      {dialog === 'filter' && <FilterDialog {...{ source, columns, query, onQuery, onClose }} />}
+      {(dialog === 'filter' || dialog === 'sort') && (
+        <QueryDialog kind={dialog} {...{ source, columns, query, onQuery, onClose }} />
+      )}
       {dialog === 'field' && onAddField && <FieldDialog onAdd={onAddField} onClose={onClose} />}
     </>
   );
+}
+
+interface QueryDialogProps extends Pick<ToolbarProps, 'source' | 'columns' | 'query' | 'onQuery'> {
+  readonly kind: 'filter' | 'sort';
+  readonly onClose: () => void;
+}
+
+function QueryDialog({ kind, source, columns, ...props }: QueryDialogProps) {
+  if (!source.model) return <FilterDialog {...props} source={source} columns={columns} />;
+  const Dialog = kind === 'sort' ? ModelSortDialog : ModelFilterDialog;
+  return <Dialog {...props} fields={modelFields(source.model.shape)} />;
 }
 
 interface FieldDialogProps {

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import { noConditions, type Conditions } from '../../data/conditions.ts';
-import { editorOfType, type Editor } from '../../data/drafts.ts';
 import { useQueryForm } from '../../data/query-form.tsx';
 import type { Column } from '../columns.ts';
 import { ModalForm } from '../modal-form.tsx';
@@ -16,7 +15,7 @@ interface FilterDialogProps {
   readonly onClose: () => void;
 }
 
-/** Shows the query form for one field. The planner then chooses an index for the filters of all fields. */
+/** Shows the query form for one field of a keyspace without a model. The planner then chooses an index for the filters of all fields. */
 export function FilterDialog({ source, columns, query, onQuery, onClose }: FilterDialogProps) {
   const isIndexed = (path: string): boolean => {
     const probe = withConditions({ ...query, prefix: '', sort: undefined }, path, isNullCondition);
@@ -25,11 +24,9 @@ export function FilterDialog({ source, columns, query, onQuery, onClose }: Filte
   const fields = columns.flatMap((column) => {
     const { indexPath: path, label } = column;
     if (path === undefined) return [];
-    const editor = operandEditor(source, column);
     return [
       {
         path,
-        editor,
         isRequired: true,
         label: path.endsWith('/*') ? `any item of ${label}` : label,
       },
@@ -75,9 +72,3 @@ export function FilterDialog({ source, columns, query, onQuery, onClose }: Filte
 }
 
 const isNullCondition: Conditions = { ...noConditions, equal: ['null'] };
-
-/** A list is filtered by its items. */
-function operandEditor({ model }: Source, { field }: Column): Editor | undefined {
-  const editor = model && field && editorOfType(field.type, model.shape);
-  return editor?.kind === 'lines' ? editor.item : editor;
-}

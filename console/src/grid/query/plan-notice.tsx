@@ -48,22 +48,13 @@ export function PlanNotice(props: PlanNoticeProps) {
 }
 
 function IndexOffer(props: PlanNoticeProps & { readonly fields: readonly string[] }) {
-  const { source, columns, fields, canManage, onIndexCreated } = props;
+  const { source, fields, canManage, onIndexCreated } = props;
   const name = suggestName(fields, source.indexes);
   const create = useAction(async () => {
     await request(CreateIndexDocument, { keyspace: source.keyspace.name, input: { name, fields } });
     onIndexCreated();
   });
   if (!canManage) return <p class="muted">An ADMIN can create one.</p>;
-  if (source.model) {
-    const names = fields.map((path) => JSON.stringify(indexLabel(columns, path))).join(', ');
-    return (
-      <p>
-        Add <code>{`@index(name: "${name}", fields: [${names}])`}</code> to type {source.model.name}
-        , and push the schema. <a href="#/models">Open Models</a>
-      </p>
-    );
-  }
   return (
     <>
       <button type="button" aria-disabled={create.isRunning} onClick={() => void create.run()}>

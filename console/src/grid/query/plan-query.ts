@@ -1,8 +1,11 @@
 import { namesIn } from '../../../../src/json/pointer.ts';
 import type { Index } from '../../api/models.ts';
 import { findProblems, parseScalar, toSelection, type Conditions } from '../../data/conditions.ts';
+import type { Operation } from '../../data/model-page.ts';
 import type { Scan as ListScan } from '../../data/paged-list.ts';
-import type { Filter, GridQuery, Operator } from './grid-query.ts';
+import type { Source } from '../source.ts';
+import { fitsIndex, unsorted, type Filter, type GridQuery, type Operator } from './grid-query.ts';
+import { toOperations } from './model-query.ts';
 
 /** A request that returns the grid's rows in order. */
 export interface Scan extends ListScan {
@@ -16,18 +19,39 @@ export type Obstacle =
   | { readonly kind: 'building'; readonly index: string }
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** With both members, the filters apply but the sort order does not. Without a scan, there are no rows to show. */
+/** With a scan and an obstacle, the filters apply but the sort order does not. Without a scan, there are no rows to show. */
 export interface Plan {
   readonly scan?: Scan | undefined;
   readonly obstacle?: Obstacle;
+  /** Counts the matches. Only a model has it. */
+  readonly total?: Operation | undefined;
+}
+
+/** Plans the grid's requests. The gateway plans the query of a model, and the grid that of any other keyspace. */
+export function planGrid(
+  { model, indexes }: Pick<Source, 'model' | 'indexes'>,
+  query: GridQuery,
+): Plan {
+  if (!model) return planQuery(query, indexes);
+  const { sort, filters, isDescending } = query;
+  const operations = toOperations(model, query);
+  if ('problem' in operations) {
+    // An index can do a few things that the typed API cannot, such as sorting by the items of a list.
+    const indexed = planExactly(query, indexes);
+    if (indexed.scan) return indexed;
+    const obstacle = { kind: 'invalid', message: operations.problem } as const;
+    return { ...(sort !== undefined && planGrid({ model, indexes }, unsorted(query))), obstacle };
+  }
+  const { total } = operations;
+  if (sort === undefined && filters.length === 0) return { ...planExactly(query, indexes), total };
+  return { scan: { selection: {}, model: operations, orderedBy: sort, isDescending }, total };
 }
 
 /** Chooses the index for a query. The grid never sorts or filters rows itself, because it holds only one page. */
 export function planQuery(query: GridQuery, indexes: readonly Index[]): Plan {
   const plan = planExactly(query, indexes);
   if (plan.scan || query.sort === undefined) return plan;
-  const unsorted = planExactly({ ...query, sort: undefined, isDescending: false }, indexes);
-  return { ...plan, scan: unsorted.scan };
+  return { ...plan, scan: planExactly(unsorted(query), indexes).scan };
 }
 
 function planExactly(query: GridQuery, indexes: readonly Index[]): Plan {
@@ -61,6 +85,8 @@ function findProblem(
   fields: readonly string[],
   ordered: readonly string[],
 ): string | undefined {
+  if (!fitsIndex(filters))
+    return 'Without a model, a field can be matched only by a value, a range or a prefix.';
   if (prefix !== '')
     return 'A key prefix cannot be combined with a filter or with sorting by a field.';
   if (ordered.length > 1)

@@ -1,13 +1,7 @@
 import { UserText } from '../../ui/user-text.tsx';
 import { indexLabel, type Column } from '../columns.ts';
-import type { Filter, GridQuery, Operator } from './grid-query.ts';
-
-const operatorLabels: Readonly<Record<Operator, string>> = {
-  eq: 'equals',
-  from: 'is at least',
-  to: 'is less than',
-  starts: 'starts with',
-};
+import { describeFilter } from './filter-labels.ts';
+import { unsorted, type GridQuery } from './grid-query.ts';
 
 interface QueryChipsProps {
   readonly columns: readonly Column[];
@@ -19,13 +13,13 @@ interface QueryChipsProps {
 export function QueryChips({ columns, query, onQuery }: QueryChipsProps) {
   const { filters, sort, isDescending } = query;
   const chips = filters.map((filter): [string, GridQuery] => [
-    describe(filter, indexLabel(columns, filter.path)),
+    describeFilter(filter, columns),
     { ...query, filters: filters.filter((other) => other !== filter) },
   ]);
   if (sort !== undefined)
     chips.push([
       `Sort by ${indexLabel(columns, sort)}${isDescending ? ', descending' : ''}`,
-      { ...query, sort: undefined, isDescending: false },
+      unsorted(query),
     ]);
   if (chips.length === 0) return null;
   return (
@@ -45,12 +39,4 @@ export function QueryChips({ columns, query, onQuery }: QueryChipsProps) {
       ))}
     </ul>
   );
-}
-
-function describe({ path, operator, text }: Filter, label: string): string {
-  if (operator === 'eq' && text === 'null') return `${label} is null or missing`;
-  if (!path.endsWith('/*')) return `${label} ${operatorLabels[operator]} ${text}`;
-  return operator === 'eq'
-    ? `${label} contains ${text}`
-    : `An item of ${label} ${operatorLabels[operator]} ${text}`;
 }
