@@ -3,7 +3,7 @@ import { keyAt } from '../../../src/indexing/terms.ts';
 import type { CallOptions, CellRef, Replica, StoredCell } from '../../../src/replica/replica.ts';
 import { createDataStore } from '../../../src/service/data-store.ts';
 import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
-import type { Store } from '../../../src/service/store.ts';
+import type { ConsistencyOptions, RangeResult, Store } from '../../../src/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -58,6 +58,32 @@ function withoutSessionKeys({ store }: AssembledStore): Store {
   });
 }
 
+/** Only typed queries pass `onScanned`. A failed page after the first looks like the end of the range. */
+function withPartialCounts({ store }: AssembledStore): Store {
+  let last: RangeResult | undefined;
+  return withOverrides<Store>(store, {
+    async range(caller, args, options) {
+      try {
+        return (last = await store.range(caller, args, options));
+      } catch (error) {
+        if (!options.onScanned || args.after === undefined || !last) throw error;
+        const { receipt, session } = last;
+        return { receipt, session, edges: [], hasNextPage: false, hasPreviousPage: true };
+      }
+    },
+  });
+}
+
+function withCountsOnOneReplica({ store }: AssembledStore): Store {
+  const weaken = (options: ConsistencyOptions): ConsistencyOptions =>
+    options.onScanned ? { ...options, level: 'ONE' } : options;
+  return withOverrides<Store>(store, {
+    range: (caller, args, options) => store.range(caller, args, weaken(options)),
+    find: (caller, args, options) => store.find(caller, args, weaken(options)),
+    findEach: (caller, args, options) => store.findEach(caller, args, weaken(options)),
+  });
+}
+
 class UnfencedReplica extends MemoryReplica {
   protected override acceptsTerms(): boolean {
     return true;
@@ -97,5 +123,19 @@ export const indexControls: readonly Control[] = [
     name: "find does not read the session's keys",
     ...{ scenario, within: 100, violation: /at (READ_YOUR_WRITES|SESSION|CAUSAL) missed/ },
     defects: () => ({ store: withoutSessionKeys }),
+  },
+  {
+    name: 'a count ends at a page that fails',
+    scenario,
+    within: 30,
+    violation: /^count of .* although /,
+    defects: () => ({ store: withPartialCounts }),
+  },
+  {
+    name: 'a filter or count reads only one replica',
+    scenario,
+    within: 30,
+    violation: /^(count|filter) of /,
+    defects: () => ({ store: withCountsOnOneReplica }),
   },
 ];

@@ -113,16 +113,24 @@ export class IndexClient {
    * each level.
    */
   async compareAtRest(views: Iterable<View> = this.#viewsOfIndexes()): Promise<readonly string[]> {
-    const rows: Row[] = [];
-    for (const key of this.#space.keys) {
-      const result = await this.#retry(() => this.#driver.get({ ...this.#request('ALL'), key }));
-      if (result instanceof Failure) return [`after the faults ended, ${key}: ${result.message}`];
-      rows.push({ key, values: result.values });
-    }
+    const rows = await this.readAll();
+    if (rows instanceof Failure) return [`after the faults ended, ${rows.message}`];
     const violations: string[] = [];
     for (const view of views)
       violations.push(...checkAtRest(this.#space, await this.#scan(view), rows));
     return violations;
+  }
+
+  /** Reads every key from all replicas. */
+  async readAll(): Promise<readonly Row[] | Failure> {
+    const rows: Row[] = [];
+    for (const key of this.#space.keys) {
+      const result = await this.#retry(() => this.#driver.get({ ...this.#request('ALL'), key }));
+      if (result instanceof Failure)
+        return new Failure(result.code, true, `${key}: ${result.message}`);
+      rows.push({ key, values: result.values });
+    }
+    return rows;
   }
 
   *#viewsOfIndexes(): Generator<View> {

@@ -23,7 +23,7 @@ export const byKeys: Index = { name: 'getMany', fields: [] };
  * Few values, so that queries match often. The last two ranks sort differently in UTF-8 and UTF-16. Nulls come from
  * missing members, because GraphQL treats a null argument as absent.
  */
-const domains: Readonly<Record<string, readonly Scalar[]>> = {
+export const domains: Readonly<Record<string, readonly Scalar[]>> = {
   team: ['a', 'ab', 'b'],
   status: ['open', 'done'],
   rank: [false, true, -10, -2.5, 0, 2, 10, '', '10', '\uff5e', '\u{1f600}'],

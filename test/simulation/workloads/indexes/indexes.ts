@@ -1,5 +1,6 @@
 import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
 import type { Store } from '../../../../src/service/store.ts';
+import { checkCountAtRest, checkCounts, type Count } from '../../checkers/indexes/counts.ts';
 import { memberOf, type Index } from '../../checkers/indexes/filter.ts';
 import type { Scan } from '../../checkers/indexes/history.ts';
 import { checkIndexes } from '../../checkers/indexes/indexes.ts';
@@ -7,8 +8,9 @@ import type { Scenario } from '../../scenario.ts';
 import type { World } from '../../world/world.ts';
 import { caller } from '../writer.ts';
 import { IndexClient, type Space } from './client.ts';
+import { randomCount } from './counts.ts';
 import { byStatus, byTag, byTeam, byVotes, pick } from './data.ts';
-import { administer } from './driver.ts';
+import { administer, Failure } from './driver.ts';
 import { IndexFaults } from './faults.ts';
 import { SimulatedDriver, toFailure } from './simulated-driver.ts';
 
@@ -28,12 +30,14 @@ const stepsPerClient = 10;
 /** Below these totals, a run has shown too little to pass. */
 const minScans = 20;
 const minObligations = 15;
+const minCounts = 3;
 
 interface Run {
   readonly faults: IndexFaults;
   readonly spaces: readonly Space[];
   /** The number of replicas that a key can do without. */
   readonly minority: number;
+  readonly counts: ReadonlyMap<Space, Count[]>;
   readonly violations: string[];
 }
 
@@ -44,7 +48,7 @@ export const indexes: Scenario = {
   name: 'indexes',
   guarantee: 'find',
   checker:
-    'a key that matches throughout is returned, once and in order; rows match and are fresh; at rest, every level equals a plain filter',
+    'a key that matches throughout is returned, once and in order; rows match and are fresh; a count lies between the certain and the possible matches; at rest, every level equals a plain filter',
   setting: {
     weather: { loss: 0.01, tail: 0.1, nearMs: 8, farMs: 80, duplicate: 0.03 },
     open: { share: 0.05, maxMs: 100 },
@@ -74,7 +78,11 @@ export const indexes: Scenario = {
     void run.faults.splitGateways(run.minority);
     const working = run.spaces
       .filter(isBusy)
-      .flatMap((space) => [0, 1].map(() => work(world, run, space)));
+      .flatMap((space) => [
+        work(world, run, space),
+        work(world, run, space),
+        count(world, run, space),
+      ]);
     await Promise.all([...working, changeIndexes(world, run)]);
   },
   async afterwards(world) {
@@ -84,18 +92,29 @@ export const indexes: Scenario = {
       for (const index of space.existing)
         run.violations.push(...(await verify(world, space, index)));
       run.violations.push(...(await newClient(world, run, space).compareAtRest()));
+      run.violations.push(...(await countAtRest(world, run, space)));
     }
   },
   check(world) {
     const run = runs.get(world)!;
     const { spaces, violations } = run;
     const verdicts = spaces.map(checkIndexes);
+    const miscounts = [...run.counts].flatMap(([space, counts]) => checkCounts(space, counts));
+    const counts = [...run.counts.values()].flat().length;
     const scans = completeScans(run);
     const obligations = verdicts.reduce((sum, verdict) => sum + verdict.obligations, 0);
     const isShortened = world.options.operationsMax < Infinity;
     const isEnough = isShortened || (scans.length >= minScans && obligations >= minObligations);
     const tooFew = `too few finds succeeded: ${scans.length} (minimum ${minScans}), which had to return ${obligations} keys (minimum ${minObligations})`;
-    return [...verdicts.flatMap((v) => v.violations), ...violations, ...(isEnough ? [] : [tooFew])];
+    return [
+      ...verdicts.flatMap((verdict) => verdict.violations),
+      ...miscounts,
+      ...violations,
+      ...(isEnough ? [] : [tooFew]),
+      ...(isShortened || counts >= minCounts
+        ? []
+        : [`too few counts succeeded: ${counts} (minimum ${minCounts})`]),
+    ];
   },
 };
 
@@ -114,7 +133,8 @@ async function setup(world: World): Promise<void> {
     spaces.push({ ...space, indexes: [], existing: new Set(), ...history });
   }
   const minority = Math.floor(replicationFactor / 2);
-  const run = { faults: new IndexFaults(world, spaces), spaces, minority, violations: [] };
+  const counts = new Map(spaces.map((space): [Space, Count[]] => [space, []]));
+  const run = { faults: new IndexFaults(world, spaces), spaces, minority, counts, violations: [] };
   runs.set(world, run);
   for (const space of spaces.filter(isBusy)) {
     const client = newClient(world, run, space);
@@ -141,6 +161,28 @@ async function work(world: World, run: Run, space: Space): Promise<void> {
     await world.sleep(random.next() * 300 * world.options.slowness);
     await client.step();
   }
+}
+
+async function count(world: World, run: Run, space: Space): Promise<void> {
+  const driver = new SimulatedDriver(world, run.faults);
+  const random = world.randomFor(`counts ${world.newProcess()}`);
+  const counts = run.counts.get(space)!;
+  // Make up for counts that fell into an outage.
+  const maxSteps = () => stepsPerClient * (counts.length < minCounts ? 6 : 1);
+  for (let done = 0; done < maxSteps() && world.admit(); done += 1) {
+    await world.sleep(random.next() * 1_000 * world.options.slowness);
+    const result = await randomCount(driver, space, random);
+    if (result) counts.push(result);
+  }
+}
+
+async function countAtRest(world: World, run: Run, space: Space): Promise<readonly string[]> {
+  const random = world.randomFor(`counts ${world.newProcess()}`);
+  const rows = await newClient(world, run, space).readAll();
+  const result = await randomCount(new SimulatedDriver(world, run.faults), space, random);
+  if (!result || rows instanceof Failure)
+    return [`after the faults ended, a count of ${space.keyspace} failed`];
+  return checkCountAtRest(space, result, rows);
 }
 
 /** Creates and drops indexes while one gateway has a stale directory and a replica is down or wiped. */

@@ -10,6 +10,8 @@ import { byKeys, byRange } from './data.ts';
 import { Failure, type Driver, type Request, type WriteRequest } from './driver.ts';
 import type { IndexFaults } from './faults.ts';
 
+type Send<T> = (store: Store, options: ConsistencyOptions, gateway: Gateway) => Promise<T>;
+
 /** Sends one client's requests to the gateways in turn, so that concurrent writes and the next query all differ. */
 export class SimulatedDriver implements Driver {
   readonly #world: World;
@@ -64,6 +66,10 @@ export class SimulatedDriver implements Driver {
       return { rows, next: hasMore ? cursor : undefined, session, isValidated };
     });
 
+  /** Sends a read that the `Driver` interface does not have. */
+  read = <T>(request: Request, send: Send<T>): Promise<T | Failure> =>
+    this.#send('read', request, send);
+
   tick = (): number => this.#world.history.tick();
   sleep = (delayMs: number): Promise<void> => this.#world.sleep(delayMs);
   admit = (): boolean => this.#world.admit();
@@ -94,7 +100,7 @@ export class SimulatedDriver implements Driver {
   async #send<T>(
     op: Operation['op'],
     request: Request & { key?: string },
-    send: (store: Store, options: ConsistencyOptions) => Promise<T>,
+    send: Send<T>,
   ): Promise<T | Failure> {
     const world = this.#world;
     const { keyspace, key = 'index', level, session } = request;
@@ -110,7 +116,7 @@ export class SimulatedDriver implements Driver {
       ? this.#faults.dropForwards(gateway.name, keyspace, key)
       : undefined;
     const result = await gateway
-      .ask((store) => send(store, { ...options, level, session, timeoutMs }))
+      .ask((store) => send(store, { ...options, level, session, timeoutMs }, gateway))
       .catch(toFailure);
     endFault?.();
     operation.tookMs = world.schedule.nowMs - startMs;
