@@ -101,9 +101,11 @@ async function compareAll(): Promise<void> {
   for (const contender of contenders) await start(contender);
   log(`set up in ${Math.round(process.uptime())} s`);
   let valueBytes: number = filledBytes;
-  for (const workload of flags.workloads) {
+  const groups = Map.groupBy(flags.workloads, ({ name, baseline }) => baseline?.workload ?? name);
+  for (const group of groups.values()) {
+    const [workload] = group;
     if (workload.valueBytes !== valueBytes) await rewriteAll((valueBytes = workload.valueBytes));
-    await compare(workload);
+    await compare(group);
   }
 }
 
@@ -139,16 +141,18 @@ async function rewriteAll(valueBytes: number): Promise<void> {
   }
 }
 
-/** Runs an uncounted warm-up round, then the counted ones. */
-async function compare(workload: Workload): Promise<void> {
-  const { rounds, seconds } = workload.quick ? options : others;
-  const able = entrants.filter(
-    (entrant) => takesPart(entrant.contender, workload) && entrant.canRun(workload),
+/** Runs an uncounted warm-up round, then the counted ones. A workload takes turns with its baseline. */
+async function compare(group: readonly Workload[]): Promise<void> {
+  const { rounds, seconds } = group.some(({ quick }) => quick) ? options : others;
+  const turns = group.flatMap((workload) =>
+    entrants
+      .filter((entrant) => takesPart(entrant.contender, workload) && entrant.canRun(workload))
+      .map((entrant) => ({ entrant, workload })),
   );
   for (let round = 0; round <= rounds; round += 1) {
     const length = round === 0 ? (flags.warmUpSeconds ?? 2 * seconds) : seconds;
     // Alternate the direction, so that a trend in the machine's speed favors no contender.
-    for (const entrant of round > 0 && round % 2 === 0 ? able.toReversed() : able) {
+    for (const { entrant, workload } of round > 0 && round % 2 === 0 ? turns.toReversed() : turns) {
       const contender = entrant.contender.name;
       const title = `${workload.name}  ${round === 0 ? 'warm' : `${round}/${rounds}`}  ${contender}`;
       const sample = await entrant.run(workload, round, { ...options, seconds: length });

@@ -2,6 +2,12 @@ import type { Contender, Running } from './harness/contender.ts';
 import { listRows, type Operation } from './harness/operations.ts';
 import { productTemplates } from './harness/product.ts';
 import { createTasks, indexedPage, indexedPut, pageQuery, putQuery } from './indexes/tasks.ts';
+import {
+  createArticles,
+  createLikes,
+  createOldArticles,
+  quorateArticles,
+} from './models/articles.ts';
 import { boardCount, createBoards, createTeams, quorateBoards } from './models/boards.ts';
 import { signIn } from './rules/application.ts';
 import { quorateBank } from './transactions/banks.ts';
@@ -19,14 +25,19 @@ export function withData(contender: Contender): Contender {
         names.some((name) => workplace.operations?.includes(name));
       if (needs('find'))
         await createTasks(gateway, { name: 'todos', keys: listRows, fields: ['/status', '/due'] });
-      // Every typed workload has an update, at least as its trickle.
+      // Every workload on boards has an update, at least as its trickle.
       if (needs('updateTask', 'updateTaskAsUser')) await createBoards(gateway);
       if (needs('teamBoards')) await createTeams(gateway);
+      if (needs('updateArticle', 'updateLike', 'articlesUncached', 'oldArticlesUncached'))
+        await createArticles(gateway);
+      if (needs('oldArticlesUncached')) await createOldArticles(gateway);
+      if (needs('updateLike')) await createLikes(gateway);
       const hasUsers = needs('tasksAsUser', 'updateTaskAsUser');
       const added: Running['operations'] = {
         ...productTemplates,
         find: indexedPage(pageQuery('todos', 'find')),
         putIndexed: indexedPut(putQuery('todos')),
+        ...quorateArticles,
         ...quorateBoards(hasUsers ? await signIn(gateway, boardCount) : []),
       };
       return { ...gateway, operations: added, bank: quorateBank(gateway.origin) };

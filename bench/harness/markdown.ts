@@ -23,17 +23,20 @@ export function ratesTable(samples: readonly Sample[]): string {
 }
 
 /**
- * Formats Quorate's rate relative to each other contender's, beside the aim. Rates are compared within each round,
- * which cancels slow changes in the machine's speed.
+ * Formats Quorate's rate relative to each other contender's and to its own baseline, beside the aim. Rates are
+ * compared within each round, which cancels slow changes in the machine's speed.
  */
 export function ratiosTable(samples: readonly Sample[], workloads: readonly Workload[]): string {
-  const rows = workloads.flatMap(({ name, rivals }) => {
+  const rows = workloads.flatMap(({ name, rivals, baseline }) => {
     const groups = Map.groupBy(
       samples.filter(({ workload }) => workload === name),
       ({ contender }) => contender,
     );
     const own = groups.get('quorate') ?? [];
     groups.delete('quorate');
+    const isBaseline = ({ contender, workload }: Sample): boolean =>
+      contender === 'quorate' && workload === baseline?.workload;
+    if (baseline) groups.set(baseline.workload, samples.filter(isBaseline));
     return [...groups].flatMap(([rival, theirs]): Row[] => {
       const ratios = theirs.flatMap((their) =>
         own
@@ -41,7 +44,10 @@ export function ratiosTable(samples: readonly Sample[], workloads: readonly Work
           .map((our) => our.perSecond / their.perSecond),
       );
       if (ratios.length === 0) return [];
-      const [ratio, aim] = [median(ratios), rivals?.[rival]];
+      const [ratio, aim] = [
+        median(ratios),
+        rival === baseline?.workload ? baseline.aim : rivals?.[rival],
+      ];
       const spread = `${Math.min(...ratios).toFixed(2)}–${Math.max(...ratios).toFixed(2)}`;
       const verdict = aim ? `${aim.toFixed(2)}, ${ratio >= aim ? 'met' : 'missed'}` : '';
       return [[name, rival, ratio.toFixed(2), spread, verdict]];

@@ -4,6 +4,8 @@ export const operations = [
   'putLeader', 'getMany', 'range', 'getCached', 'getManyCached', 'rangeCached',
   'find', 'putIndexed', 'tasks', 'tasksAsUser', 'tasksUncached', 'boards', 'teamBoards',
   'updateTask', 'updateTaskAsUser', 'transfer',
+  'articlesByIndex', 'articlesWhere', 'articlesUncached', 'oldArticlesUncached', 'articlesWithLikes',
+  'updateArticle', 'updateLike',
 ] as const; // prettier-ignore
 
 export type Operation = (typeof operations)[number];
@@ -37,6 +39,8 @@ export interface Workload {
   readonly hasSmallCache?: true;
   /** The contenders that `--aims` runs beside Quorate. A number is the lowest ratio of rates that meets the aim. */
   readonly rivals?: Readonly<Record<string, number | null>>;
+  /** Another workload that takes turns with this one, and the lowest ratio to its rate that meets the aim. */
+  readonly baseline?: { readonly workload: string; readonly aim: number };
   /** `--quick` runs only these workloads. */
   readonly quick?: true;
 }
@@ -129,6 +133,33 @@ function halfWrites({ name, read, write, draw, peer }: List): Workload {
   return { name: `${name} 50% writes`, mix, draw, ...listed, rivals: { [peer]: null } };
 }
 
+const articles = { ...small, draw: 'uniform', rivals: {} } as const;
+const queryWorkloads: readonly Workload[] = [
+  { ...articles, name: 'articles by index', mix: { articlesByIndex: 1 }, trickle: 'updateArticle' },
+  {
+    ...articles,
+    name: 'articles where',
+    mix: { articlesWhere: 1 },
+    trickle: 'updateArticle',
+    baseline: { workload: 'articles by index', aim: 0.9 },
+  },
+  {
+    ...articles,
+    name: 'articles with likes',
+    mix: { articlesWithLikes: 1 },
+    trickle: 'updateLike',
+    rivals: { postgraphile: 0.7 },
+  },
+  // A cached page would cost the same among any number of records.
+  { ...articles, name: 'articles cache off', mix: { articlesUncached: 1 } },
+  {
+    ...articles,
+    name: 'articles 10x cache off',
+    mix: { oldArticlesUncached: 1 },
+    baseline: { workload: 'articles cache off', aim: 0.5 },
+  },
+];
+
 /**
  * A gateway stops caching a keyspace for up to 32 s when that does not pay, which would affect the next workload. The
  * workloads that gain most from the cache therefore come first.
@@ -147,6 +178,7 @@ const listWorkloads: readonly Workload[] = [
 
 /** All workloads. Those with larger values come last, because they require rewriting every key. */
 export const workloads: readonly Workload[] = [
+  ...queryWorkloads,
   ...listWorkloads,
   {
     name: 'update',

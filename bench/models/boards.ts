@@ -15,7 +15,7 @@ const people = 500;
 const overview = { boards: 20, tasks: 5 } as const;
 const teams = listRows / (overview.boards * overview.tasks);
 
-const sdl = `
+export const boardsSdl = `
   type Board @model @allow(to: [READ], when: "auth.sub in value.members") {
     id: ID!
     name: String!
@@ -63,7 +63,7 @@ const teamTasks = teamBoards.flatMap(({ key }, board) =>
 
 export async function createBoards(gateway: Running): Promise<void> {
   const query = 'mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }';
-  await send(gateway.origin, 0, { query, variables: { sdl } });
+  await send(gateway.origin, 0, { query, variables: { sdl: boardsSdl } });
   await putAll(gateway, 'Person', persons);
   await putAll(gateway, 'Board', boards);
   await putAll(gateway, 'Task', tasks);
@@ -133,7 +133,7 @@ function boardList(query: string, variables?: object): Template {
   return { ...request(query, { pair, pairs: overview.boards }, variables), keys: teams };
 }
 
-function update(query: string, more: object = {}): Template {
+export function update(query: string, more: object = {}): Template {
   const variables = { k: '{{key}}', title: '{{value}}{{unique}}', ...more };
   const answer = { pair: '"key":"([^"]+)","title":"([^"]+)"' };
   return { ...request(query, answer, variables), keys: listRows };

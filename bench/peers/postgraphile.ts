@@ -1,6 +1,7 @@
 import type { Running } from '../harness/contender.ts';
 import { listRows } from '../harness/operations.ts';
 import { indexedPage, indexedPut, todosSql } from '../indexes/tasks.ts';
+import { articlesSql, postgraphileArticles } from '../models/articles.ts';
 import { boardsSql, postgraphileBoards } from '../models/boards.ts';
 import { peerOnPostgres } from './on-postgres.ts';
 import { entryRequest } from './entry-request.ts';
@@ -43,6 +44,7 @@ const operations: Running['operations'] = {
     'mutation ($text: String!, $key: String!, $due: String!) { putTodo(input: { k: $key, due: $due, words: $text }) { result { key value } } }',
   ),
   ...postgraphileBoards,
+  ...postgraphileArticles,
 };
 
 /**
@@ -69,5 +71,6 @@ export const postgraphile = peerOnPostgres({
       $$ insert into todos values (k, jsonb_build_object('status', 'open', 'due', due, 'text', words))
          on conflict (key) do update set value = excluded.value returning * $$;
     ${boardsSql};
+    ${articlesSql};
   `,
 });
