@@ -220,7 +220,9 @@ test('control: an index that misses a record is caught', async () => {
   const { problems } = await compareWithPostgres(1, (store) => ({
     async find(caller, args, options) {
       const page = await store.find(caller, args, options);
-      return /Choice/.test(args.index) ? { ...page, edges: page.edges.slice(1) } : page;
+      // The first and last edges stay, because the next read continues from one of them.
+      const isAffected = /Choice/.test(args.index) && page.edges.length > 2;
+      return isAffected ? { ...page, edges: page.edges.toSpliced(1, 1) } : page;
     },
   }));
   for (const name of ['forward', 'backward', 'skipForward', 'count', 'summary'])
