@@ -40,7 +40,7 @@ async function documents() {
     const built = get(tenant);
     for (const document of parsed) built.validate(document);
     built.measure(parsed[0], {});
-    const context = { principal: { role: 'ADMIN' } };
+    const context = { principal: { role: 'ADMIN' }, progress: {} };
     built.runner.run({ document: parsed[0], variables: {}, context });
     mark(tenant, built.schema);
   });

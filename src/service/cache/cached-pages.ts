@@ -102,6 +102,7 @@ class PageRead<P extends Page> {
   readonly #lookup: CacheLookup<P, P>;
   readonly #request: PageRequest<P>;
   readonly #name: string;
+  #pageBytes: number | undefined;
 
   constructor(deps: PageDeps, lookup: CacheLookup<P, P>, request: PageRequest<P>) {
     const { bounds, index, limit, reverse, variant, readOptions } = request;
@@ -172,11 +173,15 @@ class PageRead<P extends Page> {
     });
   }
 
-  /** The rows are copied, because they would keep alive everything that the scan has passed. */
+  /** Rows to keep are copied, because they would keep alive everything that the scan has passed. */
   async #readPage(): Promise<P> {
-    const { read, readOptions } = this.#request;
-    this.#lookup.count('miss');
+    const { keyspace, read, readOptions } = this.#request;
+    const lookup = this.#lookup;
+    lookup.count('miss');
     const page = await read(readOptions);
+    this.#pageBytes = pageBytes(page, keyspace);
+    const isBounded = lookup.isBounded || lookup.table.entries.get(this.#name)?.isBounded;
+    if (!isBounded && !lookup.cache.mayWatch(this.#pageBytes)) return page;
     const { rows, basis } = page;
     const next = basis?.next && detached(basis.next);
     const own = basis && { ...basis, others: basis.others.map(detachedRow), next };
@@ -218,9 +223,6 @@ class PageRead<P extends Page> {
     const { keyspace, index, bounds, reverse } = this.#request;
     const { rows, basis, receipt } = page;
     const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
-    let bytes = 1_000;
-    for (const { key, cell, position = '' } of all)
-      bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
     const isSettled = basis && !all.some(({ cell }) => intentOf(cell));
     const { from, to } = scannedRange(bounds, { reverse, next: basis?.next });
     const dependencies = {
@@ -232,11 +234,19 @@ class PageRead<P extends Page> {
     return {
       name: this.#name,
       value: page,
-      bytes,
+      bytes: this.#pageBytes ?? pageBytes(page, keyspace),
       expiresAtMs: expiryOf(page, sentWallMs),
       basis: isSettled ? { replicas: basis.replicas, receipt, dependencies } : undefined,
     };
   }
+}
+
+function pageBytes({ rows, basis }: Page, keyspace: Keyspace): number {
+  const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
+  let bytes = 1_000;
+  for (const { key, cell, position = '' } of all)
+    bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
+  return bytes;
 }
 
 function detachedRow({ key, cell, position }: Row): Row {

@@ -110,6 +110,11 @@ export class KeyspaceCache implements Charged {
     return false;
   }
 
+  /** Reports whether a result of this size is kept without a staleness bound. */
+  mayWatch(bytes: number): boolean {
+    return bytes <= maxWatchedShare * this.#deps.budget.maxItemBytes;
+  }
+
   /** Removes the key's entries, and marks the pages that can contain it as too old for any staleness bound. */
   onWritten(key: string): void {
     this.writes.add(key, this.#deps.clock.monotonicMs());
@@ -161,12 +166,7 @@ export class KeyspaceCache implements Charged {
       return undefined;
     const isBounded = origin.isBounded || before?.isBounded === true;
     if (before) budget.release(before);
-    const isWorthWatching = witnesses && filled.bytes <= maxWatchedShare * budget.maxItemBytes;
-    if (!isBounded && !isWorthWatching) {
-      // It has been copied and measured in vain.
-      if (witnesses) this.payoff.add((-costs.keptRow.page * filled.bytes) / rowBytes);
-      return undefined;
-    }
+    if (!isBounded && !(witnesses && this.mayWatch(filled.bytes))) return undefined;
     const entry = new CacheEntry(table, filled, origin, momentOf(clock));
     entry.isBounded = isBounded;
     table.entries.set(entry.name, entry);

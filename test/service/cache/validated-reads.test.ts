@@ -180,6 +180,17 @@ test('a page notices a key whose value is too large for a poll', async () => {
   expect(rowsOf(await read('find')).rows[0][0]).toBe('a1');
 });
 
+test('pages that are too large to keep do not stop the validation of others', async () => {
+  const { read, warm, here, there, clock } = await openGroups({ maxValueBytes: 400_000 });
+  for (const key of ['y1', 'y2', 'y3', 'y4']) await there.put(key, 'x'.repeat(300_000));
+  await warm('find');
+  for (let reads = 0; reads < 20; reads++) {
+    await clock.advance(1);
+    expect((await here.call('range', { from: 'y' })).receipt.validated).toBeFalsy();
+    expect((await read('find')).receipt.validated).toBe(true);
+  }
+});
+
 test('concurrent requests share a poll, and an idle gateway sends none', async () => {
   const { warm, here, run, clock, countCalls } = await openGroups();
   await warm('find');

@@ -304,7 +304,9 @@ function limitError(
     ...unavailable.map(({ model, index }) => `Index "${index}" of ${model} is not available now.`),
     ...advice,
   ];
-  const remedy = remedies.join(' ') || 'Narrow "where" with a condition on an indexed field.';
+  const remedy =
+    remedies.join(' ') ||
+    'Fewer records must match. Add a condition on an indexed field, or split the query into ranges.';
   return new StoreError('LIMIT_EXCEEDED', `The query of ${name} ${problem}. ${remedy}`, {
     keyspace: name,
     limit,
