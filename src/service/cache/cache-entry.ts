@@ -66,6 +66,8 @@ export class CacheEntry<T = unknown> implements Charged {
   dependencies: Dependencies | undefined;
   /** The rows of a watched page that must be read again. */
   changedRows: Set<string> | undefined;
+  /** Set if a concurrent read replaces it, as in a burst of requests for a result that is not cached yet. */
+  isDuplicate = false;
   readonly #owner: EntryOwner;
   #start: Moment;
 

@@ -165,7 +165,10 @@ export class KeyspaceCache implements Charged {
     if (this.#isRemoved || (before && before.currentAt.monotonicMs > origin.start.monotonicMs))
       return undefined;
     const isBounded = origin.isBounded || before?.isBounded === true;
-    if (before) budget.release(before);
+    if (before) {
+      before.isDuplicate = before.received.monotonicMs >= origin.start.monotonicMs;
+      budget.release(before);
+    }
     if (!isBounded && !(witnesses && this.mayWatch(filled.bytes))) return undefined;
     const entry = new CacheEntry(table, filled, origin, momentOf(clock));
     entry.isBounded = isBounded;
@@ -181,7 +184,7 @@ export class KeyspaceCache implements Charged {
       if (entries.get(entry.name) !== entry) return;
       entries.delete(entry.name);
       // A page whose changed rows are replaced keeps its other rows.
-      if (!entry.isBounded && !entry.changedRows)
+      if (!entry.isBounded && !entry.changedRows && !entry.isDuplicate)
         this.payoff.add((-costs.keptRow[kind] * entry.bytes) / rowBytes);
       this.#watcher?.remove(entry);
     };

@@ -191,6 +191,16 @@ test('pages that are too large to keep do not stop the validation of others', as
   }
 });
 
+test('a burst of first reads does not stop validation', async () => {
+  const { warm, here, there, run, clock } = await openGroups({ maxValueBytes: 400_000 });
+  await there.put('y', 'x'.repeat(100_000));
+  await warm('find');
+  const start = () => here.start('range', { from: 'y' });
+  await run(Promise.all(Array.from({ length: 40 }, start)));
+  await clock.advance(1);
+  expect((await run(start())).receipt.validated).toBe(true);
+});
+
 test('concurrent requests share a poll, and an idle gateway sends none', async () => {
   const { warm, here, run, clock, countCalls } = await openGroups();
   await warm('find');
