@@ -124,10 +124,10 @@ test('a QUORUM put exports request, field, coordinator and replica spans in the 
   }
 
   const fields = ofTrace(bySocket).filter(({ name }) => name === 'Query.get');
-  expect(fields.map((one) => childrenOf(one).map(({ name }) => name))).toEqual([
-    ['coordinator read'],
-    ['coordinator read'],
-  ]);
+  // The two gets form a batch, so one of them also starts the polls of the read cache.
+  const stepsOf = (one: SentSpan) =>
+    childrenOf(one).flatMap(({ name }) => (name === 'replica poll_changes' ? [] : name));
+  expect(fields.map(stepsOf)).toEqual([['coordinator read'], ['coordinator read']]);
 
   const failed = ofTrace(broken).filter(hasFailed);
   expect(failed.length).toBeGreaterThan(0);
