@@ -34,7 +34,7 @@ export const pageRows = 100;
 const targetRangeRows = 2_500;
 /** Chunks with fewer rows are dominated by round trips, so several are visited concurrently. */
 const smallChunkRows = 50;
-const smallChunkConcurrency = 4;
+const smallChunkLimits = { concurrent: 16, rowsInFlight: 200 } as const;
 export const callTimeoutMs = 20_000;
 
 /**
@@ -56,11 +56,24 @@ export async function walkRing(
     const counts = chunks.flatMap(({ rows }) => [...rows.values()]);
     const rows = counts.reduce((sum, count) => sum + count, 0);
     await throttle(clock.monotonicMs() - startMs, rows);
-    const concurrency = counts.every((count) => count < smallChunkRows) ? smallChunkConcurrency : 1;
-    await forEachLimited(chunks, concurrency, visit);
+    await visitChunks(chunks, visit);
     nextLength = (length * targetRangeRows) / Math.max(1, rows);
     onProgress?.(Math.floor(end));
   }
+}
+
+async function visitChunks(
+  chunks: readonly Chunk[],
+  visit: (chunk: Chunk) => Promise<void>,
+): Promise<void> {
+  const sizeOf = ({ rows }: Chunk): number => Math.max(...rows.values());
+  const { small = [], large = [] } = Object.groupBy(chunks, (chunk) =>
+    sizeOf(chunk) < smallChunkRows ? 'small' : 'large',
+  );
+  const { concurrent, rowsInFlight } = smallChunkLimits;
+  const fitting = Math.floor(rowsInFlight / Math.max(1, ...small.map(sizeOf)));
+  await forEachLimited(small, Math.min(concurrent, fitting), visit);
+  for (const chunk of large) await visit(chunk);
 }
 
 async function findChunks(
