@@ -1,3 +1,4 @@
+import { exactScalarOf } from './exact-scalars.ts';
 import { namedTypeOf, type NamedFieldType } from './field-types.ts';
 import type { Model, ModelIndex } from './model.ts';
 
@@ -22,7 +23,8 @@ export function indexArguments(
     if (!field) throw new Error(`Model ${shape.name} has no field "${name}" to index.`);
     const type = namedTypeOf(field.type);
     const isLast = position > 0 && position === fields.length - 1;
-    return { name, type, isRange: isLast && rangeScalars.includes(type.name) };
+    const isOrdered = rangeScalars.includes(type.name) || exactScalarOf(type) !== undefined;
+    return { name, type, isRange: isLast && isOrdered };
   });
 }
 

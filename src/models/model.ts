@@ -1,7 +1,23 @@
 import type { RegionCopies } from '../placement/regions.ts';
 import type { Rule } from '../rules/rule.ts';
 
-export const scalarNames = ['ID', 'String', 'Int', 'Float', 'Boolean', 'DateTime', 'JSON'] as const;
+/** The scalars that every API has. Their names are reserved. */
+export const baseScalarNames = [
+  'ID',
+  'String',
+  'Int',
+  'Float',
+  'Boolean',
+  'DateTime',
+  'JSON',
+] as const;
+
+/** An API has these only if a field uses them. A schema can declare its own types with these names, so test `kind` too. */
+export const exactScalarNames = ['Date', 'Decimal', 'BigInt'] as const;
+
+export const scalarNames = [...baseScalarNames, ...exactScalarNames] as const;
+
+export type ExactScalarName = (typeof exactScalarNames)[number];
 
 export type ScalarName = (typeof scalarNames)[number];
 
@@ -34,12 +50,14 @@ export interface Field {
 }
 
 /** Both limits are inclusive. */
-export interface Bounds {
-  readonly min?: number;
-  readonly max?: number;
+export interface Bounds<Value = number> {
+  readonly min?: Value;
+  readonly max?: Value;
 }
 
 export interface FieldCheck extends Bounds {
+  /** The `min` and `max` of an exact scalar, in its stored form. */
+  readonly exact?: Bounds<string>;
   readonly minLength?: number;
   readonly maxLength?: number;
   readonly pattern?: string;
@@ -75,6 +93,8 @@ export type Relation =
       readonly name: string;
       readonly model: string;
       readonly field: string;
+      /** From `User!` or `[User!]!`: a missing or hidden record is an error instead of null. */
+      readonly isRequired?: true;
     }
   /** The first field of the other model's `index` holds this record's ID. */
   | {

@@ -11,6 +11,9 @@ const scalars: Readonly<Record<ScalarName, Type>> = {
   Boolean: { kind: 'bool' },
   DateTime: dateTime,
   JSON: dyn,
+  Date: { kind: 'string' },
+  Decimal: { kind: 'string' },
+  BigInt: { kind: 'string' },
 };
 
 /** Returns the type that a model's records have in rules. It is optional, because `value` is null in CREATE. */

@@ -1,5 +1,6 @@
 import { StoreError } from '../../errors.ts';
-import type { Field, FieldType, RecordShape, ScalarName } from '../model.ts';
+import { exactScalars, isStoredForm } from '../exact-scalars.ts';
+import type { ExactScalarName, Field, FieldType, RecordShape, ScalarName } from '../model.ts';
 
 /** The first reason why a value does not fit its model. */
 export interface Misfit {
@@ -29,7 +30,15 @@ const scalars: Record<ScalarName, readonly [expected: string, fits: (value: unkn
     Boolean: ['true or false', (value) => typeof value === 'boolean'],
     DateTime: ['a UTC time with milliseconds, such as "2026-01-31T12:00:00.000Z"', isDateTime],
     JSON: ['a JSON value', () => true],
+    Date: exact('Date'),
+    Decimal: exact('Decimal'),
+    BigInt: exact('BigInt'),
   };
+
+function exact(name: ExactScalarName) {
+  const expected = `a string that holds ${exactScalars[name].expected}`;
+  return [expected, (value: unknown) => isStoredForm(name, value)] as const;
+}
 
 function isInt(value: unknown): boolean {
   return typeof value === 'number' && (value | 0) === value;

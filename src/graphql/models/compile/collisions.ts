@@ -1,6 +1,6 @@
 import type { ASTNode, GraphQLSchema } from 'graphql';
 import { rangeScalars } from '../../../models/index-arguments.ts';
-import { scalarNames, type Model } from '../../../models/model.ts';
+import { baseScalarNames, type Model } from '../../../models/model.ts';
 import {
   counterInputName,
   indexFields,
@@ -33,7 +33,7 @@ interface Owner {
 const sharedTypes = new Set([
   ...rangeScalars.map(rangeName),
   ...['Int', 'Float'].map(counterInputName),
-  ...scalarNames.map(setInputName),
+  ...baseScalarNames.map(setInputName),
 ]);
 
 /** The fields beside the record in payloads and events. */
@@ -119,7 +119,7 @@ class NameTable {
   constructor({ baseSchema, problems }: Deps) {
     this.#problems = problems;
     for (const name of sharedTypes) this.#holders.set(name, 'reserved for a generated type');
-    for (const name of [...Object.keys(baseSchema.getTypeMap()), ...scalarNames])
+    for (const name of [...Object.keys(baseSchema.getTypeMap()), ...baseScalarNames])
       this.#holders.set(name, builtIn);
     const roots = [
       baseSchema.getQueryType(),

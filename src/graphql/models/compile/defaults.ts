@@ -1,9 +1,11 @@
 import { Kind, print, type ConstObjectValueNode, type ConstValueNode } from 'graphql';
+import { exactScalars } from '../../../models/exact-scalars.ts';
 import { printFieldType } from '../../../models/field-types.ts';
-import type { Field, RecordShape, ScalarName } from '../../../models/model.ts';
+import type { ExactScalarName, Field, RecordShape, ScalarName } from '../../../models/model.ts';
 import { FieldChecker } from '../../../models/validation/field-checker.ts';
 import { parseDateTime } from '../../../runtime/date-time.ts';
 import { memoize } from '../../../runtime/memoize.ts';
+import { parseExactLiteral } from '../../exact-scalars.ts';
 import { JsonScalar } from '../../scalars.ts';
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { findDirective } from './directives.ts';
@@ -132,7 +134,20 @@ function readNumber(node: ConstValueNode, isValid: (value: number) => boolean): 
   return isNumber && isValid(Number(node.value)) ? String(Number(node.value)) : undefined;
 }
 
+function exact(name: ExactScalarName): ScalarReader {
+  return {
+    hint: `Write ${exactScalars[name].expected}.`,
+    read(node) {
+      const stored = parseExactLiteral(name, node);
+      return stored && JSON.stringify(stored);
+    },
+  };
+}
+
 const scalars: Record<ScalarName, ScalarReader> = {
+  Date: exact('Date'),
+  Decimal: exact('Decimal'),
+  BigInt: exact('BigInt'),
   ID: text,
   String: text,
   Int: {

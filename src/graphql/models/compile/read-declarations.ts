@@ -7,6 +7,7 @@ import {
   type NameNode,
   type ObjectTypeDefinitionNode,
 } from 'graphql';
+import { exactScalarNames } from '../../../models/model.ts';
 import type {
   Declarations,
   EnumDeclaration,
@@ -40,8 +41,13 @@ export function readDeclarations(document: DocumentNode, problems: Problems): De
   return { objects, enums };
 }
 
+const declarableScalars = ['DateTime', 'JSON', ...exactScalarNames];
+
 const unsupported: Partial<Record<Kind, readonly [subject: string, hint: string]>> = {
-  ScalarTypeDefinition: ['Custom scalars', 'Use String, DateTime or JSON.'],
+  ScalarTypeDefinition: [
+    'Custom scalars',
+    `Use String, ${declarableScalars.join(', ')} or an enum.`,
+  ],
   InterfaceTypeDefinition: ['Interfaces', 'Repeat the fields in each type.'],
   UnionTypeDefinition: ['Unions', 'Use a type with one optional field for each case, or JSON.'],
   InputObjectTypeDefinition: ['Input types', 'Remove it. Inputs are generated from models.'],
@@ -55,8 +61,8 @@ const unsupported: Partial<Record<Kind, readonly [subject: string, hint: string]
 };
 
 function checkOtherDefinition(node: DefinitionNode, problems: Problems): void {
-  // Editors ask for these two declarations.
-  if (node.kind === Kind.SCALAR_TYPE_DEFINITION && ['DateTime', 'JSON'].includes(node.name.value)) {
+  // Editors and other tools ask for these declarations.
+  if (node.kind === Kind.SCALAR_TYPE_DEFINITION && declarableScalars.includes(node.name.value)) {
     readDirectives(node, DirectiveLocation.SCALAR, problems);
     return;
   }

@@ -52,16 +52,25 @@ function readBelongsTo(relation: RelationField, { models, problems }: Deps): Rel
     return undefined;
   }
   const idType = printFieldType(field);
-  const expected = field.type.kind === 'list' ? [`[${model}]!`, `[${model}]`] : [model];
+  const expected =
+    field.type.kind === 'list'
+      ? [`[${model}]!`, `[${model}]`, `[${model}!]!`]
+      : [model, `${model}!`];
+  const isRequired = print(node.type).includes(`${model}!`);
   if (!['ID', '[ID]'].includes(idType.replaceAll('!', ''))) {
     const message = `${owner.name}.${field.name} must hold an ID or a list of IDs; its type is ${idType}.`;
     problems.add(argument.node, message, 'Change its type to ID, ID! or [ID!]!.');
   } else if (!expected.includes(print(node.type))) {
     const message = `A relation through a field of type ${idType} cannot have the type ${print(node.type)}.`;
-    const hint = `Write ${expected[0] ?? model}. A record that is deleted or hidden is returned as null.`;
+    const hint = `Write ${expected[0] ?? model} to get null for a deleted or hidden record, or ${expected.at(-1) ?? model} to get an error.`;
+    problems.add(node.type, message, hint);
+  } else if (isRequired && !idType.includes('ID!')) {
+    const message = `A required relation needs a required ID; ${owner.name}.${field.name} has the type ${idType}.`;
+    const hint = `Change it to ${idType.replace('ID', 'ID!')}, or write ${expected[0] ?? model} here.`;
     problems.add(node.type, message, hint);
   }
-  return { kind: 'belongsTo', name: node.name.value, model, field: field.name };
+  const name = node.name.value;
+  return { kind: 'belongsTo', name, model, field: field.name, ...(isRequired && { isRequired }) };
 }
 
 function readHasMany(relation: RelationField, deps: Deps): Relation | undefined {

@@ -1,4 +1,5 @@
 import { Kind, print, type NamedTypeNode, type TypeNode } from 'graphql';
+import { exactScalars } from '../../../models/exact-scalars.ts';
 import { scalarNames, type Field, type FieldType } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
 import { readBounds, readCheck } from './checks.ts';
@@ -93,7 +94,8 @@ function resolveNamed(
 ): FieldType | undefined {
   const name = node.name.value;
   const scalar = scalarNames.find((candidate) => candidate === name);
-  if (scalar) return { kind: 'scalar', name: scalar };
+  const isShadowed = (objects.has(name) || enums.has(name)) && Object.hasOwn(exactScalars, name);
+  if (scalar && !isShadowed) return { kind: 'scalar', name: scalar };
   if (enums.has(name)) return { kind: 'enum', name };
   if (objects.get(name)?.model) {
     const id = `${modelNames(name).one}Id`;

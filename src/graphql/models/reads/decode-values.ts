@@ -1,4 +1,11 @@
-import type { Field, FieldType, RecordShape, ScalarName } from '../../../models/model.ts';
+import { exactScalars, isStoredForm } from '../../../models/exact-scalars.ts';
+import type {
+  ExactScalarName,
+  Field,
+  FieldType,
+  RecordShape,
+  ScalarName,
+} from '../../../models/model.ts';
 import { parseDateTime } from '../../../runtime/date-time.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import { elementSpans, memberSpans, rootSource, type JsonSource } from '../../../json/source.ts';
@@ -116,6 +123,11 @@ function decodeList(
 
 const isString = (value: unknown): boolean => typeof value === 'string';
 
+const exact = (name: ExactScalarName) => ({
+  expected: exactScalars[name].expected,
+  fits: (value: unknown) => isStoredForm(name, value),
+});
+
 const plainScalars = {
   ID: { expected: 'a string', fits: isString },
   String: { expected: 'a string', fits: isString },
@@ -125,6 +137,9 @@ const plainScalars = {
   },
   Float: { expected: 'a finite number', fits: Number.isFinite },
   Boolean: { expected: 'true or false', fits: (value: unknown) => typeof value === 'boolean' },
+  Date: exact('Date'),
+  Decimal: exact('Decimal'),
+  BigInt: exact('BigInt'),
 };
 
 function decodeScalar(name: ScalarName, { value, source }: Stored): unknown {

@@ -75,11 +75,13 @@ function relationField(
   const { name, model } = relation;
   if (relation.kind === 'belongsTo') {
     const ids = owner.shape.fields.find((field) => field.name === relation.field);
-    const description = `The ${model} for each ID in \`${relation.field}\`, or null if it is missing or hidden.`;
+    const type = relation.isRequired ? `${model}!` : model;
+    const absent = relation.isRequired ? '. Fails with NOT_FOUND' : ', or null';
+    const description = `The ${model} for each ID in \`${relation.field}\`${absent} if it is missing or hidden.`;
     const field =
       ids?.type.kind === 'list'
-        ? member(name, `[${model}]!`, description)
-        : member(name, model, description.replace('each ID', 'the ID'));
+        ? member(name, `[${type}]!`, description)
+        : member(name, type, description.replace('each ID', 'the ID'));
     return { ...field, args: [relationLevel] };
   }
   const target = models.get(model);

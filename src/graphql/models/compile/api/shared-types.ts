@@ -1,3 +1,4 @@
+import { exactScalars, exactScalarsIn } from '../../../../models/exact-scalars.ts';
 import { namedTypeOf } from '../../../../models/field-types.ts';
 import { indexArguments } from '../../../../models/index-arguments.ts';
 import type { Field, Model } from '../../../../models/model.ts';
@@ -24,6 +25,9 @@ export function printSharedTypes(models: readonly Model[]): readonly string[] {
     'Makes retries safe: the transaction applies once.',
   );
   return [
+    ...exactScalarsIn(models.map(({ shape }) => shape)).map((name) =>
+      printDefinition(`scalar ${name}`, `A string that holds ${exactScalars[name].expected}.`),
+    ),
     ...[...new Set(ranges)].map(printRange),
     ...new Set(models.flatMap(({ shape }) => shape.fields.flatMap(printMergeInput))),
     printDefinition(
