@@ -16,7 +16,8 @@ export const pollKind: CallKind<PollRequest, PollResult> = {
   mayRepeatKeys: true,
   maxBatchSize: 32,
   incarnationColumn: 1,
-  keyOf: ({ tenant }) => `${tenant}\0`,
+  // Not the tenant's flow. A poll behind its scans would be overdue, and each read that it could save would add a scan.
+  keyOf: () => 'poll',
   epochOf: ({ epoch }) => epoch,
   values: (polls) => {
     const unseen = polls.map(({ after }) => unseenTransactions(after?.seen ?? '3:3:'));
