@@ -18,6 +18,7 @@ import { Cluster } from '../service/cluster/cluster.ts';
 import { createDataStore, type DataStore } from '../service/data-store.ts';
 import type { IndexBuilder, IndexBuildSettings } from '../service/indexes/index-builder.ts';
 import type { IndexManager } from '../service/indexes/index-manager.ts';
+import { JobRunner } from '../service/jobs/job-runner.ts';
 import { Directory } from '../service/keyspaces/directory.ts';
 import { createSigner, type Signer } from '../service/signing/signer.ts';
 import type { Deps } from '../coordinator/deps.ts';
@@ -90,6 +91,7 @@ export interface AssembledStore {
   readonly repair: AssembledRepair;
   readonly indexes: IndexManager;
   readonly indexBuilder: IndexBuilder;
+  readonly jobs: JobRunner;
   readonly claims: Claims;
   readonly intents: Intents;
   readonly cache: ReadCache;
@@ -187,12 +189,13 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const deps = { ...core, directory, intents, signer, timeouts };
   // CLI commands build only the indexes that they create, and sweep no intents.
   const passive = options.topology?.isPassive && { sweepEveryMs: 0 };
+  const jobs = new JobRunner(core);
   const indexing = assembleIndexes(deps, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
   const cache = new ReadCache(core, options.readCache);
   const store = createDataStore({ ...deps, ...indexing, cache, onIndexBuilding });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
-  return { store, directory, signer, timeouts, ...indexing, sweeper, intents, cache };
+  return { store, directory, signer, timeouts, ...indexing, jobs, sweeper, intents, cache };
 }
 
 function openCluster(

@@ -26,7 +26,7 @@ export function createMetrics() {
     ...tenantMetrics(counter),
     ...leaderMetrics(counter),
     ...transactionMetrics(counter),
-    ...indexMetrics({ counter, gauge }),
+    ...jobMetrics({ counter, gauge }),
     ...clockMetrics(registry),
     levels: levelStatistics({ counter, histogram }),
     history: new RequestHistory(),
@@ -161,8 +161,13 @@ function transactionMetrics(counter: Instruments['counter']) {
   };
 }
 
-function indexMetrics({ counter, gauge }: Pick<Instruments, 'counter' | 'gauge'>) {
+function jobMetrics({ counter, gauge }: Pick<Instruments, 'counter' | 'gauge'>) {
   return {
+    jobAttempts: counter(
+      'quorate_job_attempts_total',
+      'Attempts to advance index builds, schema pushes and cascades, by kind and outcome',
+      ['kind', 'outcome'],
+    ),
     indexBuilds: gauge(
       'quorate_index_builds',
       'Keyspaces with an unfinished index build that this gateway runs or watches',
