@@ -1,4 +1,4 @@
-import { ignoresCase, wildcard } from '../indexing/definition.ts';
+import { collationAt, wildcard } from '../indexing/definition.ts';
 import { namesIn } from '../json/pointer.ts';
 import type { Type } from '../rules/cel/static-type.ts';
 import { DateTime, isList, isMap, type Value } from '../rules/cel/values.ts';
@@ -28,8 +28,8 @@ export class QueryFields {
   constructor(request: UserRequest, { index, equal = [] }: FindArguments) {
     const definition = findIndex(request.keyspace, index);
     const fields = equal.flatMap((text, at) => {
-      // Rules compare the stored spelling, which a case-insensitive field leaves open.
-      if (!definition || ignoresCase(definition, at)) return [];
+      // Rules compare the stored spelling, which any other collation leaves open.
+      if (!definition || collationAt(definition, at) !== 'exact') return [];
       return toField(definition.fields[at], text, request.recordType) ?? [];
     });
     this.#request = request;

@@ -1,7 +1,26 @@
 import { badInput } from '../errors.ts';
 import { formatPath, namesIn } from '../json/pointer.ts';
 
-export interface IndexDefinition {
+/** How an index reads some of its fields. Each list is stored only if it is not empty. */
+export interface FieldOptions {
+  /** The `fields` whose strings are indexed by their `foldCase`. */
+  readonly caseInsensitiveFields?: readonly string[] | undefined;
+  /** The `fields` in which a string that spells a number, such as "1.50", is indexed as that number. */
+  readonly decimalFields?: readonly string[] | undefined;
+  readonly defaults?: readonly FieldDefault[] | undefined;
+}
+
+/** The value that is indexed for an object that lacks a field's member. */
+export interface FieldDefault {
+  /** One of the index's `fields`. */
+  readonly field: string;
+  /** JSON text. For a field with `*`, it is the whole list. */
+  readonly value: string;
+  /** True if the value also stands for a stored null. */
+  readonly replacesNull: boolean;
+}
+
+export interface IndexDefinition extends FieldOptions {
   /** Starts every term of the index. It is never reused, so a recreated index cannot see old entries. */
   readonly id: string;
   readonly name: string;
@@ -9,26 +28,36 @@ export interface IndexDefinition {
   readonly fields: readonly string[];
   /** If true, no two live keys can have the same values in the fields. Stored only if true. */
   readonly unique?: boolean | undefined;
-  /** The `fields` whose strings are indexed by their `foldCase`. Stored only if there are any. */
-  readonly caseInsensitiveFields?: readonly string[] | undefined;
 }
 
-type IndexInput = Omit<IndexDefinition, 'id'>;
+export type IndexInput = Omit<IndexDefinition, 'id'>;
 
-/** Returns only the members that define an index, without those that have their defaults. */
+/** Returns only the members that define an index, without those that are false or empty. */
 export function toIndexInput(index: IndexInput): IndexInput {
-  const { name, fields, unique, caseInsensitiveFields = [] } = index;
+  const { name, fields, unique } = index;
+  const { caseInsensitiveFields = [], decimalFields = [], defaults = [] } = index;
   return {
     name,
     fields,
     ...(unique && { unique }),
     ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
+    ...(decimalFields.length > 0 && { decimalFields }),
+    ...(defaults.length > 0 && { defaults }),
   };
 }
 
-/** Returns whether the field at this position of the index ignores case. */
-export function ignoresCase(index: IndexInput, position: number): boolean {
-  return index.caseInsensitiveFields?.some((path) => path === index.fields[position]) ?? false;
+/** How a field compares strings: by their bytes, by their `foldCase`, or by the numbers that they spell. */
+export type Collation = 'exact' | 'caseInsensitive' | 'decimal';
+
+/** Returns the collation of the field at this position of the index. */
+export function collationAt(index: IndexInput, position: number): Collation {
+  const isField = (path: string): boolean => path === index.fields[position];
+  if (index.decimalFields?.some(isField)) return 'decimal';
+  return index.caseInsensitiveFields?.some(isField) ? 'caseInsensitive' : 'exact';
+}
+
+export function defaultAt(index: IndexInput, position: number): FieldDefault | undefined {
+  return index.defaults?.find(({ field }) => field === index.fields[position]);
 }
 
 /** Everything that is needed to compute the terms of a keyspace's cells. */

@@ -1,7 +1,7 @@
 import { badInput } from '../errors.ts';
 import { prefixBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
-import { ignoresCase, type IndexDefinition } from './definition.ts';
+import { collationAt, type Collation, type IndexDefinition } from './definition.ts';
 import {
   afterAllValues,
   encodePrefix,
@@ -11,8 +11,8 @@ import {
 } from './encoding.ts';
 import { foldCase } from './fold-case.ts';
 import {
+  collate,
   cutTerm,
-  foldIf,
   isOverflowTerm,
   positionOf,
   skippedTerm,
@@ -43,20 +43,25 @@ export interface Selection {
 
 type Bounds = Pick<Selection, 'from' | 'to'>;
 
-/** Folds the conditions on case-insensitive fields. Throws BAD_USER_INPUT if the conditions do not fit the index. */
+/** Encodes the conditions by their fields' collations. Throws BAD_USER_INPUT if the conditions do not fit the index. */
 export function select(index: IndexDefinition, conditions: Conditions): Selection {
   const { equal = [], from, to, prefix } = conditions;
   checkShape(index, conditions);
-  const fixed = equal.map((text, at) => encodeArgument(text, 'equal', ignoresCase(index, at)));
+  const fixed = equal.map((text, at) => encodeArgument(text, 'equal', collationAt(index, at)));
   const base = valuePrefix(index) + fixed.join('');
-  const isFolded = ignoresCase(index, equal.length);
+  const collation = collationAt(index, equal.length);
   if (prefix !== undefined) {
-    encodeArgument(JSON.stringify(prefix), 'prefix', false);
-    const start = base + encodePrefix(isFolded ? foldCase(prefix) : prefix);
+    if (collation === 'decimal')
+      throw badInput(
+        `Argument "prefix" does not apply to index "${index.name}", which orders this field as numbers. Use "from" and "to".`,
+        'prefix',
+      );
+    encodeArgument(JSON.stringify(prefix), 'prefix', 'exact');
+    const start = base + encodePrefix(collation === 'exact' ? prefix : foldCase(prefix));
     return between(index, { from: start, to: prefixBounds(start).to ?? base + afterAllValues });
   }
-  const lower = from === undefined ? '' : encodeArgument(from, 'from', isFolded);
-  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', isFolded);
+  const lower = from === undefined ? '' : encodeArgument(from, 'from', collation);
+  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', collation);
   if (compareKeys(lower, upper) > 0)
     throw badInput(
       'Argument "from" sorts after "to". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".',
@@ -143,8 +148,8 @@ const problems: Partial<Record<SkipReason, string>> = {
   INVALID_STRING: 'is not well-formed Unicode: it contains a lone surrogate',
 };
 
-function encodeArgument(text: string, field: keyof Conditions, isFolded: boolean): string {
-  const encoded = encodeValue(foldIf(isFolded, parseValue(text)));
+function encodeArgument(text: string, field: keyof Conditions, collation: Collation): string {
+  const encoded = encodeValue(collate(collation, parseValue(text)));
   if (typeof encoded === 'string') return encoded;
   const subject = field === 'equal' ? 'A value in "equal"' : `Argument "${field}"`;
   const problem = problems[encoded.reason] ?? 'is a number whose exponent is out of range';

@@ -1,10 +1,19 @@
+import { numberPattern } from '../json/number.ts';
 import { namesIn } from '../json/pointer.ts';
 import { memoize } from '../runtime/memoize.ts';
-import { ignoresCase, indexLimits, wildcard, type IndexDefinition } from './definition.ts';
+import {
+  collationAt,
+  defaultAt,
+  indexLimits,
+  wildcard,
+  type Collation,
+  type IndexDefinition,
+} from './definition.ts';
 import {
   encodeAnyScalar,
   encodeValue,
   ExactNumber,
+  parseValue,
   type Skipped,
   type SkipReason,
 } from './encoding.ts';
@@ -181,15 +190,19 @@ function append(term: string | Skipped, encoded: string | Skipped): string | Ski
 interface Path {
   readonly names: readonly string[];
   readonly inElement?: readonly string[];
-  readonly isFolded: boolean;
+  readonly collation: Collation;
+  /** The field's default, from `parseValue`. */
+  readonly fallback: { readonly value: unknown; readonly replacesNull: boolean } | undefined;
 }
 
 const pathsOf = memoize((index: IndexDefinition): readonly Path[] =>
   index.fields.map(namesIn).map((names, position) => {
     const at = names.indexOf(wildcard);
-    const isFolded = ignoresCase(index, position);
-    if (at < 0) return { names, isFolded };
-    return { names: names.slice(0, at), inElement: names.slice(at + 1), isFolded };
+    const collation = collationAt(index, position);
+    const given = defaultAt(index, position);
+    const fallback = given && { value: parseValue(given.value), replacesNull: given.replacesNull };
+    if (at < 0) return { names, collation, fallback };
+    return { names: names.slice(0, at), inElement: names.slice(at + 1), collation, fallback };
   }),
 );
 
@@ -198,21 +211,35 @@ const anyData = { encode: encodeAnyScalar, maxElements: Infinity };
 
 /** A missing or empty list counts as one null, so that the key can still be found by its other fields. */
 function encodeField(
-  { names, inElement, isFolded }: Path,
+  path: Path,
   root: unknown,
   { encode, maxElements }: typeof strictData,
 ): readonly (string | Skipped)[] {
-  const value = memberAt(root, names);
-  if (!inElement || value === null || value === undefined) return [encode(foldIf(isFolded, value))];
+  const { inElement, collation } = path;
+  const value = valueAt(root, path);
+  if (!inElement || value === null || value === undefined)
+    return [encode(collate(collation, value))];
   if (!Array.isArray(value)) return [{ reason: 'NOT_A_LIST' }];
   if (value.length > maxElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
   if (value.length === 0) return [encode(null)];
-  return value.map((element) => encode(foldIf(isFolded, memberAt(element, inElement))));
+  return value.map((element) => encode(collate(collation, memberAt(element, inElement))));
 }
 
 /** Returns the form in which a field indexes a value or an argument. */
-export function foldIf(isFolded: boolean, value: unknown): unknown {
-  return isFolded && typeof value === 'string' ? foldCase(value) : value;
+export function collate(collation: Collation, value: unknown): unknown {
+  if (collation === 'exact' || typeof value !== 'string') return value;
+  if (collation === 'caseInsensitive') return foldCase(value);
+  return numberPattern.test(value) ? new ExactNumber(value) : value;
+}
+
+/** Applies the default only inside an object, because no other value is read as a record. */
+function valueAt(root: unknown, { names, fallback }: Path): unknown {
+  const value = memberAt(root, names);
+  if (!fallback || (value !== undefined && !(value === null && fallback.replacesNull)))
+    return value;
+  const parent = memberAt(root, names.slice(0, -1));
+  const isObject = typeof parent === 'object' && parent !== null && !Array.isArray(parent);
+  return isObject && !(parent instanceof ExactNumber) ? fallback.value : value;
 }
 
 function memberAt(root: unknown, names: readonly string[]): unknown {

@@ -1,5 +1,6 @@
 import type { Rule } from '../rules/rule.ts';
-import type { Model, ModelSettings } from './model.ts';
+import { namedTypeOf } from './field-types.ts';
+import type { Field, Model, ModelSettings } from './model.ts';
 
 export interface KeyspaceIndex {
   readonly name: string;
@@ -8,6 +9,8 @@ export interface KeyspaceIndex {
   readonly unique: boolean;
   /** Those of `fields` that have `@caseInsensitive`. Absent if there are none. */
   readonly caseInsensitiveFields?: readonly string[];
+  /** Those of `fields` that are a `Decimal` or a `BigInt`. Absent if there are none. */
+  readonly decimalFields?: readonly string[];
 }
 
 /** The keyspace that stores a model's records. It has the model's name. */
@@ -19,25 +22,30 @@ export interface ModelKeyspace {
 }
 
 export function keyspaceFor({ settings, rules, indexes, shape }: Model): ModelKeyspace {
-  const lists = new Set(
-    shape.fields.filter(({ type }) => type.kind === 'list').map(({ name }) => name),
-  );
-  const folded = new Set(
-    shape.fields.filter((field) => field.isCaseInsensitive).map(({ name }) => name),
-  );
-  // A GraphQL name has no character that a JSON Pointer would escape.
-  const pointerTo = (field: string): string => (lists.has(field) ? `/${field}/*` : `/${field}`);
   return {
     settings,
     rules,
-    indexes: indexes.map(({ name, fields, isUnique }) => {
-      const caseInsensitiveFields = fields.filter((field) => folded.has(field)).map(pointerTo);
+    indexes: indexes.map(({ name, fields: names, isUnique }) => {
+      const fields = names.flatMap((one) => shape.fields.filter((field) => field.name === one));
+      const caseInsensitiveFields = fields.filter((one) => one.isCaseInsensitive).map(pointerTo);
+      const decimalFields = fields.filter(isDecimal).map(pointerTo);
       return {
         name,
         fields: fields.map(pointerTo),
         unique: isUnique,
         ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
+        ...(decimalFields.length > 0 && { decimalFields }),
       };
     }),
   };
+}
+
+/** A GraphQL name has no character that a JSON Pointer would escape. */
+function pointerTo({ name, type }: Field): string {
+  return type.kind === 'list' ? `/${name}/*` : `/${name}`;
+}
+
+function isDecimal({ type }: Field): boolean {
+  const { kind, name } = namedTypeOf(type);
+  return kind === 'scalar' && ['Decimal', 'BigInt'].includes(name);
 }

@@ -36,6 +36,8 @@ export const featureLevels = {
   writeDirectives: 9,
   /** `@caseInsensitive`. An older gateway would index and claim the stored spelling. */
   caseFolding: 10,
+  /** Everything in `usesModelEvolution`, such as decimals and defaults in indexes. An older gateway would compute other terms. */
+  modelEvolution: 11,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

@@ -2,18 +2,16 @@ import { z } from 'zod';
 import { formatPath } from '../../config/coerce.ts';
 import { indexSchema } from '../../config/indexes.ts';
 import { validate } from '../../config/validate.ts';
-import { toIndexInput } from '../../indexing/definition.ts';
-import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
+import { toIndexInput, type IndexInput } from '../../indexing/definition.ts';
+import { fieldOptionsSchema } from '../../service/keyspaces/keyspace-record.ts';
 import type { Keyspace, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
-import { usesCaseFolding } from '../../service/keyspaces/settings-fence.ts';
+import { usesCaseFolding, usesModelEvolution } from '../../service/keyspaces/settings-fence.ts';
 import { findIndexProblems } from '../indexes/index-problems.ts';
 import { printable } from '../output/printable.ts';
 import { InvalidBackup } from './record-checker.ts';
 import type { BackupRecord } from './records.ts';
 
-const indexesSchema = z.array(
-  indexSchema.extend({ caseInsensitiveFields: z.array(z.string()).optional() }),
-);
+const indexesSchema = z.array(indexSchema.extend(fieldOptionsSchema.shape));
 
 /** Returns the definitions to back up. IDs and build state belong to one cluster, so they are left out. */
 export function indexesOf({ indexes = [] }: Keyspace): readonly IndexInput[] {
@@ -41,6 +39,14 @@ export function foldsCase(
 /** Returns true if a release without `@caseInsensitive` would compare the record's strings by their spelling. */
 export function hasCaseFolding(record: BackupRecord): boolean {
   return 'keyspace' in record && foldsCase(record.keyspace.settings, record.keyspace.indexes);
+}
+
+/** Returns true if the record is a keyspace or a schema that needs format 11. */
+export function hasModelEvolution(record: BackupRecord): boolean {
+  if ('schema' in record) return usesModelEvolution({ compiled: record.schema.compiled });
+  if (!('keyspace' in record)) return false;
+  const { settings, indexes } = record.keyspace;
+  return usesModelEvolution({ ...settings, indexes });
 }
 
 /** Throws `InvalidBackup` if the API would refuse a keyspace's indexes. */

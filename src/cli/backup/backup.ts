@@ -11,7 +11,7 @@ import {
   type Keyspace,
   type KeyspaceSettings,
 } from '../../service/keyspaces/keyspace.ts';
-import { usesWriteDirectives } from '../../service/keyspaces/settings-fence.ts';
+import { usesModelEvolution, usesWriteDirectives } from '../../service/keyspaces/settings-fence.ts';
 import type { Records } from '../../service/system/system-records.ts';
 import { storedNameOf, tenantNameOf } from '../../tenancy/principal.ts';
 import type { ApiKeyRecord, IssuerRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
@@ -22,7 +22,7 @@ import { resolveDatabases, openDatabases } from '../databases.ts';
 import { checkOutputFile } from '../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
-import { foldsCase, indexesOf, usesIndexes } from './backup-indexes.ts';
+import { foldsCase, hasModelEvolution, indexesOf, usesIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import { hasWriteDirectives, withSchemas } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
@@ -195,6 +195,7 @@ export async function* backupRecords(
   }
   records.push(...schemas.records);
   yield createHeader(startedAt, {
+    hasModelEvolution: keyspaces.some(usesModelEvolution) || records.some(hasModelEvolution),
     hasCaseFolding: keyspaces.some((keyspace) => foldsCase(keyspace, keyspace.indexes)),
     hasWriteDirectives:
       keyspaces.some(usesWriteDirectives) || schemas.records.some(hasWriteDirectives),

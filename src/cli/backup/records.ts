@@ -8,7 +8,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import type { Coverage, KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 10;
+export const format = 11;
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
@@ -58,6 +58,7 @@ const contentFormats = {
   hasNewerConditions: 8,
   hasWriteDirectives: 9,
   hasCaseFolding: 10,
+  hasModelEvolution: 11,
 } as const;
 
 type Content = keyof typeof contentFormats;

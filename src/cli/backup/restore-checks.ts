@@ -3,7 +3,12 @@ import { usesNewerConditions } from '../../rules/compile.ts';
 import { fenceOlderGateways } from '../../service/keyspaces/older-gateways.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { isSelected, type Deployment, type Selection } from './backup.ts';
-import { hasCaseFolding, usesIndexes, usesUniqueIndexes } from './backup-indexes.ts';
+import {
+  hasCaseFolding,
+  hasModelEvolution,
+  usesIndexes,
+  usesUniqueIndexes,
+} from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import { hasWriteDirectives, usesModels } from './backup-schemas.ts';
 import { hasClaimRestrictions, isNamedApiKey, type BackupRecord } from './records.ts';
@@ -19,6 +24,11 @@ interface NewerContent {
 
 /** Sorted by level, highest first, so that a refusal leaves no gateway locked out. */
 const newerContents: readonly NewerContent[] = [
+  {
+    feature: 'modelEvolution',
+    content: 'scalars, directives or defaults that earlier releases misread',
+    isIn: hasModelEvolution,
+  },
   { feature: 'caseFolding', content: 'case-insensitive fields', isIn: hasCaseFolding },
   {
     feature: 'writeDirectives',
@@ -52,7 +62,7 @@ const newerContents: readonly NewerContent[] = [
   },
 ];
 
-/** Returns the tenant, API key and keyspace records that a restore of `selection` uses. */
+/** Returns the tenant, API key, schema and keyspace records that a restore of `selection` uses. */
 export function selectRecords(
   records: readonly BackupRecord[],
   selection: Selection,
@@ -66,6 +76,7 @@ export function selectRecords(
   return records.filter((record) => {
     if ('tenant' in record) return isIncluded(record.tenant.name);
     if ('apiKey' in record) return isIncluded(record.apiKey.record.tenant);
+    if ('schema' in record) return owners.has(tenantNameOf(record.schema.tenant));
     return 'keyspace' in record && isSelected(selection, record.keyspace);
   });
 }

@@ -49,7 +49,7 @@ export class BackupSummary {
 }
 
 function isDefinition(record: BackupRecord): boolean {
-  return 'tenant' in record || 'apiKey' in record || 'keyspace' in record;
+  return 'tenant' in record || 'apiKey' in record || 'schema' in record || 'keyspace' in record;
 }
 
 /** Reads a backup to its end, which runs every check, and returns its contents. */

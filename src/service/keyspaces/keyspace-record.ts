@@ -63,12 +63,34 @@ const violationSchema = z.object({
   reason: z.enum(skipReasons).optional(),
 });
 
+const defaultSchema = z.object({
+  field: z.string(),
+  value: z.string().refine(isJson, 'Must be JSON text.'),
+  replacesNull: z.boolean(),
+});
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The `FieldOptions` of an index. Only a model can set them. */
+export const fieldOptionsSchema = z.object({
+  caseInsensitiveFields: z.array(z.string()).readonly().optional(),
+  decimalFields: z.array(z.string()).readonly().optional(),
+  defaults: z.array(defaultSchema).readonly().optional(),
+});
+
 const indexSchema = z.object({
   id: z.string(),
   name: z.string(),
   fields: z.array(z.string()).readonly(),
   unique: z.boolean().optional(),
-  caseInsensitiveFields: z.array(z.string()).readonly().optional(),
+  ...fieldOptionsSchema.shape,
   isReady: z.boolean(),
   rebuiltAt: z.int().optional(),
   failure: z

@@ -1,4 +1,7 @@
 import type { Deps } from '../../coordinator/deps.ts';
+import type { IndexInput } from '../../indexing/definition.ts';
+import { namedTypeOf } from '../../models/field-types.ts';
+import type { CompiledSchema, RecordShape } from '../../models/model.ts';
 import { isProtected } from '../../models/protected-fields.ts';
 import { hasChecks } from '../../models/validation/field-checker.ts';
 import type { Feature } from '../../replica/gateway-level.ts';
@@ -14,7 +17,13 @@ interface NewerSetting {
   readonly feature: Feature;
   /** Completes the sentence "Cannot …". */
   readonly action: string;
-  readonly isUsed: (settings: Partial<KeyspaceSettings>) => boolean;
+  readonly isUsed: (definitions: Definitions) => boolean;
+}
+
+/** A keyspace's settings and indexes, a compiled schema, or both. */
+export interface Definitions extends Partial<KeyspaceSettings> {
+  readonly indexes?: readonly IndexInput[] | undefined;
+  readonly compiled?: CompiledSchema | undefined;
 }
 
 /** Returns true if a model has `@generated`, `@immutable`, a field that the gateway sets, a bound or a `@check`. */
@@ -27,6 +36,28 @@ export function usesCaseFolding({ model }: Partial<KeyspaceSettings>): boolean {
   const types = model ? [model.fields, ...Object.values(model.objects)] : [];
   return types.some((fields) => fields.some(({ isCaseInsensitive }) => isCaseInsensitive));
 }
+
+/** Returns true if a release below gateway level 11 and backup format 11 would misread the definitions. */
+export function usesModelEvolution({ model, indexes = [], compiled }: Definitions): boolean {
+  const shapes = [...(model ? [model] : []), ...(compiled?.models ?? []).map(({ shape }) => shape)];
+  return (
+    indexes.some(({ decimalFields, defaults }) => decimalFields ?? defaults) ||
+    shapes.some(isNewerShape)
+  );
+}
+
+function isNewerShape({ fields, objects }: RecordShape): boolean {
+  const types = [fields, ...Object.values(objects)].flat().map(({ type }) => namedTypeOf(type));
+  return types.some(
+    ({ kind, name }) => kind === 'scalar' && ['Date', 'Decimal', 'BigInt'].includes(name),
+  );
+}
+
+const modelEvolution: NewerSetting = {
+  feature: 'modelEvolution',
+  action: 'store a schema with scalars, directives or defaults that earlier releases misread',
+  isUsed: usesModelEvolution,
+};
 
 const caseFolding: NewerSetting = {
   feature: 'caseFolding',
@@ -55,6 +86,7 @@ const regions: NewerSetting = {
 
 /** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
 const newerSettings: readonly NewerSetting[] = [
+  modelEvolution,
   caseFolding,
   writeDirectives,
   conditions,
@@ -98,14 +130,14 @@ export async function fenceForSettings(
   await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }
 
-/** Locks out the gateways that predate the directives, conditions or regions in these valid settings of models. */
+/** Locks out the gateways that predate the directives, conditions or regions in these valid definitions of models. */
 export async function fenceForModels(
   deps: Pick<Deps, 'clock'>,
   cluster: Pick<Cluster, 'members'>,
-  settings: readonly Partial<KeyspaceSettings>[],
+  definitions: readonly Definitions[],
 ): Promise<void> {
-  const newest = [caseFolding, writeDirectives, conditions, regions].find(({ isUsed }) =>
-    settings.some(isUsed),
+  const newest = [modelEvolution, caseFolding, writeDirectives, conditions, regions].find(
+    ({ isUsed }) => definitions.some(isUsed),
   );
   if (newest) await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }

@@ -64,10 +64,12 @@ export async function pushSchema(
     const hasWork = changes.length > 0 || found.some(needsPreparation);
     if (!lease || (!hasWork && !earlier))
       return { version, applied: false, changes, building: buildingIndexes(found), ...plans };
-    const settings = targets.map((target) => target.settings);
-    await fenceForModels(deps.coordinator, deps.cluster, settings);
-    await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
     const { sdl, compiled } = request;
+    await fenceForModels(deps.coordinator, deps.cluster, [
+      { compiled },
+      ...targets.map(({ settings, addedIndexes }) => ({ ...settings, indexes: addedIndexes })),
+    ]);
+    await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
     const schema = { version: isNewVersion ? version + 1 : version, sdl, compiled };
     const storageNames = found.map(({ storageName }) => storageName);
     try {
