@@ -5,6 +5,7 @@ import {
 } from '../service/indexes/index-builder.ts';
 import { IndexManager, type IndexManagerDeps } from '../service/indexes/index-manager.ts';
 import { PageScheduler } from '../service/indexes/page-scheduler.ts';
+import type { JobRunner } from '../service/jobs/job-runner.ts';
 import { ClaimBuilder } from '../service/unique/claim-builder.ts';
 import { ClaimCleaner } from '../service/unique/claim-cleaner.ts';
 import { Claims } from '../service/unique/claims.ts';
@@ -13,6 +14,7 @@ import { MoveThrottle } from '../topology/move-throttle.ts';
 /** Creates the index API and starts the builder. */
 export function assembleIndexes(
   deps: Omit<IndexManagerDeps, 'builder' | 'settings' | 'claimBuilder' | 'claimCleaner' | 'claims'>,
+  jobs: JobRunner,
   overrides: Partial<IndexBuildSettings>,
 ): {
   readonly indexes: IndexManager;
@@ -33,6 +35,6 @@ export function assembleIndexes(
   deps.directory.onUniqueDropped = claimCleaner.wake;
   const shared = { ...deps, settings, claims, claimBuilder, claimCleaner };
   const builder = new IndexBuilder({ ...shared, scheduler });
-  builder.start();
+  builder.start(jobs);
   return { indexes: new IndexManager({ ...shared, builder }), indexBuilder: builder, claims };
 }

@@ -40,7 +40,7 @@ export function assembleSchemas(
   const finisher = new PushFinisher({ ...deps, intents, timeouts });
   assembled.store.health.listPushes = () => finisher.conditions();
   return {
-    startFinishing: () => finisher.start(),
+    startFinishing: () => assembled.jobs.start(finisher),
     getFresh: (tenant) => schemas.getFresh(tenant),
     find: (tenant, deadlineMs) => schemas.find(tenant, deadlineMs),
     reload: (tenant) => schemas.reloadUnlessCutOff(tenant),

@@ -190,7 +190,7 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   // CLI commands build only the indexes that they create, and sweep no intents.
   const passive = options.topology?.isPassive && { sweepEveryMs: 0 };
   const jobs = new JobRunner(core);
-  const indexing = assembleIndexes(deps, { ...passive, ...options.indexes });
+  const indexing = assembleIndexes(deps, jobs, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
   const cache = new ReadCache(core, options.readCache);
   const store = createDataStore({ ...deps, ...indexing, cache, onIndexBuilding });

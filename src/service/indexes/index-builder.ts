@@ -1,13 +1,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { LRUCache } from 'lru-cache';
 import { featureLevels, minLevelOf } from '../../replica/gateway-level.ts';
-import { backoffMs } from '../../runtime/backoff.ts';
-import { withTimeout } from '../../runtime/deadline.ts';
+import { deadlineIn, withTimeout } from '../../runtime/deadline.ts';
 import { FailureLog } from '../../runtime/failure-log.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
-import { repeat, type Loop } from '../../runtime/loop.ts';
+import type { Loop } from '../../runtime/loop.ts';
+import type { Job, JobOutcome, JobStatus } from '../jobs/job.ts';
+import type { JobRunner } from '../jobs/job-runner.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import type { ClaimBuilder } from '../unique/claim-builder.ts';
 import type { ClaimCleaner } from '../unique/claim-cleaner.ts';
+import { readBuildStatus } from './index-status.ts';
 import { KeyspaceBuild, type KeyspaceBuildDeps } from './keyspace-build.ts';
 
 export interface IndexBuildSettings {
@@ -29,23 +32,23 @@ export const defaultIndexBuildSettings: IndexBuildSettings = {
 };
 
 export interface IndexBuilderDeps extends Omit<KeyspaceBuildDeps, 'failures' | 'onBuildFailed'> {
+  readonly claimBuilder: ClaimBuilder;
   readonly claimCleaner: ClaimCleaner;
   readonly settings: IndexBuildSettings;
 }
 
-interface TrackedBuild {
-  readonly build: KeyspaceBuild;
-  retries: number;
-  retryAtMs: number;
+interface IndexJob extends Job {
+  /** Undefined for the sweep. */
+  readonly keyspace?: Keyspace;
 }
 
-const tickMs = 1_000;
-const retryBackoff = { initialMs: 500, maxMs: 8_000 };
+const sweepJob: IndexJob = { id: 'sweep', tenant: '$system' };
 /** Requests can wake the build of a keyspace at most this often. */
 const wakeEveryMs = 1_000;
 const maxConcurrentChecks = 4;
 /** A joining replica is normally empty, so its backfill is one page. */
 const joinWaitMs = 5_000;
+const reportTimeoutMs = 2_000;
 
 /**
  * Keeps the replicas' indexes in line with the directory. Every gateway runs a builder.
@@ -56,7 +59,7 @@ const joinWaitMs = 5_000;
 export class IndexBuilder {
   readonly #deps: IndexBuilderDeps & KeyspaceBuildDeps;
   /** The unfinished builds, by tenant and storage name. */
-  readonly #builds = new Map<string, TrackedBuild>();
+  readonly #builds = new Map<string, KeyspaceBuild>();
   readonly #wokenAtMs = new LRUCache<string, number>({ maxSize: 10_000, sizeCalculation: () => 1 });
   /** Without this, a build of any length would join the trace of the request that started it. */
   readonly #runOutsideRequest = AsyncLocalStorage.snapshot();
@@ -85,10 +88,16 @@ export class IndexBuilder {
     );
   }
 
-  start(): void {
-    const { clock, log } = this.#deps.coordinator;
-    const options = { clock, log, name: 'index builds', everyMs: tickMs };
-    this.#loop = repeat(options, () => this.#tick());
+  start(jobs: Pick<JobRunner, 'start'>): void {
+    this.#loop = jobs.start<IndexJob>({
+      name: 'INDEX_BUILD',
+      everyMs: 1_000,
+      maxRunning: maxConcurrentChecks,
+      isInUse: () => this.mayHaveIndexes,
+      list: () => Promise.resolve(this.#listJobs()),
+      advance: (job) => this.#advance(job),
+      report: (tenant) => this.#report(tenant),
+    });
     this.#deps.claimCleaner.start();
   }
 
@@ -111,7 +120,7 @@ export class IndexBuilder {
     while (build) {
       await build.settled();
       // A later catalog may have replaced this one.
-      const latest = this.#builds.get(name)?.build;
+      const latest = this.#builds.get(name);
       build = latest === build ? undefined : latest;
     }
     this.#forgetIfFinished(name);
@@ -149,31 +158,70 @@ export class IndexBuilder {
     });
   }
 
-  async #tick(): Promise<void> {
-    // The directory cannot be read until the gateway has loaded the topology.
-    if (this.#deps.cluster.topology.epoch === 0 || !this.mayHaveIndexes) return;
+  #listJobs(): readonly IndexJob[] {
     for (const name of this.#builds.keys()) this.#forgetIfFinished(name);
-    const { clock, metrics } = this.#deps.coordinator;
-    metrics.indexBuilds.set(this.#builds.size);
+    this.#deps.coordinator.metrics.indexBuilds.set(this.#builds.size);
     if (this.#builds.size === 0) this.#deps.failures.recovered('index builds recovered');
-    const nowMs = clock.monotonicMs();
-    const due = [...this.#builds.values()].filter(({ retryAtMs }) => retryAtMs <= nowMs);
-    for (const tracked of due)
-      tracked.retryAtMs = nowMs + backoffMs(retryBackoff, ++tracked.retries);
-    await forEachLimited(due, maxConcurrentChecks, ({ build }) => this.#refresh(build.keyspace));
-    await this.#sweepIfDue(nowMs);
+    const builds = [...this.#builds.values()].map(({ keyspace, catalog }) => ({
+      id: `${keyspace.storageName}/${catalog.version}`,
+      tenant: keyspace.tenant,
+      keyspace,
+    }));
+    return this.#isSweepDue() ? [...builds, sweepJob] : builds;
   }
 
-  async #sweepIfDue(nowMs: number): Promise<void> {
-    const { cluster, settings } = this.#deps;
+  #isSweepDue(): boolean {
+    const { cluster, settings, coordinator } = this.#deps;
     const before = this.#reachable;
     const reachable = cluster.members.filter(({ state }) => state !== 'DOWN');
     this.#reachable = new Map(reachable.map(({ id, incarnation }) => [id, incarnation]));
     if (reachable.some(({ id, incarnation }) => !before.has(id) || before.get(id) !== incarnation))
       this.#lastSweepMs = -Infinity;
-    if (settings.sweepEveryMs === 0 || nowMs - this.#lastSweepMs < settings.sweepEveryMs) return;
-    await this.sweep();
-    this.#lastSweepMs = nowMs;
+    const elapsedMs = coordinator.clock.monotonicMs() - this.#lastSweepMs;
+    return settings.sweepEveryMs > 0 && elapsedMs >= settings.sweepEveryMs;
+  }
+
+  /** Only restarts the work that has failed or yielded. The pages run in the `PageScheduler`, at each replica's rate. */
+  async #advance({ keyspace }: IndexJob): Promise<JobOutcome> {
+    if (keyspace) {
+      await this.#refresh(keyspace);
+      return 'RETRY';
+    }
+    // Set first, so that a replica that comes back during the sweep causes another.
+    this.#lastSweepMs = this.#deps.coordinator.clock.monotonicMs();
+    await this.sweep().catch((error: unknown) => {
+      this.#lastSweepMs = -Infinity;
+      throw error;
+    });
+    return 'IDLE';
+  }
+
+  /** Also wakes the builds, so that this gateway soon meets any failure that stops another. */
+  async #report(tenant: string): Promise<readonly JobStatus[]> {
+    const { directory, coordinator } = this.#deps;
+    const building = (await directory.list(tenant)).flatMap((keyspace) =>
+      (keyspace.indexes ?? [])
+        .filter(({ isReady, failure }) => !isReady && !failure)
+        .map((index) => ({ keyspace, index })),
+    );
+    const statuses: JobStatus[] = [];
+    await forEachLimited(
+      building.entries(),
+      maxConcurrentChecks,
+      async ([at, { keyspace, index }]) => {
+        const { deadlineMs } = deadlineIn(coordinator.clock, reportTimeoutMs);
+        this.wake(keyspace);
+        const status = await readBuildStatus(this.#deps, { keyspace, index, deadlineMs });
+        statuses[at] = {
+          ...status,
+          id: `index/${keyspace.name}/${index.name}`,
+          keyspaces: [keyspace.name],
+          description: `Build ${index.unique ? 'unique ' : ''}index ${keyspace.name}.${index.name}`,
+          obstacle: status.obstacle ?? this.#builds.get(nameOf(keyspace))?.obstacle,
+        };
+      },
+    );
+    return statuses;
   }
 
   /** Rereads the record first, so that an outdated one cannot bring back the catalog of a dropped keyspace. */
@@ -188,7 +236,7 @@ export class IndexBuilder {
     const { indexVersion } = keyspace;
     if (indexVersion === undefined || this.#isStopped) return undefined;
     const name = nameOf(keyspace);
-    const existing = this.#builds.get(name)?.build;
+    const existing = this.#builds.get(name);
     const build =
       existing && existing.catalog.version >= indexVersion ? existing : this.#track(keyspace);
     const latest = build.catalog.version === indexVersion ? keyspace : build.keyspace;
@@ -200,13 +248,12 @@ export class IndexBuilder {
     const name = nameOf(keyspace);
     this.#forget(name);
     const build = new KeyspaceBuild(this.#deps, keyspace);
-    const retryAtMs = this.#deps.coordinator.clock.monotonicMs() + retryBackoff.initialMs;
-    this.#builds.set(name, { build, retries: 0, retryAtMs });
+    this.#builds.set(name, build);
     return build;
   }
 
   #forgetIfFinished(name: string): void {
-    if (!this.#builds.get(name)?.build.isFinished) return;
+    if (!this.#builds.get(name)?.isFinished) return;
     this.#forget(name);
     // The build has skipped these replicas, and they may be back before a tick sees them down.
     for (const { id, state } of this.#deps.cluster.members)
@@ -214,7 +261,7 @@ export class IndexBuilder {
   }
 
   #forget(name: string): void {
-    this.#builds.get(name)?.build.stop();
+    this.#builds.get(name)?.stop();
     this.#builds.delete(name);
   }
 }

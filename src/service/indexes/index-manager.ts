@@ -21,7 +21,7 @@ import {
 import type { Index, IndexRef } from './index-api.ts';
 import type { IndexBuilder, IndexBuildSettings } from './index-builder.ts';
 import { findIndex, requireIndex } from './index-lookup.ts';
-import { countSkipped, readProgress, type IndexRequest } from './index-status.ts';
+import { countSkipped, readBuildStatus, type IndexRequest } from './index-status.ts';
 import { verifyPage, type VerifyDeps } from './verify.ts';
 
 export interface IndexManagerDeps extends VerifyDeps {
@@ -127,10 +127,9 @@ export class IndexManager implements IndexAdministration {
     const request = await this.#resolve(caller, args);
     const { keyspace, index } = request;
     if (index.failure) return 1;
-    const progress = await readProgress(this.#deps, request);
+    const { progress } = await readBuildStatus(this.#deps, request);
     if (progress < 1 || !index.isReady) this.#deps.builder.wake(keyspace);
-    if (!index.unique || index.isReady) return progress;
-    return (progress + (await this.#deps.claimBuilder.fractionDone(keyspace, index))) / 2;
+    return progress;
   };
 
   skippedCounts: IndexAdministration['skippedCounts'] = async (caller, args) =>

@@ -5,6 +5,7 @@ import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { IndexState } from '../../replica/index-store.ts';
 import { ReplicaError } from '../../replica/replica.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { JobStatus } from '../jobs/job.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Index, SkippedCount } from './index-api.ts';
 
@@ -13,6 +14,15 @@ export interface IndexRequest {
   readonly index: Index;
   readonly deadlineMs: number;
 }
+
+interface BuildStatusDeps {
+  readonly cluster: Cluster;
+  readonly claimBuilder: {
+    reportProgress(keyspace: Keyspace, index: Index): Promise<{ scanned: number; total: number }>;
+  };
+}
+
+type BuildStatus = Pick<JobStatus, 'processed' | 'obstacle'> & { readonly progress: number };
 
 /** The number of keys is an estimate, so only a finished backfill reports more than this. */
 const maxUnfinishedProgress = 0.99;
@@ -45,20 +55,49 @@ export function readState(
   return replica.readIndexes({ tenant, storageName }, { deadlineMs });
 }
 
-/** Returns the mean progress of the members that respond. */
-export async function readProgress(
-  { cluster }: { readonly cluster: Cluster },
+/**
+ * Returns the mean progress of the members that respond, and the keys that the slowest has done. The second half of a
+ * unique index's build claims the keys, and counts them again.
+ */
+export async function readBuildStatus(
+  { cluster, claimBuilder }: BuildStatusDeps,
   request: IndexRequest,
-): Promise<number> {
-  const states = await callReachable(cluster.members, (replica) => readState(replica, request));
-  if (states.length === 0) return request.index.isReady ? 1 : 0;
-  return states.reduce((sum, state) => sum + progressOf(state, request.index), 0) / states.length;
+): Promise<BuildStatus> {
+  const { keyspace, index } = request;
+  const states = await callReachable(cluster.members, async (replica) => ({
+    ...(await readState(replica, request)),
+    replica,
+  }));
+  const sum = states.reduce((total, state) => total + progressOf(state, index), 0);
+  const progress = states.length === 0 ? Number(index.isReady) : sum / states.length;
+  if (index.isReady) return { progress };
+  const counts = states.flatMap(({ ready, backfill }) =>
+    ready.includes(index.id) ? [] : [backfill?.scanned ?? 0],
+  );
+  const processed = counts.length > 0 ? Math.min(...counts) : undefined;
+  if (!index.unique) return { progress, processed };
+  const claims = await claimBuilder.reportProgress(keyspace, index);
+  const silent = cluster.members.find((one) => states.every(({ replica }) => replica !== one));
+  return {
+    progress: (progress + fractionOf(claims)) / 2,
+    processed: processed ?? claims.scanned,
+    obstacle: findUniqueObstacle(cluster, keyspace, silent),
+  };
+}
+
+function findUniqueObstacle(cluster: Cluster, keyspace: Keyspace, silent?: GuardedReplica) {
+  if (silent) return `A unique index needs every replica, and "${silent.id}" does not respond.`;
+  if (cluster.topology.move) return 'A topology change is in progress.';
+  return keyspace.isBeingRestored ? 'The keyspace is being restored.' : undefined;
 }
 
 function progressOf({ catalog, ready, backfill }: IndexState, index: Index): number {
   if (ready.includes(index.id)) return 1;
-  if (!backfill || !catalog.indexes.some(({ id }) => id === index.id)) return 0;
-  return Math.min(maxUnfinishedProgress, backfill.scanned / Math.max(1, backfill.total));
+  return backfill && catalog.indexes.some(({ id }) => id === index.id) ? fractionOf(backfill) : 0;
+}
+
+function fractionOf({ scanned, total }: { scanned: number; total: number }): number {
+  return Math.min(maxUnfinishedProgress, scanned / Math.max(1, total));
 }
 
 /**

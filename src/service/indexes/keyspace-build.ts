@@ -10,6 +10,7 @@ import type { IndexState, StoredKeyspace, TermPage } from '../../replica/index-s
 import { deadlineIn, withTimeout } from '../../runtime/deadline.ts';
 import type { FailureLog } from '../../runtime/failure-log.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { obstacleOf, reasonOf } from '../jobs/job.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { ClaimBuilder } from '../unique/claim-builder.ts';
@@ -54,6 +55,8 @@ const agreementKeys = 100;
 const takeOverAfterMs = 5_000;
 /** After this many failed attempts, a replica no longer delays READY. Its build is still retried. */
 const maxFailures = 3;
+/** Longer than the longest pause between attempts, so that a failure that repeats is always reported. */
+const obstacleMs = 12_000;
 
 /**
  * Brings every member up to one version of a keyspace's catalog, and marks its indexes ready.
@@ -76,6 +79,7 @@ export class KeyspaceBuild {
   #marking: Promise<void> = Promise.resolve();
   /** Set while this gateway is claiming the keys of unique indexes. */
   #claiming: Promise<void> | undefined;
+  #lastFailure: { readonly obstacle: string; readonly atMs: number } | undefined;
 
   constructor(deps: KeyspaceBuildDeps, keyspace: Keyspace) {
     this.#deps = deps;
@@ -86,6 +90,12 @@ export class KeyspaceBuild {
 
   get keyspace(): Keyspace {
     return this.#keyspace;
+  }
+
+  /** The reason of this gateway's last failed attempt, if that was recent. */
+  get obstacle(): string | undefined {
+    const { obstacle, atMs = -Infinity } = this.#lastFailure ?? {};
+    return this.#deps.coordinator.clock.monotonicMs() - atMs < obstacleMs ? obstacle : undefined;
   }
 
   /** True if nothing is left to do until a replica comes back or joins. */
@@ -211,7 +221,11 @@ export class KeyspaceBuild {
     const { after, scanned, total } = backfill;
     log.info({ ...fields, scanned, total }, 'index backfill started');
     const outcome = await runBackfill(this.#deps, {
-      ...{ replica, incarnation, after, keyspace: this.#stored, catalog: this.catalog },
+      replica,
+      incarnation,
+      after,
+      keyspace: this.#stored,
+      catalog: this.catalog,
       signal: this.#abort.signal,
       beforeWrite: (rows) => this.#agreeOn(rows),
     });
@@ -329,12 +343,12 @@ export class KeyspaceBuild {
   #logFailure(error: unknown, replica?: GuardedReplica): void {
     if (this.#abort.signal.aborted) return;
     const { coordinator, failures } = this.#deps;
-    const reason = error instanceof Error ? error.message : String(error);
-    const fields = { ...this.#logFields, replica: replica?.id, reason };
+    const fields = { ...this.#logFields, replica: replica?.id, reason: reasonOf(error) };
     if (replica && !this.#buildOn(replica).isBehind && this.#unready.length === 0) {
       failures.failed(fields, "could not check a replica's indexes; retrying");
       return;
     }
+    this.#lastFailure = { obstacle: obstacleOf(error), atMs: coordinator.clock.monotonicMs() };
     coordinator.metrics.indexBuildFailures.inc({ step: replica ? 'backfill' : 'mark_ready' });
     failures.failed(fields, 'index build failed; retrying');
   }

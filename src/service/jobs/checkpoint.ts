@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Clock } from '../../runtime/clock.ts';
-import { reasonOf } from './job.ts';
+import { obstacleOf } from './job.ts';
 
 /** The members that every stored checkpoint has. A kind of job adds its position with `extend`. */
 export const checkpointSchema = z.object({
@@ -62,7 +62,7 @@ export async function runSlice<C extends Checkpoint, T>(
   try {
     return await work(slice);
   } catch (error) {
-    obstacle = reasonOf(error);
+    obstacle = obstacleOf(error);
     throw error;
   } finally {
     await update((stored) => afterSlice(stored, claimed, { ...slice.checkpoint, obstacle }));

@@ -1,4 +1,5 @@
 /** The contract between the job runner and each kind of job. See docs/internals/jobs.md. */
+import { ReplicaError } from '../../replica/replica.ts';
 
 export type JobKindName = 'INDEX_BUILD' | 'SCHEMA_PUSH' | 'CASCADE';
 
@@ -68,4 +69,10 @@ export interface JobReporter {
 
 export function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Describes a failure for the tenant. A database's own message may name its host, so it stays in the log. */
+export function obstacleOf(error: unknown): string {
+  if (!(error instanceof ReplicaError)) return reasonOf(error);
+  return `A call to replica "${error.replica ?? 'unknown'}" failed (${error.fault}).`;
 }

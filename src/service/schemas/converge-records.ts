@@ -23,14 +23,14 @@ const pageRows = 200;
 const maxConcurrentKeys = 16;
 
 /**
- * Brings the page of keys that follows `after` to all their replicas. Returns its last key, or undefined at the end of
- * the keyspace. Rejects like `scanMembers`, or if a replica fails.
+ * Brings the page of keys that follows `after` to all their replicas. `upTo` is its last key, or undefined at the end
+ * of the keyspace. Rejects like `scanMembers`, or if a replica fails.
  */
 export async function convergePage(
   deps: ConvergeDeps,
   keyspace: Keyspace,
   after: string,
-): Promise<string | undefined> {
+): Promise<{ readonly upTo: string | undefined; readonly count: number }> {
   const { keys, upTo } = await scanMembers(deps, { keyspace, after, limit: pageRows });
   await forEachLimited(keys, maxConcurrentKeys, async ([name, copies]) => {
     const key = deps.cluster.placeKey(keyspace, name);
@@ -44,7 +44,7 @@ export async function convergePage(
     });
     await readEverywhere(deps, key);
   });
-  return upTo;
+  return { upTo, count: keys.size };
 }
 
 /** Returns a state that every primary has reached, and that no earlier write can change any more. */

@@ -1,4 +1,6 @@
 import { LRUCache } from 'lru-cache';
+import { runSlice, type Slice, type UpdateCheckpoint } from '../jobs/checkpoint.ts';
+import { obstacleOf } from '../jobs/job.ts';
 import { publicVersion } from '../keyspaces/keyspace-version.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { waitUntilLoaded, type PropagationDeps } from '../keyspaces/propagation.ts';
@@ -13,11 +15,6 @@ export interface PreparerDeps extends ConvergeDeps, Pick<PropagationDeps, 'direc
   readonly schemas: SchemaDirectory;
   readonly timeouts: Pick<TimeoutRules, 'requestMaxMs'>;
 }
-
-/** How long one attempt scans before it stores its position and makes way for other tenants. */
-const sliceMs = 5_000;
-/** How long other gateways leave a scan to the one that has claimed it. Scanning twice is only wasteful. */
-const claimMs = 15_000;
 
 /**
  * Sets `fixedFields` for keyspaces that had records before their model had its directives.
@@ -36,70 +33,53 @@ export class RecordPreparer {
 
   /** Does a few seconds of the work for a waiting push. If that fails, it stores the reason and rejects. */
   async advance(push: UnfinishedPush, keyspaces: readonly Keyspace[]): Promise<void> {
-    const { obstacle: stored } = push.progress.preparation ?? {};
-    let obstacle: string | undefined;
-    try {
-      await this.#advance(push, keyspaces);
-    } catch (error) {
-      obstacle = error instanceof Error ? error.message : String(error);
+    const { coordinator, schemas } = this.#deps;
+    const stored = push.progress.preparation ?? {};
+    const update: UpdateCheckpoint<Preparation> = (modify) =>
+      schemas.unfinished.updatePreparation(push, modify);
+    const storeObstacle = async (obstacle: string | undefined): Promise<void> => {
+      if (obstacle !== stored.obstacle) await update((before) => ({ ...before, obstacle }));
+    };
+    const due = await this.#findDue(stored, keyspaces).catch(async (error: unknown) => {
+      await storeObstacle(obstacleOf(error));
       throw error;
-    } finally {
-      if (obstacle !== stored) await this.#update(push, (before) => ({ ...before, obstacle }));
-    }
+    });
+    if (due.length === 0) await storeObstacle(undefined);
+    else await runSlice(coordinator.clock, update, (slice) => this.#scan(slice, due));
   }
 
-  async #advance(push: UnfinishedPush, keyspaces: readonly Keyspace[]): Promise<void> {
+  /** Returns the keyspaces that can be scanned, and starts the wait of the others. */
+  async #findDue({ positions }: Preparation, keyspaces: readonly Keyspace[]) {
     const { coordinator, timeouts } = this.#deps;
-    const { clock } = coordinator;
-    const isStarted = (keyspace: Keyspace): boolean =>
-      push.progress.preparation?.positions?.[idOf(keyspace)] !== undefined;
+    const isStarted = (keyspace: Keyspace): boolean => positions?.[idOf(keyspace)] !== undefined;
     const unseen = keyspaces.filter((one) => !isStarted(one) && !this.#quietMs.has(idOf(one)));
     if (unseen.length > 0) await waitUntilLoaded(this.#deps, unseen);
-    const nowMs = clock.monotonicMs();
+    const nowMs = coordinator.clock.monotonicMs();
     for (const keyspace of unseen) this.#quietMs.set(idOf(keyspace), nowMs + timeouts.requestMaxMs);
-    const due = keyspaces.filter(
+    return keyspaces.filter(
       (keyspace) => isStarted(keyspace) || (this.#quietMs.get(idOf(keyspace)) ?? Infinity) <= nowMs,
     );
-    if (due.length > 0) await this.#scan(push, due);
   }
 
-  async #scan(push: UnfinishedPush, keyspaces: readonly Keyspace[]): Promise<void> {
-    const { clock, log } = this.#deps.coordinator;
-    const claimed = await this.#update(push, ({ claimedUntilMs = 0, ...before }) =>
-      claimedUntilMs > clock.nowMs()
-        ? undefined
-        : { ...before, claimedUntilMs: clock.nowMs() + claimMs },
-    );
-    if (!claimed) return;
-    const positions = new Map(
-      keyspaces.map((one) => [idOf(one), claimed.positions?.[idOf(one)] ?? '']),
-    );
-    const untilMs = clock.monotonicMs() + sliceMs;
-    try {
-      for (const keyspace of keyspaces) {
-        const id = idOf(keyspace);
-        let after = positions.get(id);
-        while (after !== undefined) {
-          positions.set(id, after);
-          if (clock.monotonicMs() >= untilMs) return;
-          after = await convergePage(this.#deps, keyspace, after);
-        }
-        if (await this.#deps.directory.fixFields(keyspace, fixableFields(keyspace) ?? []))
-          log.info({ tenant: keyspace.tenant, keyspace: keyspace.name }, 'records are prepared');
+  async #scan(slice: Slice<Preparation>, keyspaces: readonly Keyspace[]): Promise<void> {
+    const { coordinator, directory } = this.#deps;
+    const starts = keyspaces
+      .map(idOf)
+      .map((id) => [id, slice.checkpoint.positions?.[id] ?? ''] as const);
+    slice.save({ positions: Object.fromEntries(starts) });
+    for (const keyspace of keyspaces) {
+      const id = idOf(keyspace);
+      for (let after = slice.checkpoint.positions?.[id]; after !== undefined;) {
+        if (!slice.hasTime()) return;
+        const { upTo, count } = await convergePage(this.#deps, keyspace, after);
+        const { positions, scanned = 0 } = slice.checkpoint;
+        slice.save({ positions: { ...positions, [id]: upTo ?? after }, scanned: scanned + count });
+        after = upTo;
       }
-    } finally {
-      await this.#update(push, ({ obstacle }) => ({
-        obstacle,
-        positions: Object.fromEntries(positions),
-      }));
+      const { tenant, name } = keyspace;
+      if (await directory.fixFields(keyspace, fixableFields(keyspace) ?? []))
+        coordinator.log.info({ tenant, keyspace: name }, 'records are prepared');
     }
-  }
-
-  #update(
-    push: UnfinishedPush,
-    modify: (before: Preparation) => Preparation | undefined,
-  ): Promise<Preparation | undefined> {
-    return this.#deps.schemas.unfinished.updatePreparation(push, modify);
   }
 }
 

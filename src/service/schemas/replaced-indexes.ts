@@ -27,11 +27,14 @@ export function dropReplacedIndexes(target: KeyspaceTarget): KeyspaceTarget | 'W
   const names = target.settings.modelIndexes ?? [];
   const droppedIndexes = target.droppedIndexes.filter(({ name }) => !names.includes(name));
   if (droppedIndexes.length === 0) return undefined;
-  const hasFailed = target.droppedIndexes.some(
-    ({ name, failure }) => failure && names.includes(name),
-  );
-  if (hasFailed || buildingUnique(target).length > 0) return 'WAIT';
+  if (hasFailedSuccessor(target) || buildingUnique(target).length > 0) return 'WAIT';
   return { ...target, droppedIndexes, addedIndexes: [] };
+}
+
+export function hasFailedSuccessor({ droppedIndexes, settings }: KeyspaceTarget): boolean {
+  return droppedIndexes.some(
+    ({ name, failure }) => failure && settings.modelIndexes?.includes(name),
+  );
 }
 
 /** Returns the model's unique indexes that exist but are not ready. */

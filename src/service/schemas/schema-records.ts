@@ -1,6 +1,7 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import { z } from 'zod';
 import type { CompiledSchema } from '../../models/model.ts';
+import { checkpointSchema } from '../jobs/checkpoint.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
 import { jsonDecoder, type RecordKind } from '../system/system-records.ts';
 
@@ -23,13 +24,11 @@ const headSchema = z.object({
 /** A tenant's schema version. Busy gateways read it every second, so it is kept apart from the much larger body. */
 export type SchemaHead = z.output<typeof headSchema>;
 
-const preparationSchema = z.object({
+const preparationSchema = checkpointSchema.extend({
   /** The last key done, or '' at the start, for each version of a keyspace whose scan has started. */
   positions: z.record(z.string(), z.string()).optional(),
-  /** Set while a gateway is scanning. */
-  claimedUntilMs: z.number().optional(),
-  /** Why the last attempt failed. */
-  obstacle: z.string().optional(),
+  /** The number of keys done, only for reports. An older gateway drops it. */
+  scanned: z.int().optional(),
 });
 
 /** The progress of a `RecordPreparer`. */

@@ -43,7 +43,6 @@ const notStarted: ClaimProgress = { after: '', scanned: 0, total: 0, violations:
 const maxConcurrentKeys = 8;
 const maxCountedEntries = 1_000_000;
 const countTimeoutMs = 5_000;
-const maxUnfinishedFraction = 0.99;
 
 /** Claims the terms of the keys that were written before a unique index existed (docs/internals/indexes.md). */
 export class ClaimBuilder {
@@ -88,13 +87,12 @@ export class ClaimBuilder {
     }));
   }
 
-  /** Returns 0 if the progress cannot be read. */
-  async fractionDone(keyspace: Keyspace, index: Index): Promise<number> {
-    const { scanned, total } = await this.progressOf(keyspace, index).catch((error: unknown) => {
+  /** Like `progressOf`, but reports a pass whose progress cannot be read as not started. */
+  reportProgress(keyspace: Keyspace, index: Index): Promise<ClaimProgress> {
+    return this.progressOf(keyspace, index).catch((error: unknown) => {
       if (error instanceof StoreError) return notStarted;
       throw error;
     });
-    return Math.min(maxUnfinishedFraction, scanned / Math.max(1, total));
   }
 
   async #claimPage(

@@ -174,7 +174,7 @@ describe('a build', () => {
     Object.defineProperty(here.indexBuilder, 'mayHaveIndexes', { value: true });
     const sweep = jest.spyOn(here.indexBuilder, 'sweep');
     await clock.advance(2_500);
-    expect(here.lines.filter(({ loop }) => loop === 'index builds')).toEqual([]);
+    expect(sweep).not.toHaveBeenCalled();
     await clock.settled(here.topology.manager.initialize());
     await clock.advance(2_500);
     expect(sweep).toHaveBeenCalledTimes(1);
