@@ -61,6 +61,11 @@ export function addDecimals(a: string, b: string): string {
   return fromUnits(toUnits(a, scale) + toUnits(b, scale), scale);
 }
 
+export function multiplyDecimals(a: string, b: string): string {
+  const [left, right] = [scaleOf(a), scaleOf(b)];
+  return fromUnits(toUnits(a, left) * toUnits(b, right), left + right);
+}
+
 /** Divides by a positive integer, and rounds half away from zero. The result has at least `minScale` decimal places. */
 export function divideDecimal(plain: string, divisor: number, minScale: number): string {
   const scale = Math.max(scaleOf(plain), minScale);

@@ -1,5 +1,5 @@
 /** `Date`, `Decimal` and `BigInt`, which records store as strings. */
-import { maxDecimalDigits, parseDecimal, parseInteger } from '../json/decimal.ts';
+import { compareDecimals, maxDecimalDigits, parseDecimal, parseInteger } from '../json/decimal.ts';
 import { parseDateTime } from '../runtime/date-time.ts';
 import { namedTypeOf } from './field-types.ts';
 import { exactScalarNames, type ExactScalarName, type FieldType } from './model.ts';
@@ -29,6 +29,11 @@ export const exactScalars: Readonly<Record<ExactScalarName, ExactScalar>> = {
 
 export function isStoredForm(name: ExactScalarName, value: unknown): value is string {
   return typeof value === 'string' && exactScalars[name].parse(value) === value;
+}
+
+/** Compares two stored forms by value. */
+export function compareExact(name: ExactScalarName, a: string, b: string): number {
+  return name === 'Date' ? Number(a > b) - Number(a < b) : compareDecimals(a, b);
 }
 
 /** Returns the exact scalar of a type or of its elements. A schema's own type with such a name is not one. */

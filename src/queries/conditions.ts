@@ -1,10 +1,10 @@
 import type { Conditions } from '../indexing/selection.ts';
+import { addDecimals, maxDecimalDigits } from '../json/decimal.ts';
 import type { Field } from '../models/model.ts';
 import { keyAfter, prefixBounds, type KeyBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
-import { compareValues } from './matches.ts';
-import type { FieldFilter, Filter, Scalar } from './query.ts';
-import { comparable } from './sort-order.ts';
+import { collationOf, comparable, compareValues } from './collation.ts';
+import type { Collation, FieldFilter, Filter, Scalar } from './query.ts';
 
 /** The part of a field that decides which conditions its index can serve. */
 export type Column = Pick<Field, 'name' | 'type' | 'isCaseInsensitive'>;
@@ -51,7 +51,7 @@ function allowedValues(column: Column, filter: Filter): Choice['values'] | undef
   const values = filter.kind === 'in' ? filter.values : [filter.value];
   if (!values.every(isEncodable)) return undefined;
   if (values.length < 2) return values;
-  return [...new Map(values.map((one) => [comparable(one, filter.ignoreCase), one])).values()];
+  return [...new Map(values.map((one) => [comparable(one, filter), one])).values()];
 }
 
 function isEncodable(value: Scalar): boolean {
@@ -82,12 +82,13 @@ export function rangeOf(column: Column, all: readonly Filter[]): Range<Condition
   if (used.length === 0) return undefined;
   const prefix = used.find(({ kind }) => kind === 'startsWith');
   if (prefix) return { bounds: { prefix: String(prefix.value) }, used: [prefix] };
+  const collation = collationOf(column);
   const compare = (a: Scalar, b: Scalar): number =>
-    compareValues(comparable(a, column.isCaseInsensitive), comparable(b, column.isCaseInsensitive));
+    compareValues(comparable(a, collation), comparable(b, collation), collation);
   const [lower, upper]: [Scalar[], Scalar[]] = [[], []];
   for (const { kind, value } of used) {
     const side = kind === 'gt' || kind === 'gte' ? lower : upper;
-    side.push(kind === 'gt' || kind === 'lte' ? successorOf(value) : value);
+    side.push(kind === 'gt' || kind === 'lte' ? successorOf(value, collation) : value);
   }
   // Null sorts first and false second, and a missing value is within no bound.
   const from = lower.sort(compare).at(-1) ?? false;
@@ -97,8 +98,11 @@ export function rangeOf(column: Column, all: readonly Filter[]): Range<Condition
   return { bounds: compare(from, to) < 0 ? bounds : undefined, used };
 }
 
-function successorOf(value: string | number): string | number {
-  if (typeof value === 'string') return `${value}\0`;
+/** No two stored decimals are closer than this. */
+const decimalStep = `0.${'1'.padStart(maxDecimalDigits, '0')}`;
+
+function successorOf(value: string | number, { isDecimal }: Collation): string | number {
+  if (typeof value === 'string') return isDecimal ? addDecimals(value, decimalStep) : `${value}\0`;
   if (value === 0) return Number.MIN_VALUE;
   const view = new DataView(new ArrayBuffer(8));
   view.setFloat64(0, value);

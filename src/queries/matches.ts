@@ -1,6 +1,5 @@
-import { foldCase } from '../indexing/fold-case.ts';
-import { compareKeys } from '../placement/key-order.ts';
 import { memoize } from '../runtime/memoize.ts';
+import { comparable, compareValues } from './collation.ts';
 import type { FieldFilter, Filter, Path, RelatedFilter, Scalar } from './query.ts';
 
 /** A record as its client sees it, with defaults. */
@@ -47,23 +46,9 @@ export function valueAt({ id, values }: Row, path: Path): unknown {
   return value;
 }
 
-/** Compares two values of one field as an index does: null first, false before true, and strings by their bytes. */
-export function compareValues(a: Scalar | null, b: Scalar | null): number {
-  if (typeof a === 'string' && typeof b === 'string') return compareKeys(a, b);
-  return Math.sign(rankOf(a) - rankOf(b) || Number(a) - Number(b));
-}
-
-/** Only a record that does not fit its model has a value of another type than its field. */
-function rankOf(value: Scalar | null): number {
-  if (value === null) return 0;
-  if (typeof value === 'boolean') return 1;
-  return typeof value === 'number' ? 2 : 3;
-}
-
 function matchesField(filter: FieldFilter, stored: unknown): boolean {
   if (stored === null) return false;
-  const fold = (value: unknown): Scalar =>
-    filter.ignoreCase && typeof value === 'string' ? foldCase(value) : (value as Scalar);
+  const fold = (value: unknown): Scalar => comparable(value as Scalar, filter);
   const value = fold(stored);
   switch (filter.kind) {
     case 'in':
@@ -75,14 +60,14 @@ function matchesField(filter: FieldFilter, stored: unknown): boolean {
     case 'contains':
       return typeof value === 'string' && value.includes(String(fold(filter.value)));
     default:
-      return bounds[filter.kind](compareValues(value, fold(filter.value)));
+      return bounds[filter.kind](compareValues(value, fold(filter.value), filter));
   }
 }
 
 /** A relation can become an `in` with thousands of IDs. */
 const valuesOf = memoize(
-  ({ values, ignoreCase }: Extract<FieldFilter, { kind: 'in' }>): ReadonlySet<Scalar> =>
-    new Set(values.map((one) => (ignoreCase && typeof one === 'string' ? foldCase(one) : one))),
+  (filter: Extract<FieldFilter, { kind: 'in' }>): ReadonlySet<Scalar> =>
+    new Set(filter.values.map((one) => comparable(one, filter))),
 );
 
 const bounds = {

@@ -5,6 +5,7 @@ import type { Field, Model, ModelIndex } from '../models/model.ts';
 import type { KeyBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
 import { memoize } from '../runtime/memoize.ts';
+import { comparable } from './collation.ts';
 import {
   choiceOf,
   conjunctsOf,
@@ -16,7 +17,7 @@ import {
   type Column,
 } from './conditions.ts';
 import type { Filter, Order, Query, Scalar } from './query.ts';
-import { comparable, sortFieldsOf, type Mark } from './sort-order.ts';
+import { sortFieldsOf, type Mark } from './sort-order.ts';
 
 export type Source =
   | { readonly kind: 'keys'; readonly keys: readonly string[] }
@@ -194,7 +195,7 @@ function sortingOf(
   for (const field of sortFields) {
     const at = columns.findIndex((column) => column.type.kind !== 'list' && isOn(column, field));
     if (at >= 0 && at < fixed.length) {
-      sortedBy.push(comparable(fixed[at] ?? null, field.ignoreCase));
+      sortedBy.push(comparable(fixed[at] ?? null, field));
       continue;
     }
     if (at !== next || field.direction !== (direction ??= field.direction)) break;

@@ -4,10 +4,16 @@ export type Scalar = string | number | boolean;
 /** The names that lead from a record to a field, through embedded types. `['id']` is the record's key. */
 export type Path = readonly string[];
 
-interface OnField {
-  readonly path: Path;
+/** How the strings of a field compare. By default, they compare by their bytes. */
+export interface Collation {
   /** If true, strings are compared after `foldCase`. Always set for a `@caseInsensitive` field. */
   readonly ignoreCase?: boolean;
+  /** If true, they compare as numbers. Always set for a Decimal or a BigInt. */
+  readonly isDecimal?: boolean;
+}
+
+interface OnField extends Collation {
+  readonly path: Path;
 }
 
 /**

@@ -39,7 +39,12 @@ export function placeOf(
  * Returns the mark up to which a scan has delivered every record, once it has delivered the one with this key. An index
  * sorts by the start of a long value only, so the mark is then cut to a part that it does sort by.
  */
-export function frontierOf({ source, sortedBy }: Scan, key: Mark, isReverse: boolean): Mark {
+export function frontierOf(
+  { source, sortedBy }: Scan,
+  order: SortOrder,
+  key: Mark,
+  isReverse: boolean,
+): Mark {
   const mark = key.slice(0, sortedBy.length);
   if (source.kind !== 'index') return mark;
   let left: number = indexLimits.termBytes;
@@ -51,8 +56,9 @@ export function frontierOf({ source, sortedBy }: Scan, key: Mark, isReverse: boo
     if (bytes > left) {
       // A code point takes up to four bytes, and the string's tags take some too.
       const points = Math.floor(left / 4) - 2;
-      const start =
-        typeof value === 'string' && points > 0 ? [startOf(value, points, isReverse)] : [];
+      // The first digits of a number are no bound for it.
+      const isText = typeof value === 'string' && !order.fields[at]?.isDecimal;
+      const start = isText && points > 0 ? [startOf(value, points, isReverse)] : [];
       return [...mark.slice(0, at), ...start];
     }
     left -= bytes;

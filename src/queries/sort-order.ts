@@ -1,5 +1,5 @@
-import { foldCase } from '../indexing/fold-case.ts';
-import { compareValues, valueAt, type Row } from './matches.ts';
+import { comparable, compareValues } from './collation.ts';
+import { valueAt, type Row } from './matches.ts';
 import type { Order, Path, Scalar } from './query.ts';
 
 /**
@@ -17,10 +17,6 @@ export function sortFieldsOf(order: readonly Order[]): readonly Order[] {
   return [...order, { path: ['id'], direction: order.at(-1)?.direction ?? 'ASC' }];
 }
 
-export function comparable<Value>(value: Value, ignoreCase = false): Value | string {
-  return ignoreCase && typeof value === 'string' ? foldCase(value) : value;
-}
-
 /** The order in which a page is filled: that of the query, or its reverse for `last`. */
 export class SortOrder {
   readonly fields: readonly Order[];
@@ -33,16 +29,18 @@ export class SortOrder {
 
   /** A list sorts by its lowest element, as in an index. */
   keyOf(row: Row): Mark {
-    return this.fields.map(({ path, ignoreCase }) => {
-      const value = valueAt(row, path) as Scalar | Mark | null;
-      if (typeof value !== 'object' || value === null) return comparable(value, ignoreCase);
-      return value.map((item) => comparable(item, ignoreCase)).sort(compareValues)[0] ?? null;
+    return this.fields.map((field) => {
+      const value = valueAt(row, field.path) as Scalar | Mark | null;
+      if (typeof value !== 'object' || value === null) return comparable(value, field);
+      const items = value.map((item) => comparable(item, field));
+      return items.sort((a, b) => compareValues(a, b, field))[0] ?? null;
     });
   }
 
   compareField(at: number, a: Scalar | null, b: Scalar | null): number {
-    const isReversed = (this.fields[at]?.direction === 'DESC') !== this.isBackward;
-    return isReversed ? compareValues(b, a) : compareValues(a, b);
+    const field = this.fields[at];
+    const isReversed = (field?.direction === 'DESC') !== this.isBackward;
+    return isReversed ? compareValues(b, a, field) : compareValues(a, b, field);
   }
 
   compare(a: Mark, b: Mark): number {

@@ -1,17 +1,29 @@
 import { StoreError } from '../errors.ts';
+import { addDecimals, divideDecimal, isDecimal } from '../json/decimal.ts';
 import type { Field, RecordShape } from '../models/model.ts';
-import { compareValues, valueAt, type Row } from './matches.ts';
-import type { Aggregate, Group, Path, Scalar, Summary, SummaryRequest } from './query.ts';
-import { comparable, type Mark } from './sort-order.ts';
+import { collationOf, comparable, compareValues } from './collation.ts';
+import { valueAt, type Row } from './matches.ts';
+import type {
+  Aggregate,
+  Collation,
+  Group,
+  Path,
+  Scalar,
+  Summary,
+  SummaryRequest,
+} from './query.ts';
+import type { Mark } from './sort-order.ts';
 
 export const maxGroups = 1_000;
+/** The decimal places of an exact average, unless its values have more. */
+const averageScale = 20;
 
 /** Computes a summary from a stream of records. The result does not depend on their order. */
 export class Summarizer {
   readonly #shape: RecordShape;
   readonly #request: SummaryRequest;
   readonly #onGroup: (key: Mark) => void;
-  readonly #ignoresCase: readonly boolean[];
+  readonly #collations: readonly Collation[];
   readonly #total: Totals;
   readonly #groups = new Map<string, { folded: Mark; key: Mark; totals: Totals }>();
 
@@ -20,7 +32,7 @@ export class Summarizer {
     this.#shape = shape;
     this.#request = request;
     this.#onGroup = onGroup;
-    this.#ignoresCase = (request.groupBy ?? []).map((path) => ignoresCase(shape, path));
+    this.#collations = (request.groupBy ?? []).map((path) => collationAt(shape, path));
     this.#total = new Totals(shape, request.aggregates);
   }
 
@@ -29,7 +41,7 @@ export class Summarizer {
     this.#total.add(row);
     const keys = this.#keysOf(row);
     for (const key of keys) {
-      const folded = key.map((value, at) => comparable(value, this.#ignoresCase[at]));
+      const folded = key.map((value, at) => comparable(value, this.#collations[at]));
       const id = JSON.stringify(folded);
       const group = this.#groups.get(id) ?? this.#startGroup(id, folded, key);
       // Of several spellings, a group shows the lowest.
@@ -43,7 +55,7 @@ export class Summarizer {
   result(): Summary & { groups?: readonly Group[] } {
     if (!this.#request.groupBy) return this.#total.result();
     const groups = [...this.#groups.values()]
-      .sort((a, b) => compareKeys(a.folded, b.folded))
+      .sort((a, b) => compareKeys(a.folded, b.folded, this.#collations))
       .map(({ key, totals }) => ({ key, ...totals.result() }));
     return { ...this.#total.result(), groups };
   }
@@ -65,7 +77,7 @@ export class Summarizer {
       const elements = [valueAt(row, path)].flat() as (Scalar | null)[];
       const spellings = elements.sort((a, b) => compareValues(b, a));
       const distinct = new Map(
-        spellings.map((one) => [comparable(one, this.#ignoresCase[at]), one]),
+        spellings.map((one) => [comparable(one, this.#collations[at]), one]),
       );
       const values = distinct.size > 0 ? [...distinct.values()] : [null];
       this.#checkGroups(keys.length * values.length);
@@ -85,17 +97,21 @@ export class Summarizer {
   }
 }
 
-function compareKeys(a: Mark, b: Mark): number {
-  return a.reduce<number>((order, value, at) => order || compareValues(value, b[at] ?? null), 0);
+/** Without `collations`, it orders the spellings of equal values. */
+function compareKeys(a: Mark, b: Mark, collations: readonly Collation[] = []): number {
+  return a.reduce<number>(
+    (order, value, at) => order || compareValues(value, b[at] ?? null, collations[at]),
+    0,
+  );
 }
 
-function ignoresCase({ fields, objects }: RecordShape, path: Path): boolean {
+function collationAt({ fields, objects }: RecordShape, path: Path): Collation {
   let field: Field | undefined;
   for (const name of path) {
     const siblings = field?.type.kind === 'object' ? objects[field.type.name] : fields;
     field = siblings?.find((one) => one.name === name);
   }
-  return field?.isCaseInsensitive ?? false;
+  return field ? collationOf(field) : {};
 }
 
 interface Accumulator {
@@ -110,10 +126,7 @@ class Totals {
   constructor(shape: RecordShape, aggregates: readonly Aggregate[]) {
     this.#parts = aggregates.map(({ operator, path }) => ({
       path,
-      accumulator:
-        operator === 'sum' || operator === 'avg'
-          ? createSum(operator)
-          : createExtreme(operator, ignoresCase(shape, path)),
+      accumulator: createAccumulator(operator, collationAt(shape, path)),
     }));
   }
 
@@ -131,13 +144,33 @@ class Totals {
   }
 }
 
-function createExtreme(operator: 'min' | 'max', ignoreCase: boolean): Accumulator {
+function createAccumulator(operator: Aggregate['operator'], collation: Collation): Accumulator {
+  if (operator === 'min' || operator === 'max') return createExtreme(operator, collation);
+  return collation.isDecimal ? createDecimalSum(operator) : createSum(operator);
+}
+
+function createDecimalSum(operator: 'sum' | 'avg'): Accumulator {
+  let [count, sum] = [0, '0'];
+  return {
+    add(value) {
+      if (!isDecimal(value)) return;
+      count += 1;
+      sum = addDecimals(sum, value);
+    },
+    result() {
+      if (count === 0) return null;
+      return operator === 'sum' ? sum : divideDecimal(sum, count, averageScale);
+    },
+  };
+}
+
+function createExtreme(operator: 'min' | 'max', collation: Collation): Accumulator {
   const sign = operator === 'min' ? -1 : 1;
   let best: Mark | undefined;
   return {
     add(value) {
-      const key = [comparable(value, ignoreCase), value];
-      if (!best || sign * compareKeys(key, best) > 0) best = key;
+      const key = [comparable(value, collation), value];
+      if (!best || sign * compareKeys(key, best, [collation]) > 0) best = key;
     },
     result: () => best?.[1] ?? null,
   };

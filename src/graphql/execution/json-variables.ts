@@ -30,9 +30,12 @@ export interface RawVariables {
 /** Deeper values would overflow the stack in many of the programs that read them back. */
 export const maxNestingDepth = 500;
 
+/** Marks a scalar, in its `extensions`, that takes a number as its source text. */
+export const exactNumbersExtension = 'quorateExactNumbers';
+
 /**
- * Returns the variables with every value of type JSON replaced by its source text. Follows the declared types through
- * lists and input objects, including single values that GraphQL coerces to lists.
+ * Returns the variables with every value of type JSON, and every number of an exact scalar, replaced by its source text.
+ * Follows the declared types through lists and input objects, including single values that GraphQL coerces to lists.
  */
 export function withRawJson(
   schema: GraphQLSchema,
@@ -128,7 +131,8 @@ function replaceJson(
     }
     return copy;
   }
-  return type.name === 'JSON' ? rawJson(location) : value;
+  const isRaw = type.name === 'JSON' || (typeof value === 'number' && takesSource(type));
+  return isRaw ? rawJson(location) : value;
 }
 
 /** Copies into a null-prototype object, because a key may be `__proto__`. */
@@ -161,9 +165,13 @@ function containsJson(type: GraphQLInputType): boolean {
   return namedContainsJson(getNamedType(type));
 }
 
+function takesSource({ name, extensions }: GraphQLNamedInputType): boolean {
+  return name === 'JSON' || extensions[exactNumbersExtension] === true;
+}
+
 /** Custom input types may refer to each other. */
 function reachesJson(type: GraphQLNamedInputType, seen: Set<GraphQLNamedInputType>): boolean {
-  if (!isInputObjectType(type)) return type.name === 'JSON';
+  if (!isInputObjectType(type)) return takesSource(type);
   if (seen.has(type)) return false;
   seen.add(type);
   return Object.values(type.getFields()).some((field) =>

@@ -1,5 +1,6 @@
 import {
   assertObjectType,
+  assertScalarType,
   isObjectType,
   isTypeDefinitionNode,
   Kind,
@@ -8,8 +9,10 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { StoreError } from '../../errors.ts';
+import { exactScalarsIn } from '../../models/exact-scalars.ts';
 import type { CompiledSchema, Model } from '../../models/model.ts';
 import { typeNames } from '../../models/names.ts';
+import { attachExactScalar } from '../exact-scalars.ts';
 import { markPrintable } from '../execution/printer.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
 import { ruleExtension, type FieldRule } from '../field-rules.ts';
@@ -39,6 +42,8 @@ export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema)
   checkNames(base, document);
   const schema = extendSharing(base, document, common);
   const models = new Map(compiled.models.map((model) => [model.name, model]));
+  for (const name of exactScalarsIn(compiled.models.map(({ shape }) => shape)))
+    attachExactScalar(assertScalarType(schema.getType(name)), name);
   for (const model of compiled.models) attachTypes(schema, model, models);
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && !base.getType(type.name)) markPrintable(type);

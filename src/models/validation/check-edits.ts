@@ -1,5 +1,6 @@
 import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
+import { isDecimalType } from '../exact-scalars.ts';
 import type { Field, FieldType, RecordShape } from '../model.ts';
 import { findRecordMisfit, unstoredDefault } from './check-record.ts';
 import { FieldChecker, hasChecks } from './field-checker.ts';
@@ -108,7 +109,7 @@ function findTargetMisfit(shape: RecordShape, slot: FieldSlot, edit: Edit): Misf
   if (type.kind !== 'list') return { path, problem: `is not a list, so "${kind}" does not apply` };
   // An element that no longer fits must still be removable.
   if (kind === 'remove') return undefined;
-  const item = { type: type.item, isRequired: type.isItemRequired, path: `${path}[]` };
+  const item = { ...slot, type: type.item, isRequired: type.isItemRequired, path: `${path}[]` };
   return findValueMisfit(shape, item, value);
 }
 
@@ -119,6 +120,8 @@ function findIncrementMisfit(
   { type, path, check }: FieldSlot,
   amount: unknown,
 ): Misfit | undefined {
+  if (isDecimalType(type))
+    return { path, problem: 'is stored as a string, so "increment" does not apply. Use "set"' };
   if (!isScalar(type, 'Int') && !isScalar(type, 'Float'))
     return { path, problem: 'is not a number, so "increment" does not apply' };
   if (check) return { path, problem: uncheckedSum };

@@ -1,5 +1,6 @@
 import { memoize } from '../../runtime/memoize.ts';
-import type { Field, FieldCheck, FieldType, RecordShape } from '../model.ts';
+import { compareExact, exactScalarOf, isStoredForm } from '../exact-scalars.ts';
+import type { Bounds, Field, FieldCheck, FieldType, RecordShape } from '../model.ts';
 import { checkBounds, type FieldError } from './field-errors.ts';
 import { isMembers, memberOf, memberPath } from './misfit.ts';
 import { compilePattern, patternLimits } from './pattern.ts';
@@ -51,7 +52,7 @@ export class FieldChecker {
   #checkLeaf(field: Field, path: string, value: unknown): void {
     const check: FieldCheck | undefined = field.check ?? field.bounds;
     if (!check || (this.errors.length >= maxErrors && this.#failed.has(field))) return;
-    const message = this.#findProblem(check, value);
+    const message = this.#findProblem(field, check, value);
     if (message === undefined) return;
     this.#failed.add(field);
     // The elements that an update adds to one list have the same path.
@@ -60,11 +61,15 @@ export class FieldChecker {
   }
 
   /** No message quotes the value, which can be a secret. */
-  #findProblem(check: FieldCheck, value: unknown): string | undefined {
+  #findProblem(field: Field, check: FieldCheck, value: unknown): string | undefined {
     const { pattern: source, message } = check;
     if (typeof value !== 'number' && typeof value !== 'string') return undefined;
     const problem =
-      typeof value === 'number' ? checkBounds(check, value) : checkLength(check, value);
+      typeof value === 'number'
+        ? checkBounds(check, value)
+        : check.exact
+          ? checkExactBounds(field, check.exact, value)
+          : checkLength(check, value);
     if (problem !== undefined) return message ?? problem;
     if (source === undefined || typeof value !== 'string') return undefined;
     const result = compilePattern(source);
@@ -76,6 +81,17 @@ export class FieldChecker {
     this.#stepsLeft -= value.length * size;
     return test(value) ? undefined : (message ?? `Must match the pattern ${source}.`);
   }
+}
+
+function checkExactBounds(
+  { type }: Field,
+  { min, max }: Bounds<string>,
+  value: string,
+): string | undefined {
+  const scalar = exactScalarOf(type);
+  if (!scalar || !isStoredForm(scalar, value)) return undefined;
+  if (min && compareExact(scalar, value, min) < 0) return `Must be at least ${min}.`;
+  return max && compareExact(scalar, value, max) > 0 ? `Must be at most ${max}.` : undefined;
 }
 
 function checkLength({ minLength, maxLength }: FieldCheck, text: string): string | undefined {

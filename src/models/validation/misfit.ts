@@ -1,5 +1,6 @@
 import { StoreError } from '../../errors.ts';
-import { exactScalars, isStoredForm } from '../exact-scalars.ts';
+import { canonicalDecimal, isDecimal } from '../../json/decimal.ts';
+import { exactScalars, isDecimalType, isStoredForm } from '../exact-scalars.ts';
 import type { ExactScalarName, Field, FieldType, RecordShape, ScalarName } from '../model.ts';
 
 /** The first reason why a value does not fit its model. */
@@ -13,7 +14,7 @@ export interface Misfit {
 export type Members = Readonly<Record<string, unknown>>;
 
 /** A place in a record that holds one value. */
-export interface Slot extends Pick<Field, 'type' | 'isRequired'> {
+export interface Slot extends Pick<Field, 'type' | 'isRequired' | 'merge'> {
   readonly path: string;
 }
 
@@ -71,10 +72,13 @@ export function findValueMisfit(
   if (value === null) return slot.isRequired ? { path, problem: 'must not be null' } : undefined;
   if (type.kind === 'object')
     return findObjectMisfit(shape, { fields: shape.objects[type.name] ?? [], path }, value);
+  // A set compares its elements as text, so each value must have one spelling.
+  if (slot.merge && isDecimalType(type) && isDecimal(value) && canonicalDecimal(value) !== value)
+    return unexpected(path, 'without trailing zeros, because it is in a set', value);
   if (type.kind !== 'list') return findLeafMisfit(shape, { type, path }, value);
   if (!Array.isArray(value)) return unexpected(path, 'a list', value);
   for (const [index, item] of value.entries()) {
-    const itemSlot = { type: type.item, isRequired: type.isItemRequired };
+    const itemSlot = { ...slot, type: type.item, isRequired: type.isItemRequired };
     const misfit = findValueMisfit(shape, { ...itemSlot, path: `${path}[${index}]` }, item);
     if (misfit) return misfit;
   }
@@ -123,9 +127,8 @@ export function findMemberMisfit(
   { field, parent }: { field: Field; parent: string },
   value: unknown,
 ): Misfit | undefined {
-  const { type, isRequired } = field;
   const path = memberPath(parent, field.name);
-  if (value !== undefined) return findValueMisfit(shape, { type, isRequired, path }, value);
+  if (value !== undefined) return findValueMisfit(shape, { ...field, path }, value);
   return mustBeStored(field) ? { path, problem: 'is required' } : undefined;
 }
 

@@ -59,6 +59,25 @@ describe.each([
     expect(text).toContain('"title":"streamed"');
   });
 
+  test('keeps every digit of a number in a variable, on each transport', async () => {
+    const { edge, connect, put, schemas } = await start(changes);
+    schemas.push('a', sdl.replace('title', 'n: BigInt title'));
+    await put('a', 'Task', '1', { title: 'one', n: '9007199254740993' });
+    await put('a', 'Task', '2', { title: 'rounded', n: '9007199254740992' });
+    const query = 'query ($where: TaskFilter) { tasks(where: $where) { nodes { title } } }';
+    const variables = { where: { n: { in: [JSON.rawJSON('9007199254740993')] } } };
+    const search = new URLSearchParams({ query, variables: JSON.stringify(variables) });
+    const socket = await connect('a');
+    socket.send({ type: 'subscribe', id: 'exact', payload: { query, variables } });
+    const replies = [
+      JSON.parse((await sendBody(edge, JSON.stringify({ query, variables }))).text),
+      JSON.parse((await sendBody(edge, JSON.stringify([{ query, variables }]))).text)[0],
+      await replyOf(await fetch(`${edge.url}?${search}`)),
+      (await socket.next()).payload,
+    ];
+    for (const reply of replies) expect(reply.data).toEqual({ tasks: { nodes: [data.task] } });
+  });
+
   test('a socket follows pushes, and a subscription ends only if a push breaks it', async () => {
     const { edge, connect, put, schemas } = await start(changes);
     const socket = await connect('a');

@@ -3,7 +3,8 @@
 const bounds = ['lt', 'lte', 'gt', 'gte'];
 const isText = ({ type }) => type === 'String' || type === 'ID';
 const isOrdered = ({ type, isList }) => !isList && type !== 'Boolean' && type !== 'Status';
-const isNumeric = ({ type, isList }) => !isList && (type === 'Int' || type === 'Float');
+const isNumeric = ({ type, isList }) =>
+  !isList && ['Int', 'Float', 'Decimal', 'BigInt'].includes(type);
 
 function randomOperand(dice, field, operator) {
   const value = () => {

@@ -14,10 +14,14 @@ const domains = {
   Float: [-2.5, 0, 2 ** -10, 0.25, 1, 1.5, 2 ** 33],
   Boolean: [false, true],
   DateTime: ['1969-12-31T23:59:59.999Z', '2026-01-31T12:00:00.000Z', '2026-01-31T12:00:00.001Z', '9999-01-01T00:00:00.000Z'], // prettier-ignore
+  Date: ['0001-01-01', '1969-12-31', '2024-02-29', '2026-01-31', '2026-02-01', '9999-12-31'],
+  // Their texts sort otherwise, some are equal, and doubles would confuse others.
+  Decimal: ['-10', '-1.5', '-1.25', '-1', '0', '0.00', '0.1', '0.10000000000000000001', '1.5', '1.50', '9', '10.0', `0.${'0'.repeat(99)}1`, '9'.repeat(100)], // prettier-ignore
+  BigInt: ['-9007199254740993', '-10', '-9', '0', '9', '10', '9007199254740992', '9007199254740993'], // prettier-ignore
   // Not declared in the order of their names.
   Status: ['TODO', 'DOING', 'DONE', 'archived'],
 };
-const types = [...Object.keys(domains), 'String', 'String', 'Int'];
+const types = [...Object.keys(domains), 'String', 'String', 'Int', 'Decimal'];
 
 /** Adds the choices that the generators need to a seeded source. */
 export function diceOf(random) {

@@ -8,6 +8,9 @@ const sqlTypes = {
   Float: 'float8',
   Boolean: 'boolean',
   DateTime: 'timestamptz',
+  Date: 'date',
+  Decimal: 'numeric',
+  BigInt: 'numeric',
 };
 const comparisons = { lt: '<', lte: '<=', gt: '>', gte: '>=' };
 
@@ -32,6 +35,13 @@ function literal({ type }, value) {
 }
 
 const folded = (sql, ignoresCase) => (ignoresCase ? `(fold(${sql}) collate "C")` : sql);
+
+const isNumeric = ({ type }) => sqlTypes[type] === 'numeric';
+
+/** Returns a value as a response spells it. Equal values sort by this. */
+function spelled(sql, field) {
+  return isNumeric(field) || field.type === 'Date' ? `(${sql}::text collate "C")` : sql;
+}
 
 /** Replaces the tables of the models. `records` has a list for each model. */
 export async function load(client, models, records) {
@@ -142,21 +152,27 @@ function orderSql({ model, orderBy, relation }) {
 
 function aggregateSql({ operator, field }) {
   const column = `r."${field.name}"`;
+  if (isNumeric(field) && operator === 'sum') return `sum(${column})::text`;
+  // The factor gives the division more places than the result keeps.
+  if (isNumeric(field) && operator === 'avg')
+    return `round(sum(${column}) * 1.${'0'.repeat(50)} / count(${column}), greatest(20, scale(sum(${column}))))::text`;
   if (operator === 'sum') return `sum(${column})::float8`;
   if (operator === 'avg') return `sum(${column})::float8 / count(${column})`;
-  if (!field.ignoresCase) return `${operator}(${column})`;
+  if (!field.ignoresCase && !isNumeric(field)) return spelled(`${operator}(${column})`, field);
+  const spelling = spelled(column, field);
   const direction = operator === 'min' ? 'asc' : 'desc';
-  return `(array_agg(${column} order by ${folded(column, true)} ${direction}, ${column} ${direction})
+  return `(array_agg(${spelling} order by ${folded(column, field.ignoresCase)} ${direction}, ${spelling} ${direction})
     filter (where ${column} is not null))[1]`;
 }
 
 /** A record is in the group of each distinct element of a list. A group shows its lowest spelling. */
 function groupsSql({ model, groupBy }, where, totals) {
-  const keys = groupBy.map(({ name, isList, ignoresCase }, at) => {
+  const keys = groupBy.map((field, at) => {
+    const { name, isList, ignoresCase } = field;
     const column = `r."${name}"`;
     const select = isList
-      ? `select distinct on (1) ${folded('element', ignoresCase)}, element from unnest(${column}) element order by 1, 2`
-      : `select ${folded(column, ignoresCase)}, ${column}`;
+      ? `select distinct on (1) ${folded('element', ignoresCase)}, ${spelled('element', field)} from unnest(${column}) element order by 1, 2`
+      : `select ${folded(column, ignoresCase)}, ${spelled(column, field)}`;
     return {
       name: `k${at}`,
       source: `left join lateral (${select}) k${at} (value, spelling) on true`,

@@ -15,6 +15,10 @@ const json = JSON as typeof JSON & {
   isRawJSON(value: unknown): value is ExactNumber;
 };
 
+export function isExactNumber(value: unknown): value is ExactNumber {
+  return json.isRawJSON(value);
+}
+
 /** A double holds any number with at most 15 digits and no exponent. */
 const mayRound = /\d[\d.]{15}|\d[eE]/;
 

@@ -1,10 +1,12 @@
 /** Reads the limits on a field's value: `@check`, and the bounds of `@counter`. */
 import { print } from 'graphql';
+import { compareExact, exactScalarOf, exactScalars } from '../../../models/exact-scalars.ts';
 import { namedTypeOf } from '../../../models/field-types.ts';
-import type { Bounds, Field, FieldCheck } from '../../../models/model.ts';
+import type { Bounds, ExactScalarName, Field, FieldCheck } from '../../../models/model.ts';
 import { checkBounds } from '../../../models/validation/field-errors.ts';
 import { intRange } from '../../../models/validation/misfit.ts';
 import { compilePattern, patternLimits } from '../../../models/validation/pattern.ts';
+import { parseExactLiteral } from '../../exact-scalars.ts';
 import type { Declarations, FieldDeclaration } from './declarations.ts';
 import { findDirective, stringArgument, type Directive } from './directives.ts';
 import { schemaLimits } from './limits.ts';
@@ -30,7 +32,8 @@ export function readCheck(
   const directive = findDirective(directives, 'check');
   if (!directive) return undefined;
   const named = namedTypeOf(field.type);
-  const allowed = argumentsByType.get(named.name);
+  const exact = exactScalarOf(named);
+  const allowed = exact ? numberArguments : argumentsByType.get(named.name);
   if (field.merge === 'counter') {
     const message = '@check cannot limit a counter, because concurrent increments add up.';
     problems.add(directive.node, message, 'Use @counter(min, max) instead.');
@@ -40,7 +43,7 @@ export function readCheck(
     const hint =
       named.kind === 'object'
         ? `Move it to the fields of ${named.name}.`
-        : 'Remove it. It applies to String, ID, Int and Float, and to each element of their lists.';
+        : 'Remove it. It applies to String, ID, Int and Float, to Decimal, BigInt and Date, and to each element of their lists.';
     problems.add(directive.node, `@check cannot be used on the type ${print(node.type)}.`, hint);
     return undefined;
   }
@@ -55,11 +58,13 @@ export function readCheck(
     problems.add(argument.node, message, `Use ${alternatives(allowed)}.${note}`);
   }
   if (problems.count > before) return undefined;
-  checkNumbers(directive, field, problems);
+  const limits = exact && readExactLimits(directive, exact, problems);
+  if (!limits) checkNumbers(directive, field, problems);
   checkLengths(directive, problems);
   checkPattern(directive, problems);
   checkMessage(directive, problems);
   if (problems.count > before) return undefined;
+  if (limits) return { check: { exact: limits, ...valuesOf(directive, ['message']) } };
   return { check: valuesOf(directive, [...allowed, 'message']) };
 }
 
@@ -92,11 +97,33 @@ function valuesOf({ args }: Directive, names: readonly string[]): FieldCheck {
   return Object.fromEntries(given.map((name) => [name, args.get(name)?.value]));
 }
 
+function readExactLimits(
+  { args }: Directive,
+  scalar: ExactScalarName,
+  problems: Problems,
+): Bounds<string> {
+  const [min, max] = numberArguments.map((name) => {
+    const node = args.get(name)?.node;
+    const limit = node && parseExactLiteral(scalar, node);
+    if (!node || limit) return limit;
+    const message = `Invalid value for "${name}": expected ${scalar}, as the field is; got ${print(node)}.`;
+    problems.add(node, message, `Write ${exactScalars[scalar].expected}.`);
+    return undefined;
+  });
+  if (min && max && compareExact(scalar, min, max) > 0) reportOrder(args, 'min', 'max', problems);
+  return { ...(min && { min }), ...(max && { max }) };
+}
+
 function checkNumbers(directive: Directive, { type }: Field, problems: Problems): void {
   const isInt = namedTypeOf(type).name === 'Int';
   for (const name of numberArguments) {
     const { value, node } = directive.args.get(name) ?? {};
-    if (!node || typeof value !== 'number') continue;
+    if (!node) continue;
+    if (typeof value !== 'number') {
+      const message = `Invalid value for "${name}": expected Float; got ${print(node)}.`;
+      problems.add(node, message, 'Write a number without quotes.');
+      continue;
+    }
     if (isInt ? (value | 0) === value : Number.isFinite(value)) continue;
     const message = `Invalid value for "${name}": expected ${isInt ? 'Int' : 'Float'}, as the field is; got ${print(node)}.`;
     const hint = isInt
@@ -117,8 +144,13 @@ function checkLengths(directive: Directive, problems: Problems): void {
 }
 
 function checkOrder({ args }: Directive, low: string, high: string, problems: Problems): void {
+  if (Number(args.get(low)?.value) > Number(args.get(high)?.value))
+    reportOrder(args, low, high, problems);
+}
+
+function reportOrder(args: Directive['args'], low: string, high: string, problems: Problems): void {
   const [min, max] = [args.get(low), args.get(high)];
-  if (!min || !max || Number(min.value) <= Number(max.value)) return;
+  if (!min || !max) return;
   const message = `No value can pass: ${low} ${print(min.node)} is above ${high} ${print(max.node)}.`;
   problems.add(min.node, message, 'Swap them, or remove one.');
 }

@@ -23,7 +23,7 @@ directive @index(name: String!, fields: [String!]!, unique: Boolean) repeatable 
 directive @allow(to: [AccessOperation!]!, when: String) repeatable on OBJECT
 directive @default(value: JSON!) on FIELD_DEFINITION
 directive @counter(min: Float, max: Float) on FIELD_DEFINITION
-directive @check(min: Float, max: Float, minLength: Int, maxLength: Int, pattern: String, message: String) on FIELD_DEFINITION
+directive @check(min: JSON, max: JSON, minLength: Int, maxLength: Int, pattern: String, message: String) on FIELD_DEFINITION
 directive @generated on FIELD_DEFINITION
 directive @immutable on FIELD_DEFINITION
 directive @createdBy on FIELD_DEFINITION
@@ -36,6 +36,9 @@ directive @hasMany(index: String!) on FIELD_DEFINITION
 directive @belongsTo(field: String!) on FIELD_DEFINITION
 
 scalar DateTime
+scalar Date
+scalar Decimal
+scalar BigInt
 scalar JSON
 input RegionCopiesInput { region: String! copies: Int! }
 enum AccessOperation { READ CREATE UPDATE DELETE }

@@ -1,6 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namedTypeOf, printFieldType } from '../../../models/field-types.ts';
-import type { Field, FieldType, RecordShape } from '../../../models/model.ts';
+import {
+  exactScalarNames,
+  type Field,
+  type FieldType,
+  type RecordShape,
+} from '../../../models/model.ts';
 import type { StoredPath } from './push-plan.ts';
 
 export interface ShapeChanges {
@@ -82,6 +87,11 @@ function fits(from: FieldType, to: FieldType): boolean {
   if (to.kind !== 'scalar') return from.kind === to.kind;
   if (from.kind === 'list' || from.kind === 'object') return false;
   if (to.name === 'String')
-    return from.kind === 'enum' || ['ID', 'String', 'DateTime'].includes(from.name);
+    return (
+      from.kind === 'enum' || ['ID', 'String', 'DateTime', ...exactScalarNames].includes(from.name)
+    );
+  // An enum can have the name of an exact scalar.
+  if (from.kind === 'enum') return false;
+  if (from.name === 'BigInt' && to.name === 'Decimal') return true;
   return from.name === to.name || (from.name === 'Int' && to.name === 'Float');
 }

@@ -1,11 +1,14 @@
 import { Kind, type GraphQLResolveInfo, type ValueNode } from 'graphql';
 import { badInput, type StoreError } from '../../../errors.ts';
+import { exactScalarOf } from '../../../models/exact-scalars.ts';
 import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Field, Model, Relation } from '../../../models/model.ts';
 import { nameBeside } from '../../../models/names.ts';
+import { collationOf } from '../../../queries/collation.ts';
 import { everything, type Filter, type Order, type Path } from '../../../queries/query.ts';
 import type { Scalar } from '../../../queries/query.ts';
 import type { Principal } from '../../../tenancy/principal.ts';
+import { parseExactValue } from '../../exact-scalars.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import { decodeLeaf, Misfit } from '../reads/decode-values.ts';
 import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './fields.ts';
@@ -57,9 +60,8 @@ export function checkFieldCount(value: number, argument: string): void {
 }
 
 /** Returns how filters and orders refer to a field of a record, or of the embedded value at `parent`. */
-export function onField(field: Field, parent: Path = []): Pick<Order, 'path' | 'ignoreCase'> {
-  const path = [...parent, field.name];
-  return field.isCaseInsensitive ? { path, ignoreCase: true } : { path };
+export function onField(field: Field, parent: Path = []): Omit<Order, 'direction'> {
+  return { path: [...parent, field.name], ...collationOf(field) };
 }
 
 export function allOf(filters: readonly Filter[]): Filter {
@@ -198,8 +200,10 @@ function toBoolean(value: unknown, at: string): boolean {
 
 function toOperand({ shape }: Model, { type }: Field, value: unknown, at: string): Scalar {
   const plain = value instanceof Date ? value.toJSON() : given(value, at);
+  const exact = exactScalarOf(type);
+  const stored = (exact && parseExactValue(exact, plain)) ?? plain;
   try {
-    return decodeLeaf(shape, namedTypeOf(type), plain) as Scalar;
+    return decodeLeaf(shape, namedTypeOf(type), stored) as Scalar;
   } catch (error) {
     // The rest of the message quotes the value, which an extension may have taken from a hidden record.
     throw error instanceof Misfit ? invalid(at, error.message.replace(/, but is .*/s, '')) : error;

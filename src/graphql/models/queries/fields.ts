@@ -1,3 +1,4 @@
+import { isDecimalType } from '../../../models/exact-scalars.ts';
 import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Field, FieldType, Model, Relation } from '../../../models/model.ts';
 import { freeName } from '../../../models/names.ts';
@@ -26,7 +27,7 @@ export function isGroupable({ type }: Field): boolean {
 
 /** Reports whether the field has a `sum` and an `avg`. */
 export function isNumeric({ type }: Field): boolean {
-  return type.kind === 'scalar' && (type.name === 'Int' || type.name === 'Float');
+  return type.kind === 'scalar' && (['Int', 'Float'].includes(type.name) || isDecimalType(type));
 }
 
 /** Reports whether the field has bounds in filters, and a `min` and a `max`. */

@@ -1,11 +1,12 @@
 import type { TypeDefinitionNode } from 'graphql';
+import { exactScalarOf, exactScalarsIn, isDecimalType } from '../../../models/exact-scalars.ts';
 import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Field, FieldType, Model, RecordShape } from '../../../models/model.ts';
 import { freeName, nameBeside } from '../../../models/names.ts';
 import { member, type Member } from '../compile/api/sdl.ts';
 import { fieldsOf, groupFieldsOf, isComparable, isNumeric, isOrdered } from './fields.ts';
 import { isToMany, operatorsOf, type Operator } from './fields.ts';
-import { enumNode, inputNode, objectNode } from './syntax-nodes.ts';
+import { enumNode, inputNode, objectNode, scalarNode } from './syntax-nodes.ts';
 
 const operatorDescriptions: Readonly<Record<Operator, string>> = {
   eq: 'Equals this value. Null matches a missing value.',
@@ -129,7 +130,7 @@ export class QueryTypes {
     const suffix = type.kind === 'list' ? 'ListFilter' : 'Filter';
     const build = (name: string) =>
       define(`${type.kind === 'list' ? 'a list of ' : ''}${named.name} values`, name);
-    return named.kind === 'enum'
+    return named.kind === 'enum' || exactScalarOf(named)
       ? this.#define(named.name, suffix, build)
       : this.#defineCommon(named.name, suffix, build);
   }
@@ -180,9 +181,19 @@ export class QueryTypes {
     );
   }
 
-  /** A sum of Int values can exceed 32 bits, so all `Numbers` are Float. */
+  /** A sum of Int values can exceed 32 bits, and an average of BigInt values has a fraction. */
+  #numberType(type: FieldType): string {
+    if (!isDecimalType(type)) return 'Float';
+    const shapes = [...this.#models.values()].map(({ shape }) => shape);
+    if (exactScalarsIn(shapes).includes('Decimal')) return 'Decimal';
+    return this.#define('Decimal', '', (name) =>
+      scalarNode(name, 'A string that holds an exact decimal number.'),
+    );
+  }
+
   #values(model: Model, kind: 'Numbers' | 'Extremes' | 'GroupKey', fields: readonly Field[]) {
-    const typeOf = ({ type }: Field) => (kind === 'Numbers' ? 'Float' : namedTypeOf(type).name);
+    const typeOf = ({ type }: Field) =>
+      kind === 'Numbers' ? this.#numberType(type) : namedTypeOf(type).name;
     return this.#define(model.name, kind, (name) =>
       objectNode(
         name,

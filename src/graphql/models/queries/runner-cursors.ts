@@ -71,8 +71,8 @@ export class QueryCursors {
 
   #scope(): string {
     const fields = this.#order.fields.map(
-      ({ path, direction, ignoreCase }) =>
-        `${path.join('.')} ${direction}${ignoreCase ? ' i' : ''}`,
+      ({ path, direction, ignoreCase, isDecimal }) =>
+        `${path.join('.')} ${direction}${ignoreCase ? ' i' : ''}${isDecimal ? ' d' : ''}`,
     );
     return `${this.#model}:${fields.join(',')}`;
   }

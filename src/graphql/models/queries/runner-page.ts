@@ -92,7 +92,7 @@ export class PageTask implements Task {
     const [last, before] = [records.at(-1), this.#progress.get(scan)];
     if (last && before) {
       const lastKey = order.keyOf(last.row);
-      const reached = frontierOf(scan.scan, lastKey, scan.isReverse);
+      const reached = frontierOf(scan.scan, order, lastKey, scan.isReverse);
       const frontier = order.compare(reached, before.frontier) > 0 ? reached : before.frontier;
       this.#progress.set(scan, { frontier, lastKey });
     }

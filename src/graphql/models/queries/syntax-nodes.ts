@@ -7,6 +7,7 @@ import {
   type ListTypeNode,
   type NamedTypeNode,
   type ObjectTypeDefinitionNode,
+  type ScalarTypeDefinitionNode,
   type TypeNode,
 } from 'graphql';
 import type { Member } from '../compile/api/sdl.ts';
@@ -82,4 +83,8 @@ export function enumNode(
       ({ kind: Kind.ENUM_VALUE_DEFINITION, ...label(value.name, value.description) }) as const,
   );
   return { kind: Kind.ENUM_TYPE_DEFINITION, ...label(name, description), values };
+}
+
+export function scalarNode(name: string, description: string): ScalarTypeDefinitionNode {
+  return { kind: Kind.SCALAR_TYPE_DEFINITION, ...label(name, description) };
 }

@@ -1,5 +1,5 @@
 import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
-import { badInput } from '../../../errors.ts';
+import { badInput, StoreError } from '../../../errors.ts';
 import { indexArguments } from '../../../models/index-arguments.ts';
 import type { Model, Relation } from '../../../models/model.ts';
 import type { LevelName } from '../../../service/levels.ts';
@@ -21,6 +21,8 @@ export interface RelatedRead {
   readonly recordsSession: boolean;
 }
 
+type BelongsTo = Extract<Relation, { kind: 'belongsTo' }>;
+
 /** Resolves to the value or error of each parent, in order. */
 type ReadRelation = (
   parents: readonly ModelRecord[],
@@ -38,9 +40,7 @@ export function relationResolvers(
     const target = models.get(relation.model);
     if (!target) throw new Error(`the relation ${relation.name} has no model`);
     const read =
-      kind === 'hasMany'
-        ? hasMany(target, relation.index, models)
-        : belongsTo(target, relation.field);
+      kind === 'hasMany' ? hasMany(target, relation.index, models) : belongsTo(target, relation);
     return batched((parents: readonly ModelRecord[], args, host: RequestContext, info) => {
       const context = requestContextOf(host);
       authorizeKeyspace(context.principal, target.name);
@@ -68,7 +68,8 @@ function sharedOptions(parents: readonly ModelRecord[]): RecordOptions {
   throw new Error('the parents of a relation were read with different options');
 }
 
-function belongsTo(target: Model, field: string): ReadRelation {
+function belongsTo(target: Model, relation: BelongsTo): ReadRelation {
+  const { field } = relation;
   const idsOf = ({ values, entry }: ModelRecord) => (field === 'id' ? entry.key : values[field]);
   return async (parents, _args, read) => {
     const keys: unknown[] = [];
@@ -79,10 +80,12 @@ function belongsTo(target: Model, field: string): ReadRelation {
     }
     const records = await loadRecords(target, keys, read);
     let next = 0;
+    const take = (id: unknown) =>
+      records[next++] ?? (relation.isRequired ? missingRecordError(relation, id) : null);
     return parents.map((parent) => {
       const ids = idsOf(parent);
-      if (!Array.isArray(ids)) return records[next++];
-      if (ids.length <= maxBatchSize) return ids.map(() => records[next++]);
+      if (!Array.isArray(ids)) return take(ids);
+      if (ids.length <= maxBatchSize) return ids.map(take);
       return badInput(
         `Field "${field}" of ${JSON.stringify(parent.entry.key)} has too many IDs to follow: ${ids.length} (limit ${maxBatchSize}). Use @hasMany, which has pages.`,
         field,
@@ -90,6 +93,16 @@ function belongsTo(target: Model, field: string): ReadRelation {
       );
     });
   };
+}
+
+/** The error is the same for an absent and a hidden record, and names only an ID that the reader can see. */
+function missingRecordError({ name, model }: BelongsTo, id: unknown): StoreError {
+  const key = String(id).slice(0, 1_024).toWellFormed();
+  return new StoreError(
+    'NOT_FOUND',
+    `The required relation "${name}" refers to ${model} ${JSON.stringify(key)}, which does not exist or is hidden. Correct the ID, or make the relation optional to get null.`,
+    { keyspace: model, key, relation: name },
+  );
 }
 
 /** Resolves to the record or error of each key. It is null if the record is absent or hidden, or the key is no ID. */

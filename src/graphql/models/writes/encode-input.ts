@@ -1,5 +1,7 @@
 import type { Edit } from '../../../merging/edit.ts';
+import { canonicalDecimal } from '../../../json/decimal.ts';
 import { objectText } from '../../../json/tree.ts';
+import { isDecimalType } from '../../../models/exact-scalars.ts';
 import type { Field, FieldType, RecordShape } from '../../../models/model.ts';
 import { memberOf, type Members } from '../../../models/validation/misfit.ts';
 import { stringifyLeaf } from '../../../json/raw.ts';
@@ -35,7 +37,7 @@ function editsOf(shape: RecordShape, { name, type, merge }: Field, value: unknow
   const { increment, add, remove } = value as RelativeInput;
   if (merge === 'counter') return [{ kind: 'increment', path, value: String(increment) }];
   const edits = (kind: Edit['kind'], items: RelativeInput['add']): Edit[] =>
-    (items ?? []).map((item) => ({ kind, path, value: stringifyLeaf(item) }));
+    toElements(type, items ?? []).map((item) => ({ kind, path, value: stringifyLeaf(item) }));
   return [...edits('remove', remove), ...edits('add', add)];
 }
 
@@ -43,7 +45,16 @@ function encodeMember(shape: RecordShape, field: Field, input: Members): string 
   const value = memberOf(input, field.name);
   if (value === undefined) return field.defaultValue;
   const isSet = field.merge === 'set' && Array.isArray(value);
-  return encodeValue(shape, field.type, isSet ? [...new Set(value)] : value);
+  return encodeValue(
+    shape,
+    field.type,
+    isSet ? [...new Set(toElements(field.type, value))] : value,
+  );
+}
+
+/** A set compares its elements as text, so it stores decimals without trailing zeros. */
+function toElements(type: FieldType, items: readonly unknown[]): readonly unknown[] {
+  return isDecimalType(type) ? (items as readonly string[]).map(canonicalDecimal) : items;
 }
 
 function encodeValue(shape: RecordShape, type: FieldType, value: unknown): string {

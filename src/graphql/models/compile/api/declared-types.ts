@@ -1,6 +1,6 @@
 import { DEFAULT_DEPRECATION_REASON, type StringValueNode } from 'graphql';
 import { printFieldType } from '../../../../models/field-types.ts';
-import type { Field, FieldCheck } from '../../../../models/model.ts';
+import type { Bounds, Field, FieldCheck } from '../../../../models/model.ts';
 import { inputName } from '../../../../models/names.ts';
 import { characters } from '../../../../models/validation/field-checker.ts';
 import type { EnumDeclaration, ObjectDeclaration, StoredField } from '../declarations.ts';
@@ -41,7 +41,8 @@ const setterNotes = {
 
 /** Returns a sentence for each directive that limits the field's value. */
 function notesOn({ type, setTo, isImmutable, check, bounds }: Field): readonly string[] {
-  const { min, max, minLength, maxLength, pattern }: FieldCheck = check ?? bounds ?? {};
+  const { minLength, maxLength, pattern }: FieldCheck = check ?? {};
+  const { min, max }: Bounds<number | string> = check?.exact ?? check ?? bounds ?? {};
   const limits = [
     describeRange('be', min, max, String),
     describeRange('have', minLength, maxLength, characters),
@@ -56,11 +57,11 @@ function notesOn({ type, setTo, isImmutable, check, bounds }: Field): readonly s
   ].filter((note) => note !== undefined);
 }
 
-function describeRange(
+function describeRange<Limit extends number | string>(
   verb: string,
-  min: number | undefined,
-  max: number | undefined,
-  format: (limit: number) => string,
+  min: Limit | undefined,
+  max: Limit | undefined,
+  format: (limit: Limit) => string,
 ): string | undefined {
   if (max === undefined) return min === undefined ? undefined : `${verb} at least ${format(min)}`;
   return `${verb} ${min === undefined ? 'at most' : `from ${min} to`} ${format(max)}`;
