@@ -8,5 +8,8 @@ export const scalars = {
   SessionToken: 'string',
   Cursor: 'string',
   DateTime: 'string',
+  Date: 'string',
+  Decimal: 'string',
+  BigInt: 'string',
   _Any: 'unknown',
 } as const;

@@ -14,6 +14,7 @@ import type { OutboxStorage } from '../outbox/outbox-storage.ts';
 import { splitStorage } from '../outbox/split-storage.ts';
 import { claimIntervalMs, storeOf } from '../keys/client-store.ts';
 import { addModelPolicies } from './cache/model-policies.ts';
+import { enforceRequiredRelations } from './cache/required-relations.ts';
 import { carrySnapshots } from './cache/snapshot.ts';
 import { Watches } from './cache/watches.ts';
 import { selectedFields } from './documents/selections.ts';
@@ -96,6 +97,7 @@ export class ModelLink extends ApolloLink {
       onGatewayReached: () => storeOf(client).current().outbox.wake(),
     };
     this.#recovery = new Recovery(this.#shared, () => this.#current());
+    enforceRequiredRelations(cache, () => this.#current().catalog);
     carrySnapshots(cache, {
       models: () => this.#current(),
       onForeignRestore: () => this.#recovery.adoptCachedQueries(),

@@ -8,6 +8,7 @@ import { cloneOperation } from '../links/reconnect.ts';
 import type { Watch } from './cache/watches.ts';
 import { applyMore } from '../sync/pages.ts';
 import type { AcceptOptions, Response } from './data/response-reader.ts';
+import { findRoundedLiteral } from './documents/rounded-literals.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
 import { deferred, isDocumentRefused } from './exchange.ts';
 import { markStaleLists } from './live/stale-reads.ts';
@@ -58,6 +59,12 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
   const before = call.models();
   const { catalog } = before;
   const request = isTyped(before, operation) ? before.extend(operation) : undefined;
+  const isQuery = operation.operationType === OperationTypeNode.QUERY;
+  const rounded = request && isQuery && findRoundedLiteral(catalog, operation.query);
+  if (rounded)
+    throw new TypeError(
+      `Apollo's cache would round the number ${rounded} in this query. Write a Decimal or a BigInt as a string: "${rounded}".`,
+    );
   const sent = request
     ? Object.assign(cloneOperation(operation), {
         query: request.query,
@@ -80,7 +87,6 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
         ? takeIn(call, { request, response, startedAt, isFresh })
         : just(result);
     const isRefused = request !== undefined && isDocumentRefused(response);
-    const isQuery = operation.operationType === OperationTypeNode.QUERY;
     if (!mayRepeat || !(isQuery || isRefused)) {
       models.noteVersion(version);
       return deliver();

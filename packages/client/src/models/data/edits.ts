@@ -12,7 +12,7 @@ import {
   type WriteKind,
 } from '../schema/catalog.ts';
 import type { ListSelection } from '../schema/list-spec.ts';
-import { coerce, withDefaults } from '../schema/values.ts';
+import { coerce, coerceElements, withDefaults } from '../schema/values.ts';
 
 /** One field of a pending mutation. It is stored as JSON, so its property names are part of the outbox format. */
 export interface RecordEdit {
@@ -201,7 +201,7 @@ function updated(model: Model, field: Field, record: Values, edit: RecordEdit): 
     const base = edit.counters ? edit.counters[name] : current;
     return typeof base === 'number' && typeof increment === 'number' ? base + increment : current;
   }
-  const elementsOf = (list: unknown) => (coerce(model, type, list) ?? []) as unknown[];
+  const elementsOf = (list: unknown) => coerceElements(model, type, list);
   const removed = elementsOf(remove);
   const kept = elementsOf(current).filter((one) => !removed.some((other) => sameJson(one, other)));
   return [...new Set([...kept, ...elementsOf(add)])];

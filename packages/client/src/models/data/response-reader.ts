@@ -187,6 +187,9 @@ export class ResponseReader {
       { rows, ...flags, firstCursor, lastCursor, kind: this.#listKind, startedAt },
       spec,
     );
+    // A row that lacks a required relation is null here, but other queries of the list must show it.
+    const lacksRow = this.#errorAt(node.path, ({ extensions }) => extensions?.['relation']);
+    if (lacksRow) list.neededAt = this.#deps.data.tick();
   }
 
   #readRows(list: ModelList, model: Model, node: Node): Row[] {
@@ -223,9 +226,12 @@ export class ResponseReader {
   }
 
   /** Finds an error that made the value at `path` null. */
-  #errorAt(path: Path): GraphQLFormattedError | undefined {
-    return this.#response.errors?.find((error) =>
-      path.every((step, at) => error.path?.[at] === step),
+  #errorAt(
+    path: Path,
+    test: (error: GraphQLFormattedError) => unknown = () => true,
+  ): GraphQLFormattedError | undefined {
+    return this.#response.errors?.find(
+      (error) => path.every((step, at) => error.path?.[at] === step) && test(error),
     );
   }
 }

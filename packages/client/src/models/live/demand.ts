@@ -5,6 +5,7 @@ import type { SyncData } from '../../sync/sync-data.ts';
 import type { Watch } from '../cache/watches.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { summaryFields } from '../data/summaries.ts';
+import { findRoundedLiteral } from '../documents/rounded-literals.ts';
 import { named, type Selected } from '../documents/selections.ts';
 import type { Catalog, Model, Values } from '../schema/catalog.ts';
 import {
@@ -51,6 +52,7 @@ export class ModelDemand implements Demand<Values> {
     const walk: Walk = { watch, isLive, isComplete: true, isNested: false, level: undefined };
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
+    if (findRoundedLiteral(this.#catalog, watch.options.query)) return;
     for (const { name, args, fields, lacksOperand } of watch.fields) {
       const root = this.#catalog.root('query', name);
       if (!root || lacksOperand) continue;

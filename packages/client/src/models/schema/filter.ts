@@ -10,6 +10,7 @@ import {
   type Model,
   type Values,
 } from './catalog.ts';
+import { decimalKey, isDecimalType } from './decimal.ts';
 import { coerce } from './values.ts';
 
 /** Returns undefined if the result depends on related records, which only a gateway can decide. */
@@ -76,7 +77,7 @@ function not(test: Test): Test {
 
 function fieldTest(model: Model, field: Field, input: unknown): Test {
   const { ignoreCase, ...operators } = membersOf(input);
-  const fold = field.isCaseInsensitive || ignoreCase === true ? folded : asValue;
+  const fold = ignoreCase === true ? folded : comparableOf(field);
   const valueOf = (operand: unknown) => fold(coerce(model, namedTypeOf(field.type), operand));
   const tests = Object.entries(operators).flatMap(([name, operand]): Test[] => {
     if (operand === undefined || (operand === null && name !== 'eq' && name !== 'ne')) return [];
@@ -112,7 +113,7 @@ export function compileOrder(model: Model, orderBy: unknown): Order | undefined 
     givenMembers(input).flatMap(([name, operand]) => {
       const field = fields.find((one) => one.name === name);
       const members = field?.type.kind === 'object' && model.shape.objects[field.type.name];
-      const read = field?.isCaseInsensitive ? folded : asValue;
+      const read = comparableOf(field);
       const keys = members
         ? keysOf(members, operand)
         : [{ read, sign: operand === 'DESC' ? -1 : 1 }];
@@ -149,6 +150,12 @@ function compareValues(a: IndexValue, b: IndexValue): number {
 
 function asValue(value: unknown): IndexValue {
   return (value ?? null) as IndexValue;
+}
+
+/** Returns the function that gives a field's values, or its elements, the form in which they compare. */
+export function comparableOf(field: Field | undefined): (value: unknown) => IndexValue {
+  if (field?.isCaseInsensitive) return folded;
+  return field && isDecimalType(field.type) ? decimalKey : asValue;
 }
 
 /** Folds the case of a string. Other values stay as they are. */

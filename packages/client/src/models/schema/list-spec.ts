@@ -14,7 +14,7 @@ import {
   type RootField,
   type Values,
 } from './catalog.ts';
-import { compileFilter, compileOrder, fieldOf, folded } from './filter.ts';
+import { comparableOf, compileFilter, compileOrder, fieldOf } from './filter.ts';
 import { coerce } from './values.ts';
 
 export interface ListSelection extends Selection<Values> {
@@ -192,7 +192,7 @@ export function argumentTypesOf({ model, index }: ListSelection): Readonly<Recor
   return { ...query, ...Object.fromEntries(own) };
 }
 
-const rangeScalars = ['String', 'Int', 'Float', 'DateTime'];
+const rangeScalars = ['String', 'Int', 'Float', 'DateTime', 'Date', 'Decimal', 'BigInt'];
 
 function argumentsOf(model: Model, { fields }: ModelIndex) {
   return fields.map((name, position) => {
@@ -200,8 +200,8 @@ function argumentsOf(model: Model, { fields }: ModelIndex) {
     const type = namedTypeOf(field?.type ?? { kind: 'scalar', name: 'ID' });
     const isLast = position > 0 && position === fields.length - 1;
     const pointer = field?.type.kind === 'list' ? `/${name}/*` : `/${name}`;
-    const isRange = isLast && rangeScalars.includes(type.name);
-    const termOf = (value: unknown) => (field?.isCaseInsensitive ? folded(value) : value);
+    const isRange = isLast && type.kind === 'scalar' && rangeScalars.includes(type.name);
+    const termOf = comparableOf(field);
     return { name, type, pointer, isRange, termOf };
   });
 }
@@ -231,7 +231,7 @@ function createLocator(
 function conditionsOf(model: Model, index: ModelIndex, filter: Values): Conditions {
   const equal: IndexValue[] = [];
   for (const { name, type, isRange, termOf } of argumentsOf(model, index)) {
-    const valueOf = (input: unknown) => termOf(coerce(model, type, input)) as IndexValue;
+    const valueOf = (input: unknown) => termOf(coerce(model, type, input));
     if (filter[name] === undefined) break;
     if (isRange) return withRange(equal, membersOf(filter[name]), valueOf);
     equal.push(valueOf(filter[name]));

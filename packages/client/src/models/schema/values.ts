@@ -1,4 +1,5 @@
 import { membersOf, type Field, type FieldType, type Model, type Values } from './catalog.ts';
+import { isDecimalType, normalizeDecimal, trimDecimal } from './decimal.ts';
 
 /** Converts an input to the value that a gateway would return for it. */
 export function coerce(model: Model, type: FieldType, input: unknown): unknown {
@@ -9,8 +10,16 @@ export function coerce(model: Model, type: FieldType, input: unknown): unknown {
     const fields = model.shape.objects[type.name] ?? [];
     return { __typename: type.name, ...withDefaults(model, fields, membersOf(input)) };
   }
+  if (isDecimalType(type))
+    return type.name === 'BigInt' ? trimDecimal(normalizeDecimal(input)) : normalizeDecimal(input);
   if (type.name === 'ID' && typeof input === 'number') return String(input);
   return type.name === 'DateTime' ? normalizeDateTime(input) : input;
+}
+
+/** Converts the elements of a `@set`, which stores decimals without trailing zeros. */
+export function coerceElements(model: Model, type: FieldType, input: unknown): unknown[] {
+  const elements = (coerce(model, type, input) ?? []) as unknown[];
+  return isDecimalType(type) ? elements.map(trimDecimal) : elements;
 }
 
 const dateTime =
@@ -29,11 +38,12 @@ function normalizeDateTime(input: unknown): unknown {
 /** Returns a value for every field of a new record or an embedded object. */
 export function withDefaults(model: Model, fields: readonly Field[], input: Values): Values {
   return Object.fromEntries(
-    fields.map(({ name, type, isRequired, defaultValue }) => {
+    fields.map(({ name, type, isRequired, defaultValue, merge }) => {
       const given = Object.hasOwn(input, name) ? input[name] : undefined;
       const isMissing = given === undefined || (isRequired && given === null);
       const value: unknown =
         isMissing && defaultValue !== undefined ? JSON.parse(defaultValue) : given;
+      if (merge === 'set') return [name, [...new Set(coerceElements(model, type, value))]];
       return [name, coerce(model, type, value)];
     }),
   );

@@ -3,7 +3,7 @@ import { parse, print } from 'graphql';
 import { randomId } from '../../random-id.ts';
 import { sameJson } from '../../sync/json.ts';
 import { membersOf, type Field, type Model, type Values } from '../schema/catalog.ts';
-import { coerce } from '../schema/values.ts';
+import { coerceElements } from '../schema/values.ts';
 import { Bindings, inputOf, isBound, writtenFields, type Update } from './pending-mutation.ts';
 
 /** Returns undefined unless the requests differ only in their inputs, and one input can have the effect of both. */
@@ -66,8 +66,8 @@ function unionOf(model: Model, field: Field, first: unknown, second: unknown): V
   const [add = [], remove = []] = ['add', 'remove'].map((name) => [
     ...new Set([first, second].flatMap((input): unknown => membersOf(input)[name] ?? [])),
   ]);
-  const removed = coerce(model, field.type, remove) as unknown[];
-  const added = coerce(model, field.type, add) as unknown[];
+  const removed = coerceElements(model, field.type, remove);
+  const added = coerceElements(model, field.type, add);
   if (added.some((one) => removed.some((other) => sameJson(one, other)))) return undefined;
   return { ...(add.length > 0 && { add }), ...(remove.length > 0 && { remove }) };
 }

@@ -3,6 +3,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isExactNumber } from '../../exact-json.ts';
 import { membersOf, type Field, type FieldType, type Model } from '../schema/catalog.ts';
+import { isDecimalType } from '../schema/decimal.ts';
 import { coerce } from '../schema/values.ts';
 
 export interface Creation {
@@ -44,8 +45,8 @@ function valueText(model: Model, type: FieldType, value: unknown): string {
     return listText([value].flat(), (item) => valueText(model, type.item, item));
   if (type.kind === 'object') return recordText(model, model.shape.objects[type.name] ?? [], value);
   if (type.name === 'JSON') return jsonText(value);
-  // A gateway keeps every digit of a number only inside a JSON field.
-  return JSON.stringify(coerce(model, type, isExactNumber(value) ? Number(value.rawJSON) : value));
+  const isRounded = isExactNumber(value) && !isDecimalType(type);
+  return JSON.stringify(coerce(model, type, isRounded ? Number(value.rawJSON) : value));
 }
 
 function jsonText(value: unknown): string {
