@@ -281,3 +281,14 @@ test('every failing field gets its message, and the parts of a field share its i
     '/extra': 'extra.a.b: No.',
   });
 });
+
+test.each([
+  ['Decimal', ' +1.50 ', { json: '"1.50"' }],
+  ['BigInt', '9007199254740993', { json: '"9007199254740993"' }],
+  ['BigInt', '1.5', { problem: expect.stringContaining('Enter an integer') }],
+  ['Date', '2026-02-30', { problem: expect.stringContaining('Enter a date') }],
+])('the editor of a %s reads "%s"', (name, draft, parsed) => {
+  expect(parseDraft(editorOf({ type: { kind: 'scalar', name } }, {}, undefined), draft)).toEqual(
+    parsed,
+  );
+});

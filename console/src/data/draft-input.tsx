@@ -37,6 +37,8 @@ export function DraftInput(props: DraftInputProps) {
     );
   if (editor.kind === 'date')
     return <input {...shared} type="datetime-local" step="any" readOnly={readOnly} />;
+  if (editor.kind === 'exact' && editor.scalar === 'Date')
+    return <input {...shared} type="date" max="9999-12-31" readOnly={readOnly} />;
   const isList = editor.kind === 'lines';
   // A single-line input would silently remove the line breaks in a stored string.
   return (

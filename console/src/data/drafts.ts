@@ -1,5 +1,6 @@
+import { exactScalarOf, exactScalars } from '../../../src/models/exact-scalars.ts';
 import { printFieldType } from '../../../src/models/field-types.ts';
-import type { Field, FieldType, RecordShape } from '../../../src/models/model.ts';
+import type { ExactScalarName, Field, FieldType, RecordShape } from '../../../src/models/model.ts';
 import { parseScalar } from './conditions.ts';
 import { escapeInvisible, invisibleChars } from '../ui/invisible-chars.ts';
 import { isSameJson } from './versions.ts';
@@ -7,6 +8,7 @@ import { isSameJson } from './versions.ts';
 /** The way in which a field is typed. `any` reads JSON if the text looks like it, and otherwise a string. */
 export type Editor =
   | { readonly kind: 'any' | 'json' | 'text' | 'number' | 'date' }
+  | { readonly kind: 'exact'; readonly scalar: ExactScalarName }
   | { readonly kind: 'choice'; readonly options: readonly string[]; readonly isEnum: boolean }
   | { readonly kind: 'lines'; readonly item: Editor };
 
@@ -25,7 +27,10 @@ const scalarEditors: Readonly<Record<string, Editor>> = {
 export function editorOfType(type: FieldType, shape: RecordShape): Editor {
   if (type.kind === 'enum')
     return { kind: 'choice', options: shape.enums[type.name] ?? [], isEnum: true };
-  if (type.kind === 'scalar') return scalarEditors[type.name] ?? { kind: 'json' };
+  if (type.kind === 'scalar') {
+    const scalar = exactScalarOf(type);
+    return scalar ? { kind: 'exact', scalar } : (scalarEditors[type.name] ?? { kind: 'json' });
+  }
   if (type.kind === 'object') return { kind: 'json' };
   const item = editorOfType(type.item, shape);
   return item.kind === 'json' || item.kind === 'lines' ? { kind: 'json' } : { kind: 'lines', item };
@@ -57,6 +62,10 @@ export function plainText(json: string): string {
   return isPlain && isVisible && text.isWellFormed() ? text : escapeInvisible(json);
 }
 
+export function isTimeEditor(editor: Editor): boolean {
+  return editor.kind === 'date' || (editor.kind === 'exact' && editor.scalar === 'Date');
+}
+
 export function toDraft(editor: Editor, json: string | undefined): string {
   if (json === undefined) return '';
   if (editor.kind === 'any') return plainText(json);
@@ -83,6 +92,11 @@ export function parseDraft(editor: Editor, draft: string): Parsed {
       return parseNumber(text);
     case 'date':
       return parseDate(text);
+    case 'exact': {
+      const { parse, expected } = exactScalars[editor.scalar];
+      const stored = parse(text);
+      return stored ? { json: JSON.stringify(stored) } : { problem: `Enter ${expected}.` };
+    }
     case 'choice':
       if (!editor.options.includes(text))
         return { problem: `Enter one of ${editor.options.join(', ')}.` };

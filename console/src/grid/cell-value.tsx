@@ -1,7 +1,7 @@
 import type { Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
 import { UserText } from '../ui/user-text.tsx';
-import { appliesTo, cellOf, shortTime, type Column } from './columns.ts';
+import { appliesTo, cellOf, shortTime, unquoteDecimal, type Column } from './columns.ts';
 import { plainText } from '../data/drafts.ts';
 
 /** A cell shows less than this, and a value can be a megabyte long. */
@@ -31,7 +31,9 @@ export function CellValue({ row, column }: { readonly row: Row; readonly column:
       {values.map((json, position) => (
         <span key={position} class={values.length > 1 ? 'version' : undefined}>
           {position > 0 && <span class="json-missing"> or </span>}
-          {shortTime(column, json ?? fallback) ?? <JsonValue json={json ?? fallback} />}
+          {shortTime(column, json ?? fallback) ?? (
+            <JsonValue json={unquoteDecimal(column, json ?? fallback)} />
+          )}
           {json === undefined && fallback !== undefined && (
             <span class="json-missing"> (default)</span>
           )}

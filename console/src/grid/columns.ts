@@ -1,4 +1,6 @@
+import { isDecimal } from '../../../src/json/decimal.ts';
 import { memberSpans, rootSource } from '../../../src/json/source.ts';
+import { isDecimalType } from '../../../src/models/exact-scalars.ts';
 import { namedTypeOf } from '../../../src/models/field-types.ts';
 import type { Field } from '../../../src/models/model.ts';
 import { fieldValue } from '../data/field-values.ts';
@@ -117,6 +119,13 @@ export function shortTime({ field }: Column, json: string | undefined): string |
   if (field?.type.kind !== 'scalar' || field.type.name !== 'DateTime') return undefined;
   const [, date, time] = /^"(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d\.\d{3})Z"$/.exec(json ?? '') ?? [];
   return time && `${date} ${time.replace(/(?::00)?\.000$/, '')} UTC`;
+}
+
+/** Returns a Decimal or a BigInt as the number that its string holds. Returns any other value as it is. */
+export function unquoteDecimal({ field }: Column, json: string | undefined): string | undefined {
+  const digits = json?.slice(1, -1);
+  const isNumber = field && isDecimalType(field.type) && json?.startsWith('"') && isDecimal(digits);
+  return isNumber ? digits : json;
 }
 
 /** Returns the JSON text of a cell, or undefined if the field is missing. */

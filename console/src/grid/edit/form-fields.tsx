@@ -4,7 +4,7 @@ import { UserText } from '../../ui/user-text.tsx';
 import { readOnlyReason, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import { DraftField, type DraftFieldProps } from '../../data/draft-input.tsx';
-import { plainText } from '../../data/drafts.ts';
+import { isTimeEditor, plainText } from '../../data/drafts.ts';
 import { hintOf, newFieldId, type Input, type NewField } from './row-draft.ts';
 
 interface ColumnFieldProps extends Pick<DraftFieldProps, 'value' | 'onChange' | 'error'> {
@@ -37,7 +37,7 @@ export function ColumnField({ source, input, ...props }: ColumnFieldProps) {
       editor={editor}
       isRequired={isRequired}
       placeholder={placeholder}
-      hint={editor.kind === 'date' && placeholder ? `${hint} ${placeholder}` : hint}
+      hint={isTimeEditor(editor) && placeholder ? `${hint} ${placeholder}`.trim() : hint}
     />
   );
 }

@@ -1,4 +1,4 @@
-import { plainText } from '../../data/drafts.ts';
+import { isTimeEditor, plainText } from '../../data/drafts.ts';
 import { nullLabels, operatorLabel } from './filter-labels.ts';
 import { takesList, takesText, type Filter, type Operator } from './grid-query.ts';
 import { parseOperand, type ModelField } from './model-fields.ts';
@@ -17,7 +17,7 @@ export function conditionsOf(modelField: ModelField): readonly Condition[] {
   const compared = operators
     .filter((operator) => !isBoolean || !takesList(operator))
     .map((operator) => {
-      const label = operatorLabel(operator, { isList, isTime: editor.kind === 'date' });
+      const label = operatorLabel(operator, { isList, isTime: isTimeEditor(editor) });
       return { label, operator, isNullTest: false };
     });
   // A required field of an embedded value is missing if that value is.
