@@ -1,6 +1,6 @@
 import type { Model } from '../../../models/model.ts';
 import { neededFields } from '../evolution/data-checks.ts';
-import { fieldsReadByRules } from '../evolution/rule-fields.ts';
+import { fieldsReadByRules } from '../../../models/rule-fields.ts';
 
 /** Sets `queriedDefaults` in each shape. It needs all models, because a rule can read another model's fields. */
 export function withQueriedDefaults(models: readonly Model[]): readonly Model[] {

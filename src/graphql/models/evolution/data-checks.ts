@@ -1,7 +1,7 @@
 import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Field, Model } from '../../../models/model.ts';
 import type { DataCheck, StoredPath } from './push-plan.ts';
-import { fieldKey, fieldsReadByRules } from './rule-fields.ts';
+import { fieldKey, fieldsReadByRules } from '../../../models/rule-fields.ts';
 import { compareShapes } from './shape-changes.ts';
 
 /** Returns one check for each existing model whose stored records could be misread after the push. */

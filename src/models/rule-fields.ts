@@ -1,8 +1,8 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
-import { namedTypeOf } from '../../../models/field-types.ts';
-import type { Model, RecordShape } from '../../../models/model.ts';
-import { parseCondition } from '../../../rules/condition.ts';
-import { nodesOf, stringOf } from '../../../rules/syntax.ts';
+import { namedTypeOf } from './field-types.ts';
+import type { Model, RecordShape } from './model.ts';
+import { parseCondition } from '../rules/condition.ts';
+import { nodesOf, stringOf } from '../rules/syntax.ts';
 
 /** An object inside a model's records, or the record itself. */
 interface Holder {
