@@ -151,12 +151,13 @@ const digestOfKeys = memoize((keys: readonly string[]) =>
 /** Omits the index's ID, so that the cursor is recognized after a restore, which may assign another. */
 function describe({ index, from, to }: Selection): string {
   const { length } = valuePrefix(index);
-  const { name, fields, caseInsensitiveFields = [] } = index;
+  const { name, fields, caseInsensitiveFields = [], decimalFields, defaults } = index;
   return JSON.stringify([
     name,
     fields,
     from.slice(length),
     to.slice(length),
     ...caseInsensitiveFields,
+    ...((decimalFields ?? defaults) ? [{ decimalFields, defaults }] : []),
   ]);
 }

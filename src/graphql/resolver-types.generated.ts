@@ -410,6 +410,8 @@ export type IdentityProviderInput = {
 export type Index = {
   readonly __typename?: 'Index';
   readonly caseInsensitiveFields: ReadonlyArray<Scalars['String']['output']>;
+  readonly decimalFields: ReadonlyArray<Scalars['String']['output']>;
+  readonly defaults: Scalars['JSON']['output'];
   readonly failure?: Maybe<IndexFailure>;
   readonly fields: ReadonlyArray<Scalars['String']['output']>;
   readonly name: Scalars['String']['output'];
@@ -2246,6 +2248,8 @@ export type IdentityProviderResolvers<ContextType = RequestContext, ParentType e
 
 export type IndexResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Index'] = ResolversParentTypes['Index']> = {
   caseInsensitiveFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  decimalFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  defaults?: Resolver<ResolversTypes['JSON'], ParentType, ContextType>;
   failure?: Resolver<Maybe<ResolversTypes['IndexFailure']>, ParentType, ContextType>;
   fields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;

@@ -668,9 +668,9 @@ export type IndexesQueryVariables = Exact<{
 }>;
 
 
-export type IndexesQuery = { readonly keyspace: { readonly indexes: ReadonlyArray<{ readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly state: IndexState }> } | null };
+export type IndexesQuery = { readonly keyspace: { readonly indexes: ReadonlyArray<{ readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly decimalFields: ReadonlyArray<string>, readonly state: IndexState }> } | null };
 
-export type IndexDefinitionFragment = { readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly state: IndexState };
+export type IndexDefinitionFragment = { readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly decimalFields: ReadonlyArray<string>, readonly state: IndexState };
 
 export type IndexFailuresQueryVariables = Exact<{
   keyspace: string;
@@ -1252,6 +1252,7 @@ export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
   fields
   unique
   caseInsensitiveFields
+  decimalFields
   state
 }
     `, {"fragmentName":"IndexDefinition"}) as unknown as TypedDocumentString<IndexDefinitionFragment, unknown>;
@@ -1890,6 +1891,7 @@ export const IndexesDocument = new TypedDocumentString(`
   fields
   unique
   caseInsensitiveFields
+  decimalFields
   state
 }`) as unknown as TypedDocumentString<IndexesQuery, IndexesQueryVariables>;
 export const IndexFailuresDocument = new TypedDocumentString(`

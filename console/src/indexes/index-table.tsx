@@ -55,13 +55,15 @@ function Name({ index: { name, unique } }: { readonly index: Index }) {
   );
 }
 
-function Fields({ index: { fields, caseInsensitiveFields } }: { readonly index: Index }) {
+function Fields({ index }: { readonly index: Index }) {
+  const { fields, caseInsensitiveFields, decimalFields } = index;
   return (
     <ol class="mono">
       {fields.map((path) => (
         <li key={path}>
           <UserText>{fieldLabel(path)}</UserText>
           {caseInsensitiveFields.includes(path) && <span class="muted"> (ignores case)</span>}
+          {decimalFields.includes(path) && <span class="muted"> (decimal)</span>}
         </li>
       ))}
     </ol>

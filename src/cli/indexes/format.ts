@@ -21,14 +21,19 @@ export function formatFields(fields: readonly string[]): string {
   return printable(fields.map(quote).join(' '));
 }
 
-/** Formats an index's fields for reading, and marks those that ignore case. */
-export function describeFields({
-  fields,
-  caseInsensitiveFields = [],
-}: Pick<IndexDetails, 'fields' | 'caseInsensitiveFields'>): string {
-  const describe = (field: string): string =>
-    formatFields([field]) + (caseInsensitiveFields.includes(field) ? ' (ignores case)' : '');
-  return fields.map(describe).join(' ');
+/** Formats an index's fields for reading, with the options that a model gave them. */
+export function describeFields(
+  index: Pick<IndexDetails, 'fields' | 'caseInsensitiveFields' | 'decimalFields' | 'defaults'>,
+): string {
+  const describe = (path: string): string => {
+    const notes = [
+      index.caseInsensitiveFields?.includes(path) && 'ignores case',
+      index.decimalFields?.includes(path) && 'decimal',
+      index.defaults?.some(({ field }) => field === path) && 'has a default',
+    ].filter(Boolean);
+    return formatFields([path]) + (notes.length > 0 ? ` (${notes.join(', ')})` : '');
+  };
+  return index.fields.map(describe).join(' ');
 }
 
 export function indexLabel(keyspace: string, name: string): string {

@@ -13,6 +13,9 @@ export interface IndexData {
   readonly unique?: boolean | undefined;
   /** Undefined if the gateway predates `@caseInsensitive`. */
   readonly caseInsensitiveFields?: readonly string[] | undefined;
+  /** Both are undefined if the gateway predates them. */
+  readonly decimalFields?: readonly string[] | undefined;
+  readonly defaults?: readonly { readonly field: string }[] | undefined;
   readonly state: 'BUILDING' | 'READY' | 'FAILED';
 }
 
@@ -23,7 +26,9 @@ export interface IndexDetails extends IndexData {
   readonly skipped: readonly { readonly reason: SkipReason; readonly keys: number }[];
 }
 
-export const summaryFields = `name fields state ${newField('unique')} ${newField('caseInsensitiveFields')}`;
+const newFields = ['unique', 'caseInsensitiveFields', 'decimalFields', 'defaults'];
+
+export const summaryFields = `name fields state ${newFields.map((name) => newField(name)).join(' ')}`;
 export const detailFields = `${summaryFields} progress skipped { reason keys }`;
 
 /** Returns a function that runs a query and retries transient failures. */

@@ -162,10 +162,19 @@ function formatDifferences({ differences, differenceCount }: Report): string {
 }
 
 function formatRemedy(keyspace: string, index: IndexData): string {
-  const { name, fields, unique, caseInsensitiveFields = [] } = index;
+  const {
+    name,
+    fields,
+    unique,
+    caseInsensitiveFields = [],
+    decimalFields = [],
+    defaults = [],
+  } = index;
   // "index create" would make an index that compares the stored spelling.
   if (caseInsensitiveFields.length > 0)
     return 'To rebuild the index, push the schema without its @caseInsensitive, and then with it again. Queries that use it fail until it is ready.\n\n';
+  if (decimalFields.length + defaults.length > 0)
+    return 'To rebuild the index, push the schema without it, and then with it again. Queries that use it fail until it is ready.\n\n';
   const target = printable(`${keyspace} ${name}`);
   return `To rebuild the index, drop it and create it again. Queries that use it fail until it is ready.
 

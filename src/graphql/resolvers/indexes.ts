@@ -1,5 +1,5 @@
 import type { FindArguments } from '../../service/indexes/index-api.ts';
-import type { RawJson } from '../../json/raw.ts';
+import { RawJson } from '../../json/raw.ts';
 import type {
   MutationResolvers,
   QueryFindArgs,
@@ -12,6 +12,14 @@ export const indexResolvers: Pick<Resolvers, 'Index'> = {
   Index: {
     unique: ({ unique }) => unique === true,
     caseInsensitiveFields: ({ caseInsensitiveFields = [] }) => caseInsensitiveFields,
+    decimalFields: ({ decimalFields = [] }) => decimalFields,
+    defaults: ({ defaults = [] }) => {
+      const items = defaults.map(
+        ({ field, value, replacesNull }) =>
+          `{"field":${JSON.stringify(field)},"value":${value},"replacesNull":${String(replacesNull)}}`,
+      );
+      return new RawJson(`[${items.join()}]`);
+    },
     state: ({ isReady, failure }) => {
       if (failure) return 'FAILED';
       return isReady ? 'READY' : 'BUILDING';

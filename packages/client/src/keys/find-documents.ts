@@ -1,5 +1,6 @@
 /** The operations on indexes. They are separate from the others, because older gateways reject them. */
 import { gql, type TypedDocumentNode } from '@apollo/client';
+import type { FieldOptions } from '../sync/index-order.ts';
 import {
   entryFields,
   type FeedEvent,
@@ -77,14 +78,27 @@ export const findQuery: TypedDocumentNode<
   ${entryFields}
 `;
 
-export interface IndexCases {
-  readonly keyspace: {
-    readonly indexes: readonly { name: string; caseInsensitiveFields: readonly string[] }[];
-  } | null;
+export interface IndexOptions {
+  readonly keyspace: { readonly indexes: readonly ({ name: string } & FieldOptions)[] } | null;
 }
 
 /** It is not part of `findQuery`, which older gateways and existing lists of trusted documents must keep accepting. */
-export const indexCasesQuery: TypedDocumentNode<IndexCases, { keyspace: string }> = gql`
+export const indexOptionsQuery: TypedDocumentNode<IndexOptions, { keyspace: string }> = gql`
+  query QuorateIndexOptions($keyspace: String!) {
+    keyspace(name: $keyspace) {
+      id
+      indexes {
+        name
+        caseInsensitiveFields
+        decimalFields
+        defaults
+      }
+    }
+  }
+`;
+
+/** The part of `indexOptionsQuery` that the previous release knows. */
+export const indexCasesQuery: TypedDocumentNode<IndexOptions, { keyspace: string }> = gql`
   query QuorateIndexCases($keyspace: String!) {
     keyspace(name: $keyspace) {
       id

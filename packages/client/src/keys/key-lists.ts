@@ -4,7 +4,7 @@ import { selects, withoutMixedBounds } from '../sync/key-order.ts';
 import type { ListState } from '../sync/list-state.ts';
 import type { ListSpec, Locate, Page, Selection as EngineSelection } from '../sync/list-spec.ts';
 import type { EntryKey, EntryNode, Level, RangePage, Selection } from './documents.ts';
-import type { FindResponse, IndexCases, IndexSelection } from './find-documents.ts';
+import type { FindResponse, IndexOptions, IndexSelection } from './find-documents.ts';
 import type { FindArgs } from './find-options.ts';
 import { nextCursor, type Paging } from './paging.ts';
 import type { StalenessOptions } from './receipt.ts';
@@ -69,17 +69,20 @@ function specOf(selection: KeySelection, paging: Paging): KeyListSpec {
 }
 
 /** Orders a list by the index that a response describes. Returns false if the response does not describe it. */
-export function learnIndex(list: KeyList, { keyspace }: FindResponse, cases?: IndexCases): boolean {
+export function learnIndex(
+  list: KeyList,
+  { keyspace }: FindResponse,
+  options?: IndexOptions,
+): boolean {
   const conditions = (list.spec as KeyListSpec).selection.variables as IndexSelection;
   const fields = keyspace?.indexes.find(({ name }) => name === conditions.index)?.fields;
   if (!fields) return false;
   const merges = keyspace.conflicts === 'MERGE';
   // An index can be recreated with other fields.
-  const own = cases?.keyspace?.indexes.find(({ name }) => name === conditions.index);
-  const folded = own?.caseInsensitiveFields ?? [];
-  const fingerprint = JSON.stringify([fields, merges, folded]);
+  const own = options?.keyspace?.indexes.find(({ name }) => name === conditions.index);
+  const fingerprint = JSON.stringify([fields, merges, own]);
   if (fingerprint === list.extras['index']) return true;
-  const match = createMatcher(fields, conditions, folded);
+  const match = createMatcher(fields, conditions, own);
   list.extras = { ...list.extras, index: fingerprint };
   list.relocate(({ key, current: { siblings } }) => {
     // In a MERGE keyspace, the first version is the merged document. A version without a value is a deletion.

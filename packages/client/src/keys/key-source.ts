@@ -27,7 +27,8 @@ import {
   findQuery,
   findSubscription,
   indexCasesQuery,
-  type IndexCases,
+  indexOptionsQuery,
+  type IndexOptions,
   type IndexSelection,
 } from './find-documents.ts';
 import {
@@ -192,12 +193,12 @@ export class KeySource implements Source<EntryNode> {
     }
     const args = { ...(variables as IndexSelection), withIndexes: cursor === undefined };
     const finding = this.#transport.request(documentFor(findQuery, paging), args);
-    // Only a model's indexes can ignore case, and a model's name starts with a capital letter.
-    const [response, cases] =
+    // Only a model's indexes have options, and a model's name starts with a capital letter.
+    const [response, options] =
       args.withIndexes && /^[A-Z]/.test(args.keyspace)
-        ? await Promise.all([finding, this.#readIndexCases(args.keyspace)])
+        ? await Promise.all([finding, this.#readIndexOptions(args.keyspace)])
         : [await finding];
-    if (!args.withIndexes || learnIndex(list, response, cases)) return response.find;
+    if (!args.withIndexes || learnIndex(list, response, options)) return response.find;
     // `find` reloads a gateway's list of indexes if it lacks the name, but `keyspace` may have used the old list.
     const message = `The definition of index "${args.index}" is not available yet. Try again.`;
     throw new CombinedGraphQLErrors({
@@ -205,12 +206,15 @@ export class KeySource implements Source<EntryNode> {
     });
   }
 
-  /** Returns undefined if the gateway refuses the document, because it is older or requires trusted ones. */
-  #readIndexCases(keyspace: string): Promise<IndexCases | undefined> {
-    return this.#transport.request(indexCasesQuery, { keyspace }).catch((error: unknown) => {
-      if (isTransientWriteError(error)) throw error;
-      return undefined;
-    });
+  /** Returns undefined if the gateway refuses both documents, because it is older or requires trusted ones. */
+  async #readIndexOptions(keyspace: string): Promise<IndexOptions | undefined> {
+    for (const query of [indexOptionsQuery, indexCasesQuery])
+      try {
+        return await this.#transport.request(query, { keyspace });
+      } catch (error) {
+        if (isTransientWriteError(error)) throw error;
+      }
+    return undefined;
   }
 
   async #getMany(keyspace: string, keys: readonly string[], consistency: Level | undefined) {

@@ -34,19 +34,40 @@ type EncodeAt = (value: IndexValue, at: number) => string;
 /** The gateway sorts by this many bytes of a term, and then by key. */
 const maxTermBytes = 1_024;
 
-/** Creates a matcher for an index's `fields`, which are JSON Pointers. Those in `caseInsensitive` are folded. */
+/** The options that a model gives an index's fields, as the API's `Index` describes them. */
+export interface FieldOptions {
+  readonly caseInsensitiveFields?: readonly string[] | undefined;
+  readonly decimalFields?: readonly string[] | undefined;
+  readonly defaults?: readonly FieldDefault[] | undefined;
+}
+
+interface FieldDefault {
+  readonly field: string;
+  readonly value: unknown;
+  readonly replacesNull: boolean;
+}
+
+interface Path {
+  readonly names: readonly string[];
+  readonly fallback: FieldDefault | undefined;
+}
+
+/** Creates a matcher for an index's `fields`, which are JSON Pointers. */
 export function createMatcher(
   fields: readonly string[],
   conditions: Conditions,
-  caseInsensitive: readonly string[] = [],
+  { caseInsensitiveFields = [], decimalFields = [], defaults = [] }: FieldOptions = {},
 ): Matcher {
-  const paths = fields.map(parsePointer);
-  const encodeAt: EncodeAt = (value, at) =>
-    encode(
-      typeof value === 'string' && caseInsensitive.includes(fields[at] ?? '')
-        ? foldCase(value)
-        : value,
-    );
+  const paths = fields.map((pointer) => ({
+    names: parsePointer(pointer),
+    fallback: defaults.find(({ field }) => field === pointer),
+  }));
+  const encodeAt: EncodeAt = (value, at) => {
+    const field = fields[at] ?? '';
+    if (typeof value !== 'string') return encode(value);
+    if (decimalFields.includes(field) && numberPattern.test(value)) return encodeNumber(value);
+    return encode(caseInsensitiveFields.includes(field) ? foldCase(value) : value);
+  };
   const isSelected = createFilter(conditions, encodeAt);
   return (key, documents) =>
     documents
@@ -74,11 +95,7 @@ function createFilter({ equal = [], from, to, prefix }: Conditions, encodeAt: En
 }
 
 /** Returns a document's encoded values: one combination, or one for each element of a list field. */
-function termsOf(
-  paths: readonly (readonly string[])[],
-  document: unknown,
-  encodeAt: EncodeAt,
-): string[][] {
+function termsOf(paths: readonly Path[], document: unknown, encodeAt: EncodeAt): string[][] {
   let terms: string[][] = [[]];
   for (const [at, path] of paths.entries()) {
     const values = valuesAt(document, path)
@@ -90,24 +107,34 @@ function termsOf(
 }
 
 /** A missing field and an empty list count as null. */
-function valuesAt(document: unknown, path: readonly string[]): unknown[] {
-  const wildcard = path.indexOf('*');
-  if (wildcard < 0) return [memberAt(document, path)];
-  const list = memberAt(document, path.slice(0, wildcard)) ?? [];
+function valuesAt(document: unknown, { names, fallback }: Path): unknown[] {
+  const wildcard = names.indexOf('*');
+  if (wildcard < 0) return [valueAt(document, names, fallback) ?? null];
+  const list = valueAt(document, names.slice(0, wildcard), fallback) ?? [];
   if (!Array.isArray(list)) return [];
   if (list.length === 0) return [null];
-  return list.map((element) => memberAt(element, path.slice(wildcard + 1)));
+  return list.map((element) => memberAt(element, names.slice(wildcard + 1)) ?? null);
+}
+
+/** A default applies only inside an object. */
+function valueAt(document: unknown, names: readonly string[], fallback?: FieldDefault): unknown {
+  const value = memberAt(document, names);
+  if (!fallback || (value !== undefined && !(value === null && fallback.replacesNull)))
+    return value;
+  const parent = memberAt(document, names.slice(0, -1));
+  const isObject = typeof parent === 'object' && parent !== null && !Array.isArray(parent);
+  return isObject ? fallback.value : value;
 }
 
 function memberAt(document: unknown, names: readonly string[]): unknown {
   let value = document;
   for (const name of names) {
-    if (typeof value !== 'object' || value === null) return null;
+    if (typeof value !== 'object' || value === null) return undefined;
     // A list's `length` and inherited properties are not members.
-    if (!Object.prototype.propertyIsEnumerable.call(value, name)) return null;
+    if (!Object.prototype.propertyIsEnumerable.call(value, name)) return undefined;
     value = (value as Readonly<Record<string, unknown>>)[name];
   }
-  return value ?? null;
+  return value;
 }
 
 function isIndexable(value: unknown): value is IndexValue {
@@ -118,19 +145,33 @@ function isIndexable(value: unknown): value is IndexValue {
 function encode(value: IndexValue): string {
   if (value === null) return '1';
   if (typeof value === 'boolean') return value ? '3' : '2';
-  if (typeof value !== 'string') return encodeNumber(value);
+  if (typeof value !== 'string') return encodeNumber(String(value));
   const escape = (char: string): string =>
     `${char > '\u0003' ? '\ufffd' : ''}\u0003${char.charCodeAt(0)}`;
   // eslint-disable-next-line no-control-regex
   return `7${value.replace(/[\0-\u0003\p{Surrogate}]/gu, escape)}\u0002`;
 }
 
-/** Writes a biased exponent and the digits. A negative number has both inverted. */
-function encodeNumber(value: number): string {
-  if (value === 0) return '5';
-  const [digits = '', exponent] = Math.abs(value).toExponential().replace('.', '').split('e');
-  const magnitude = exponent === undefined ? '9999' : `${Number(exponent) + 5_000}${digits}`;
-  if (value > 0) return `6${magnitude}.`;
+const numberPattern = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+
+/** Writes a biased exponent and the digits of a number's text. A negative number has both inverted. */
+function encodeNumber(text: string): string {
+  // The text of an infinity does not match, and counts as a number that is out of range.
+  const [, , whole = '', fraction = '', power = '0'] = numberPattern.exec(text) ?? [
+    '',
+    '',
+    '1',
+    '',
+    '9999',
+  ];
+  const digits = (whole + fraction).replace(/^0+/, '');
+  if (digits === '') return '5';
+  const exponent = Number(power) + digits.length - fraction.length;
+  let end = digits.length;
+  while (digits[end - 1] === '0') end -= 1;
+  let magnitude = String(exponent + 4_999).padStart(4, '0') + digits.slice(0, end);
+  if (Math.abs(exponent) > 4_999) magnitude = exponent > 0 ? '9999' : '0000';
+  if (!text.startsWith('-')) return `6${magnitude}.`;
   return `4${magnitude.replace(/\d/g, (digit) => String(9 - Number(digit)))}:`;
 }
 
