@@ -1,4 +1,4 @@
-import { collationAt, wildcard } from '../indexing/definition.ts';
+import { collationAt, defaultAt, wildcard, type FieldDefault } from '../indexing/definition.ts';
 import { namesIn } from '../json/pointer.ts';
 import type { Type } from '../rules/cel/static-type.ts';
 import { DateTime, isList, isMap, type Value } from '../rules/cel/values.ts';
@@ -24,13 +24,17 @@ export class QueryFields {
   readonly #request: UserRequest;
   readonly #index: string;
   readonly #fields: readonly QueryField[];
+  /** The fields whose value is the index's default, so that a match can also lack them. */
+  readonly #implied = new Set<QueryField>();
 
   constructor(request: UserRequest, { index, equal = [] }: FindArguments) {
     const definition = findIndex(request.keyspace, index);
     const fields = equal.flatMap((text, at) => {
       // Rules compare the stored spelling, which any other collation leaves open.
       if (!definition || collationAt(definition, at) !== 'exact') return [];
-      return toField(definition.fields[at], text, request.recordType) ?? [];
+      const field = toField(definition.fields[at], text, request.recordType);
+      if (field && isDefault(field, defaultAt(definition, at))) this.#implied.add(field);
+      return field ?? [];
     });
     this.#request = request;
     this.#index = index;
@@ -41,8 +45,17 @@ export class QueryFields {
   /** Returns the verdict on reading any version that matches the query. Call it inside `settle`. */
   decide(): Verdict {
     if (this.#fields.length === 0) return 'UNDECIDED';
+    // `has` distinguishes a stored default from a missing member, so every combination must give the same verdict.
+    let variants = [this.#fields];
+    for (const field of this.#implied)
+      variants = variants.flatMap((stored) => [stored, stored.filter((other) => other !== field)]);
+    const [first = 'UNDECIDED', ...others] = variants.map((stored) => this.#decideWith(stored));
+    return others.every((verdict) => verdict === first) ? first : 'UNDECIDED';
+  }
+
+  #decideWith(stored: readonly QueryField[]): Verdict {
     const request = this.#request;
-    const members = this.#fields.map(({ name, value, isList }) => [name, isList ? [value] : value]);
+    const members = stored.map(({ name, value, isList }) => [name, isList ? [value] : value]);
     const namesOf = (ofLists: boolean): readonly string[] =>
       this.#fields.filter(({ isList }) => isList === ofLists).map(({ name }) => name);
     const known = {
@@ -92,9 +105,13 @@ function toField(path = '', text: string, recordType: Type | undefined): QueryFi
   return !isList && isNullIfMissing(recordType, name) ? { name, value, isList } : undefined;
 }
 
+function isDefault({ value }: QueryField, fallback: FieldDefault | undefined): boolean {
+  return fallback !== undefined && [JSON.parse(fallback.value) as unknown].flat().includes(value);
+}
+
 function isNullIfMissing(recordType: Type | undefined, name: string): boolean {
   const type = recordType?.fields?.get(name);
-  return type?.presence === 'optional' && !type.hasDefault;
+  return type?.presence === 'optional' && type.defaultValue === undefined;
 }
 
 /** All spellings of a number give the same double, except that 0 also matches -0. JSON cannot hold Infinity. */

@@ -1,6 +1,6 @@
 import type { Rule } from '../rules/rule.ts';
-import { namedTypeOf } from './field-types.ts';
-import type { Field, Model, ModelSettings } from './model.ts';
+import { isDecimalType } from './exact-scalars.ts';
+import type { Field, Model, ModelSettings, RecordShape } from './model.ts';
 
 export interface KeyspaceIndex {
   readonly name: string;
@@ -11,6 +11,15 @@ export interface KeyspaceIndex {
   readonly caseInsensitiveFields?: readonly string[];
   /** Those of `fields` that are a `Decimal` or a `BigInt`. Absent if there are none. */
   readonly decimalFields?: readonly string[];
+  /** The defaults of those of `fields` that records can lack. Absent if there are none. */
+  readonly defaults?: readonly KeyspaceDefault[];
+}
+
+interface KeyspaceDefault {
+  readonly field: string;
+  /** JSON text. */
+  readonly value: string;
+  readonly replacesNull: boolean;
 }
 
 /** The keyspace that stores a model's records. It has the model's name. */
@@ -28,13 +37,15 @@ export function keyspaceFor({ settings, rules, indexes, shape }: Model): ModelKe
     indexes: indexes.map(({ name, fields: names, isUnique }) => {
       const fields = names.flatMap((one) => shape.fields.filter((field) => field.name === one));
       const caseInsensitiveFields = fields.filter((one) => one.isCaseInsensitive).map(pointerTo);
-      const decimalFields = fields.filter(isDecimal).map(pointerTo);
+      const decimalFields = fields.filter(({ type }) => isDecimalType(type)).map(pointerTo);
+      const defaults = fields.flatMap((field) => indexedDefault(shape, field) ?? []);
       return {
         name,
         fields: fields.map(pointerTo),
         unique: isUnique,
         ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
         ...(decimalFields.length > 0 && { decimalFields }),
+        ...(defaults.length > 0 && { defaults }),
       };
     }),
   };
@@ -45,7 +56,10 @@ function pointerTo({ name, type }: Field): string {
   return type.kind === 'list' ? `/${name}/*` : `/${name}`;
 }
 
-function isDecimal({ type }: Field): boolean {
-  const { kind, name } = namedTypeOf(type);
-  return kind === 'scalar' && ['Decimal', 'BigInt'].includes(name);
+/** Returns undefined if all records store the field, or if its default is indexed like a missing member anyway. */
+function indexedDefault(shape: RecordShape, field: Field): KeyspaceDefault | undefined {
+  const { name, isRequired, defaultValue: value = 'null' } = field;
+  if (!shape.impliesDefaults || shape.queriedDefaults?.includes(name)) return undefined;
+  if (value === 'null' || value === '[]') return undefined;
+  return { field: pointerTo(field), value, replacesNull: isRequired };
 }

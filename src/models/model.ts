@@ -72,8 +72,13 @@ export interface RecordShape {
   readonly enums: Readonly<Record<string, readonly string[]>>;
   /** The fields of the object types that the fields use, by name. */
   readonly objects: Readonly<Record<string, readonly Field[]>>;
-  /** The fields with a default that an index or a rule reads. Both see only stored values, so writes must store these. */
+  /**
+   * The fields with a default that an index or a rule reads, and that writes must store. A keyspace's copy of the shape
+   * lists only those that all its records have; see `shapeToStore`.
+   */
   readonly queriedDefaults?: readonly string[];
+  /** Set in a keyspace's copy once an index or a rule has read a default that its records can lack. */
+  readonly impliesDefaults?: true;
   /** From `@generated`: a USER cannot choose a record's ID. */
   readonly isGenerated?: true;
 }

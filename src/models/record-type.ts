@@ -21,8 +21,8 @@ export const recordTypeOf = memoize((shape: RecordShape): Type => {
   const objects = new Map<string, Type>();
   const objectType = (name: string, fields: readonly Field[]): Type => {
     const entries = fields.map(({ name: field, type, isRequired, defaultValue }) => {
-      const hasDefault = defaultValue !== undefined;
-      return [field, { ...typeOf(type), presence: presenceOf(isRequired), hasDefault }] as const;
+      const presence = presenceOf(isRequired);
+      return [field, { ...typeOf(type), presence, defaultValue }] as const;
     });
     const object: Type = { kind: 'map', name, fields: new Map(entries) };
     objects.set(name, object);

@@ -16,7 +16,9 @@ export function fieldKey(model: string, type: string, field: string): string {
 }
 
 /** Returns the `fieldKey` of each field that some rule reads without testing it with `has`. */
-export function fieldsReadByRules(models: readonly Model[]): ReadonlySet<string> {
+export function fieldsReadByRules(
+  models: readonly Pick<Model, 'name' | 'shape' | 'rules'>[],
+): ReadonlySet<string> {
   const shapes = new Map(models.map(({ name, shape }) => [name, shape]));
   const keys = models.flatMap(({ name, rules }) =>
     rules.flatMap(({ when }) => (when === undefined ? [] : fieldsReadBy(when, name, shapes))),

@@ -77,7 +77,7 @@ export function evaluateRule(
   variables: Variables,
 ): RuleResult {
   if (!condition) return { verdict: 'ALLOW' };
-  scope.enter(variables, condition.amplification);
+  scope.enter(variables, condition);
   const result = condition.evaluate(scope);
   if (typeof result === 'boolean') return { verdict: result ? 'ALLOW' : 'DENY' };
   return scope.isIncomplete ? { verdict: 'UNDECIDED' } : { verdict: 'DENY', error: result };

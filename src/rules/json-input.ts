@@ -1,3 +1,4 @@
+import { memoize } from '../runtime/memoize.ts';
 import { parseTimestamp } from './cel/time.ts';
 import { dyn, isDateTime, type Type } from './cel/static-type.ts';
 import { DateTime, RecordMap, type Value } from './cel/values.ts';
@@ -34,6 +35,11 @@ export function toCelValue(json: unknown): Value {
   if (Array.isArray(json)) return json.map(toCelValue);
   return new Map(Object.entries(json).map(([name, member]) => [name, toCelValue(member)]));
 }
+
+/** Returns a field's default as a model's rules see it. */
+export const defaultOf = memoize((field: Type): Value =>
+  toRecordValue(JSON.parse(field.defaultValue ?? 'null'), field),
+);
 
 /** Drops null members at every depth, and reads DateTime fields. A value that does not fit its type stays as it is. */
 function toRecordValue(json: unknown, type: Type): Value {

@@ -1,8 +1,9 @@
 import { memoize } from '../runtime/memoize.ts';
+import { defaultedField } from './cel/members.ts';
 import { nsPerMs, Timestamp } from './cel/time.ts';
 import { dyn, type Type } from './cel/static-type.ts';
-import { isMap, PartialRecord, type Value } from './cel/values.ts';
-import { toCelValue, type JsonInput } from './json-input.ts';
+import { isMap, PartialRecord, RecordMap, type Value } from './cel/values.ts';
+import { defaultOf, toCelValue, type JsonInput } from './json-input.ts';
 import type { Captures } from './pattern.ts';
 import type { Claims } from './rule.ts';
 
@@ -39,6 +40,12 @@ export interface Variables {
   readonly partialLists?: readonly string[] | undefined;
 }
 
+/** See `Analysis`. */
+interface ConditionFacts {
+  readonly amplification: number;
+  readonly testedPaths: ReadonlySet<string>;
+}
+
 export const maxLookups = 10;
 const maxLoopItems = 1_000;
 
@@ -53,6 +60,8 @@ const loopItemCost = 1_000;
 
 /** Allocated once, because an undecided condition is routine and a stack trace would cost more than the condition. */
 const unknownInput = new Error('The condition needs an input that is not known.');
+
+const noCondition: ConditionFacts = { amplification: 1, testedPaths: new Set() };
 
 const authOf = memoize((claims: Claims) => toCelValue(claims));
 
@@ -69,15 +78,15 @@ export class Scope {
   #variables: Variables | undefined;
   #lookups: Set<string> | undefined;
   #cost = 0;
-  #amplification = 1;
+  #condition = noCondition;
 
   constructor(requester: Requester) {
     this.#requester = requester;
   }
 
   /** Prepares for the next condition. */
-  enter(variables: Variables, amplification: number): void {
-    this.#amplification = amplification;
+  enter(variables: Variables, condition: ConditionFacts): void {
+    this.#condition = condition;
     this.#variables = variables;
     this.isIncomplete = false;
   }
@@ -106,6 +115,17 @@ export class Scope {
     const { value, recordType } = this.#lookup(keyspace, key);
     if (value === undefined) throw new Error(`The key in keyspace "${keyspace}" is in conflict.`);
     return this.#read(value, recordType);
+  }
+
+  /**
+   * Returns the default that stands for a member of the value at `parentPath`, or undefined if none does. A condition
+   * that tests the member with `has` handles its absence itself, and could allow more if it saw the default.
+   */
+  defaultIn(parent: Value, key: Value, parentPath: string): Value | undefined {
+    if (!(parent instanceof RecordMap) || typeof key !== 'string') return undefined;
+    const field = defaultedField(parent, key);
+    if (!field || this.#condition.testedPaths.has(`${parentPath}.${key}`)) return undefined;
+    return defaultOf(field);
   }
 
   startLoop(items: number): void {
@@ -142,7 +162,7 @@ export class Scope {
   #read(input: JsonInput | null | undefined, type: Type | undefined): Value {
     if (input === undefined) return this.#unknown();
     if (input === null) return null;
-    this.charge(input.text.length * this.#amplification);
+    this.charge(input.text.length * this.#condition.amplification);
     return this.isModel ? input.asRecord(type ?? dyn) : input.parsed;
   }
 

@@ -11,6 +11,8 @@ export interface Analysis {
   readonly lookups: readonly string[];
   /** How many times loops can use, or copy, one input that was read once. */
   readonly amplification: number;
+  /** The `pathOf` each member that is tested with `has`. */
+  readonly testedPaths: ReadonlySet<string>;
 }
 
 /** A call such as `items.all(variable, …)`. Its body has one expression, or a test and a result for `map`. */
@@ -57,7 +59,18 @@ export function analyze(root: ASTNode): Analysis {
     for (const child of body) visit(child, variable);
   };
   visit(root, undefined);
-  return { variables, lookups, amplification };
+  const tested = nodesOf(root).flatMap((node) =>
+    calleeOf(node) === 'has' ? childrenOf(node) : [],
+  );
+  return { variables, lookups, amplification, testedPaths: new Set(tested.map(pathOf)) };
+}
+
+/** Names the member that a node selects, such as `value.address.city`. `value` and `newValue` have the same paths. */
+export function pathOf(node: ASTNode): string {
+  if (node.op === 'id') return node.args === 'newValue' ? 'value' : node.args;
+  if (node.op === '.') return `${pathOf(node.args[0])}.${node.args[1]}`;
+  if (node.op === '[]') return `${pathOf(node.args[0])}.${stringOf(node.args[1]) ?? ''}`;
+  return isLookup(node) ? `get(${lookupKeyspace(node)})` : '';
 }
 
 function countUses(variable: string, body: readonly ASTNode[]): number {

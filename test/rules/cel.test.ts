@@ -15,7 +15,7 @@ function evaluate(text) {
     lookup: (_keyspace, key) => ({ exists: key === 'a', value: key === 'a' ? value : null }),
   });
   const condition = compileCondition(text, []);
-  scope.enter({ key: 'k', captures: new Map(), value, newValue: null }, condition.amplification);
+  scope.enter({ key: 'k', captures: new Map(), value, newValue: null }, condition);
   return condition.evaluate(scope);
 }
 

@@ -11,10 +11,13 @@ import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
 import { checkKey } from '../../service/request/validation.ts';
 import type { ConsistencyOptions, Entry, KeyRef, ReadHorizon } from '../../service/store.ts';
+import { shapeTextOf } from '../rule-sets.ts';
 
 /** A key that a rule looked up. */
 export interface Lookup extends KeyRef {
   readonly result: LookupResult;
+  /** The `shapeTextOf` the keyspace, whose defaults are part of the result. Undefined after an error. */
+  readonly shapeText?: string;
   /** The start of the read, in monotonic time. The result includes every write acknowledged by a quorum before it. */
   readonly readMs: number;
   /** When the first of the key's versions expires, in Unix milliseconds. */
@@ -160,6 +163,7 @@ function toLookup(entry: Entry, readMs: number): Lookup {
     key,
     result:
       live.length === 0 ? { exists: false, value: null } : { exists: true, value, recordType },
+    shapeText: shapeTextOf(keyspace),
     readMs,
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };

@@ -66,7 +66,7 @@ export class Lookups {
     for (const lookup of lookups) {
       const id = lookupId(lookup);
       const known = this.#results.get(id);
-      if (known && !isSameResult(known.result, lookup.result)) this.#version += 1;
+      if (known && !isSameResult(known, lookup)) this.#version += 1;
       this.#results.set(id, lookup);
       if (isCurrent || lookup.readMs >= startMs) this.#fromCache.delete(id);
       else this.#fromCache.set(id, lookup);
@@ -78,7 +78,7 @@ export class Lookups {
     for (const [id, known] of this.#results) {
       const latest = reads.get(id);
       if (!latest || latest.readMs < known.readMs) continue;
-      if (!isSameResult(known.result, latest.result)) return false;
+      if (!isSameResult(known, latest)) return false;
       this.#results.set(id, latest);
     }
     return true;
@@ -95,7 +95,10 @@ export function byId(lookups: readonly Lookup[]): ReadonlyMap<string, Lookup> {
   return new Map(lookups.map((lookup) => [lookupId(lookup), lookup]));
 }
 
-function isSameResult(a: LookupResult, b: LookupResult): boolean {
+function isSameResult(one: Lookup, other: Lookup): boolean {
+  const [a, b] = [one.result, other.result];
   if ('error' in a || 'error' in b) return 'error' in a && 'error' in b;
-  return a.exists === b.exists && a.value?.text === b.value?.text;
+  return (
+    a.exists === b.exists && a.value?.text === b.value?.text && one.shapeText === other.shapeText
+  );
 }

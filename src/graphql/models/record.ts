@@ -1,5 +1,6 @@
 import type { Sibling } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
+import { printFieldType } from '../../models/field-types.ts';
 import type { RecordShape } from '../../models/model.ts';
 import { memoize } from '../../runtime/memoize.ts';
 import { currentVersion } from '../../service/entry.ts';
@@ -33,7 +34,7 @@ export function toRecord(
 ): ModelRecord | StoreError | null {
   const version = currentVersion(entry) ?? entry.live[0];
   if (!version || version.value === null) return null;
-  const values = toValues(shape, entry.key, version);
+  const values = toValues(shape, entry, version);
   return values instanceof StoreError ? values : { __typename: shape.name, entry, values, options };
 }
 
@@ -44,8 +45,36 @@ const decodingOf = memoize<Sibling, { shape: RecordShape | undefined; values: Va
 }));
 const noValues: Values = {};
 
+const alignedShapes = memoize<RecordShape, WeakMap<RecordShape, RecordShape>>(() => new WeakMap());
+
+/**
+ * Returns the shape with the defaults that the keyspace's indexes and rules apply. A push changes the keyspace before
+ * it publishes the schema, so the two can differ for a moment.
+ */
+function withStoredDefaults(shape: RecordShape, stored: RecordShape | undefined): RecordShape {
+  if (!stored?.impliesDefaults) return shape;
+  const known = alignedShapes(stored).get(shape);
+  if (known) return known;
+  const fields = shape.fields.map((field) => {
+    const other = stored.fields.find(({ name }) => name === field.name);
+    if (!other || other.defaultValue === field.defaultValue) return field;
+    return printFieldType(other) === printFieldType(field) ? other : field;
+  });
+  const aligned = fields.every((field, at) => field === shape.fields[at])
+    ? shape
+    : { ...shape, fields };
+  alignedShapes(stored).set(shape, aligned);
+  return aligned;
+}
+
 /** Decodes one stored version of a record. */
-export function toValues(shape: RecordShape, key: string, version: Sibling): Values | StoreError {
+export function toValues(
+  published: RecordShape,
+  entry: Entry,
+  version: Sibling,
+): Values | StoreError {
+  const { key, keyspace } = entry;
+  const shape = withStoredDefaults(published, keyspace.model);
   const decoding = decodingOf(version);
   if (decoding.shape === shape) return decoding.values;
   try {

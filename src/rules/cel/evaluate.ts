@@ -1,6 +1,6 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
 import type { Scope } from '../scope.ts';
-import { calleeOf, childrenOf, isLookup, loopOf, type Loop } from '../syntax.ts';
+import { calleeOf, childrenOf, isLookup, loopOf, pathOf, type Loop } from '../syntax.ts';
 import { constants, literalOf } from './constants.ts';
 import { overloads } from './functions.ts';
 import { createMap, select, selectOrNull } from './members.ts';
@@ -72,9 +72,20 @@ function selection(
   read: typeof select,
 ): Program {
   const [parent, member] = [toProgram(node.args[0], variable), node.args[1]];
-  if (typeof member === 'string') return (scope, item) => read(parent(scope, item), member);
+  const readMember = withDefaults(node.args[0], read);
+  if (typeof member === 'string')
+    return (scope, item) => readMember(scope, parent(scope, item), member);
   const key = toProgram(member, variable);
-  return (scope, item) => read(parent(scope, item), key(scope, item));
+  return (scope, item) => readMember(scope, parent(scope, item), key(scope, item));
+}
+
+/** Makes `read` return a field's default where queries do. `parentNode` is the expression whose member is read. */
+function withDefaults(parentNode: ASTNode, read: typeof select) {
+  const path = pathOf(parentNode);
+  return (scope: Scope, parent: Value, key: Value): Value => {
+    const fallback = scope.defaultIn(parent, key, path);
+    return fallback === undefined ? read(parent, key) : fallback;
+  };
 }
 
 /** Evaluates `element in parent.member`, which can be true although only part of the list is known. */
@@ -89,11 +100,12 @@ function membership(
     args[1],
   ];
   const call = dispatch('in');
+  const readMember = withDefaults(args[0], select);
   return (scope, item) => {
     const value = left(scope, item);
     const record = parent(scope, item);
     if (record instanceof PartialRecord && record.isKnownItem(member, value)) return true;
-    return call(scope, [value, select(record, member)]);
+    return call(scope, [value, readMember(scope, record, member)]);
   };
 }
 

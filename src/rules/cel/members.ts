@@ -1,3 +1,4 @@
+import type { Type } from './static-type.ts';
 import {
   DateTime,
   isList,
@@ -30,7 +31,15 @@ export function selectOrNull(parent: Value, key: Value): Value {
 /** A missing field with a default is not null to a query, so a rule must not take it for null. */
 function readsAsNull({ fields, cleared }: RecordMap, name: string): boolean {
   const field = fields?.get(name);
-  return (field?.presence === 'optional' && !field.hasDefault) || cleared?.includes(name) === true;
+  const isOptional = field?.presence === 'optional' && field.defaultValue === undefined;
+  return isOptional || cleared?.includes(name) === true;
+}
+
+/** Returns the field's type if queries read its default: the record lacks it, or has null although it is required. */
+export function defaultedField(record: RecordMap, name: string): Type | undefined {
+  const field = record.fields?.get(name);
+  if (field?.defaultValue === undefined || record.has(name)) return undefined;
+  return field.presence === 'optional' && record.cleared?.includes(name) ? undefined : field;
 }
 
 function itemOf(parent: Value, index: Value): Value | undefined {

@@ -21,8 +21,8 @@ export interface Type {
   readonly name?: string;
   /** Set for data, as opposed to computed values. Optional data can be null. */
   readonly presence?: 'required' | 'optional';
-  /** Set for a field with a default, which queries return if the field is missing. */
-  readonly hasDefault?: boolean;
+  /** The JSON text of a field's default, which is read in place of a missing member. */
+  readonly defaultValue?: string | undefined;
   /** The type of a list's items. */
   readonly item?: Type;
   /** The fields of a model or an embedded type. */

@@ -1,7 +1,7 @@
 import type { Deps } from '../../coordinator/deps.ts';
 import type { IndexInput } from '../../indexing/definition.ts';
-import { namedTypeOf } from '../../models/field-types.ts';
-import type { CompiledSchema, RecordShape } from '../../models/model.ts';
+import { exactScalarsIn } from '../../models/exact-scalars.ts';
+import type { CompiledSchema } from '../../models/model.ts';
 import { isProtected } from '../../models/protected-fields.ts';
 import { hasChecks } from '../../models/validation/field-checker.ts';
 import type { Feature } from '../../replica/gateway-level.ts';
@@ -42,14 +42,8 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
   const shapes = [...(model ? [model] : []), ...(compiled?.models ?? []).map(({ shape }) => shape)];
   return (
     indexes.some(({ decimalFields, defaults }) => decimalFields ?? defaults) ||
-    shapes.some(isNewerShape)
-  );
-}
-
-function isNewerShape({ fields, objects }: RecordShape): boolean {
-  const types = [fields, ...Object.values(objects)].flat().map(({ type }) => namedTypeOf(type));
-  return types.some(
-    ({ kind, name }) => kind === 'scalar' && ['Date', 'Decimal', 'BigInt'].includes(name),
+    model?.impliesDefaults === true ||
+    exactScalarsIn(shapes).length > 0
   );
 }
 

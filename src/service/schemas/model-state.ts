@@ -9,6 +9,7 @@ import type { Directory } from '../keyspaces/directory.ts';
 import { applyChanges, settingsWithDefaults } from '../keyspaces/keyspace-record.ts';
 import { toSettings, type Keyspace, type KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { fixedFieldsAfter } from './fixed-fields.ts';
+import { markEmbeddedDefaults, shapeToStore } from './stored-shape.ts';
 
 /** A keyspace as it is, and as a push wants it. */
 export interface KeyspaceTarget {
@@ -34,7 +35,7 @@ export function targetsFor(
     ({ name, model }) => model && !models.some((candidate) => candidate.name === name),
   );
   return [
-    ...models.map((model) =>
+    ...markEmbeddedDefaults(models, keyspaces).map((model) =>
       targetFor(model, byName.get(model.name), defaultFactor, defaultRegions),
     ),
     ...released.map(releaseTarget),
@@ -48,7 +49,8 @@ export function targetFor(
   defaultFactor: number,
   defaultRegions: readonly RegionCopies[] = [],
 ): KeyspaceTarget {
-  const { settings: declared, rules, indexes } = keyspaceFor(model);
+  const shape = shapeToStore(model.shape, existing);
+  const { settings: declared, rules, indexes } = keyspaceFor({ ...model, shape });
   const placement = existing
     ? {
         partitioner: existing.partitioner,
@@ -60,7 +62,7 @@ export function targetFor(
     : { regions: declared.replicationFactor === undefined ? defaultRegions : undefined };
   const modelIndexes = indexes.map(({ name }) => name);
   const modeled = settingsWithDefaults(
-    { ...placement, ...declared, rules, model: model.shape, modelIndexes },
+    { ...placement, ...declared, rules, model: shape, modelIndexes },
     existing?.replicationFactor ?? defaultFactor,
   );
   const fixedFields = fixedFieldsAfter(existing, modeled);

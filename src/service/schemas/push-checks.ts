@@ -11,6 +11,7 @@ import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
 import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
 import { keepReplacedIndexes } from './replaced-indexes.ts';
 import { findDuplicates, findMisfits, type ScanDeps } from './stored-data.ts';
+import { shapeToStore } from './stored-shape.ts';
 
 /** A push's view of the tenant before it changes anything. */
 export interface PushScope {
@@ -90,7 +91,8 @@ export async function findDataProblems(
     if (!model || !existing) continue;
     // The shapes differ if the keyspace predates the model, or if a push was interrupted.
     const published = previous?.models.find((candidate) => candidate.name === name);
-    const isUnchecked = !published || !isSameJson(published.shape, existing.model);
+    const isUnchecked =
+      !published || !isSameJson(shapeToStore(published.shape, existing), existing.model);
     const check = review.recordCheckFor(model, isUnchecked);
     if (check) problems.push(await findMisfits(deps, existing, check));
     for (const index of addedIndexes)

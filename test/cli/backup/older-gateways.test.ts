@@ -31,6 +31,8 @@ test.each([
   [modelWith({ objects: { Inner: [{ ...field, check: { min: 0 } }] } }), 9],
   [modelWith({ fields: [{ ...field, isCaseInsensitive: true }] }), 10],
   [modelWith({ objects: { Inner: [{ ...field, isCaseInsensitive: true }] } }), 10],
+  [modelWith({ impliesDefaults: true }), 11],
+  [modelWith({ fields: [{ ...field, type: { kind: 'scalar', name: 'Decimal' } }] }), 11],
 ])('a backup with %j has format and gateway level %i', async (settings, level) => {
   const [source, target] = [openSite(), openSite()];
   sites.push(source, target);

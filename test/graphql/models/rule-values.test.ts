@@ -5,17 +5,21 @@ import { decide } from '../../../src/rules/decide.ts';
 import { JsonInput } from '../../../src/rules/json-input.ts';
 import { admin, compile, user, withModels } from './support.ts';
 
-const recordType = recordTypeOf(
-  compile(`
+const [docType, laterType] = compile(`
     type Doc @model {
       id: ID!  at: DateTime  n: Int  part: Part  parts: [Part!]  json: JSON  level: String @default(value: "secret")
     }
     type Part { at: DateTime  part: Leaf }
-    type Leaf { n: Int }`).models[0].shape,
-);
+    type Leaf { n: Int }
+    type Later @model {
+      id: ID!  rank: Int! @default(value: 2)  note: String @default(value: "none")
+      at: DateTime! @default(value: "2027-01-01T00:00:00Z")  tags: [String!]! @default(value: ["a"])
+      box: Box @default(value: { size: 3 })  boxes: [Box!]
+    }
+    type Box { size: Int! @default(value: 1) }`).models.map(({ shape }) => recordTypeOf(shape));
 
 /** Decides an update of the record to itself. Looking up "doc" finds it too. */
-function allows(when, record) {
+function allows(when, record, recordType = docType) {
   const value = new JsonInput(JSON.stringify(record));
   const lookup = (_model, key) => ({
     exists: true,
@@ -63,6 +67,24 @@ test('an absent record, a missing claim and an unstored default are not taken fo
   const conditions = ["get('Doc', 'gone').at == null", 'auth.x == null', "value.level != 'secret'"];
   expect(conditions.filter((when) => allows(when, {}))).toEqual([]);
   expect(allows('value.level == null', { level: null })).toBe(true);
+});
+
+test.each([
+  ["value.rank == 2 && newValue['rank'] == 2 && get('Later', 'doc').rank == 2", {}, true],
+  ["value.at < now && 'a' in value.tags && value.tags.all(tag, tag == 'a')", {}, true],
+  ['value.box.size == 3 && value.boxes.all(box, box.size == 1)', { boxes: [{}] }, true],
+  ['value.box.size == 1 && value.rank == 5', { box: {}, rank: 5 }, true],
+  ['value.rank == 2 && value.note == null', { rank: null, note: null }, true],
+  ['value.note == null', {}, false],
+  ["get('Later', 'gone').rank == 2", {}, false],
+  // Earlier releases accepted these for records that lack the field, so their results must not change.
+  ["has(value.rank) || 'rank' in value || size(value) > 0 || has(value.box.size)", {}, false],
+  ['has(value.rank) && value.rank == 2', {}, false],
+  ['has(newValue.rank) || value.rank == 2', {}, false],
+  ["has(get('Later', 'doc').rank) || get('Later', 'doc').rank == 2", {}, false],
+  ["!has(value.rank) && value.note == 'none' && get('Later', 'doc').rank == 2", {}, true],
+])('with defaults, %s for %j is %s', (when, record, expected) => {
+  expect(allows(when, record, laterType)).toBe(expected);
 });
 
 test.each([

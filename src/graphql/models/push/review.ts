@@ -1,6 +1,6 @@
 import type { CompiledSchema } from '../../../models/model.ts';
 import type { RecordCheck, SchemaReview } from '../../../service/schemas/push-api.ts';
-import { adoptionCheck, findMissingPath } from '../evolution/data-checks.ts';
+import { findMissingPath } from '../evolution/data-checks.ts';
 import { planPush } from '../evolution/plan-push.ts';
 import type { DataCheck } from '../evolution/push-plan.ts';
 import { findStoredMisfit } from './stored-misfit.ts';
@@ -16,15 +16,13 @@ export function reviewSchema(
     stepsFor: (name) => steps.filter(({ model }) => model === name).map((step) => step.description),
     recordCheckFor(model, isUnchecked) {
       const planned = dataChecks.find((check) => check.model === model.name);
-      if (!isUnchecked) return planned && toRecordCheck(planned);
-      const adoption = adoptionCheck(model, next.models);
-      const storedPaths = [...(planned?.storedPaths ?? []), ...adoption.storedPaths];
-      return toRecordCheck({ ...adoption, storedPaths });
+      if (planned) return toRecordCheck(planned);
+      return isUnchecked ? toRecordCheck({ shape: model.shape, storedPaths: [] }) : undefined;
     },
   };
 }
 
-function toRecordCheck(check: DataCheck): RecordCheck {
+function toRecordCheck(check: Pick<DataCheck, 'shape' | 'storedPaths'>): RecordCheck {
   return (value) => {
     const misfit = findStoredMisfit(check.shape, JSON.parse(value));
     if (misfit) return misfit;

@@ -14,7 +14,7 @@ export function toRow(shape: RecordShape, entry: Entry): Row {
   const { key: id, live } = entry;
   const version = currentVersion(entry) ?? live[0];
   if (!version) return { id, values: {} };
-  const values = toValues(shape, id, version);
+  const values = toValues(shape, entry, version);
   if (!(values instanceof StoreError)) return { id, values };
   const text = version.value ?? 'null';
   const fields = shape.fields.map((field) => [field.name, salvage(shape, field, text)] as const);

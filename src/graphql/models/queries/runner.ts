@@ -1,5 +1,6 @@
 import { valueBytes } from '../../../coordinator/range/page-fill.ts';
 import { StoreError } from '../../../errors.ts';
+import { collationAt, type IndexInput } from '../../../indexing/definition.ts';
 import { keyspaceFor } from '../../../models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { joinOf, relationsIn } from '../../../queries/joins.ts';
@@ -172,9 +173,9 @@ function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIn
   });
 }
 
-const definitionOf = memoize(
-  (index: Pick<Index, 'fields' | 'caseInsensitiveFields'>) =>
-    `${index.fields.join()} ${index.caseInsensitiveFields?.join() ?? ''}`,
+/** Leaves out the defaults, which `toValues` takes from the keyspace too. */
+const definitionOf = memoize((index: IndexInput) =>
+  index.fields.map((path, at) => `${path} ${collationAt(index, at)}`).join(),
 );
 
 async function readPages(

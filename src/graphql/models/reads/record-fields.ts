@@ -35,7 +35,7 @@ const entryResolvers = {
 
 export function metaResolvers({ shape }: Model): FieldResolvers {
   const conflicts = sourceOnly(({ entry }: ModelRecord) =>
-    isInConflict(entry) ? entry.live.map((version) => toValues(shape, entry.key, version)) : [],
+    isInConflict(entry) ? entry.live.map((version) => toValues(shape, entry, version)) : [],
   );
   return { ...entryResolvers, conflicts };
 }

@@ -1,8 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import {
-  adoptionCheck,
-  findMissingPath,
-} from '../../../../src/graphql/models/evolution/data-checks.ts';
+import { findMissingPath } from '../../../../src/graphql/models/evolution/data-checks.ts';
 import { planPush } from '../../../../src/graphql/models/evolution/plan-push.ts';
 import { boardSchema, compile } from '../compile/support.ts';
 
@@ -136,14 +133,6 @@ describe('data checks', () => {
     [task(withDefault), task('n: Int! @default(value: 2)'), 'changes from 1 to 2'],
     [task(withDefault), task('n: Int!'), 'changes from 1 to none'],
     [task('n: Int'), task('n: Int @default(value: 1)'), 'changes from none to 1'],
-    [task(withDefault), task(withDefault, indexed('n')), 'The index byIt would miss'],
-    [task(''), task('n: Int! @counter', indexed('n')), 'The index byIt would miss'],
-    [task(''), task(withDefault, allowed('value.n > 0')), 'A rule reads Task.n'],
-    [
-      task(withDefault),
-      `${task(withDefault)} type Note ${allowed("get('Task', id)['n'] > 0")} { id: ID! a: ID }`,
-      'A rule reads Task.n',
-    ],
   ])('%s to %s needs one', (before, after, reason) => {
     expect(plan(before, after).dataChecks).toMatchObject([
       { model: 'Task', reasons: expect.arrayContaining([expect.stringContaining(reason)]) },
@@ -152,6 +141,9 @@ describe('data checks', () => {
 
   test.each([
     [task(''), task(`${withDefault} m: ID c: Int! @counter`)],
+    [task(withDefault), task(withDefault, indexed('n'))],
+    [task(''), task('n: Int! @counter', indexed('n'))],
+    [task(''), task(withDefault, allowed('value.n > 0'))],
     [task('n: Int!'), task('n: Float')],
     [task('n: Int'), task('')],
     [task('n: Int!'), task(withDefault, indexed('n'))],
@@ -179,11 +171,5 @@ describe('data checks', () => {
     });
     for (const json of ['{}', '{"at":null}', '{"at":[null,{"zip":null},{"zip":"a"}]}'])
       expect(findMissingPath(check, json)).toBeUndefined();
-  });
-
-  test('an adopted keyspace must store the defaults that its indexes read', () => {
-    const check = adoptionCheck(compile(task(withDefault, indexed('n'))).models[0]);
-    expect(findMissingPath(check, '{}')?.field).toBe('n');
-    expect(findMissingPath(check, '{"n":1}')).toBeUndefined();
   });
 });

@@ -111,18 +111,6 @@ test('stored records that do not fit refuse even a forced push, with a bounded l
     expect(await here.value('Task', 'fits')).toMatchObject({ old: 1 });
   }));
 
-test('a new index is refused while stored records rely on the default of its field', () =>
-  withGateways(async ({ here }) => {
-    const rank = 'rank: Int! @default(value: 0)';
-    const indexed = task(rank, '@index(name: "byRank", fields: ["rank"])');
-    await here.push(task());
-    await here.put('Task', 'a', { title: 'a' });
-    expect((await failure(here.push(indexed))).message).toMatch(/"rank" is not stored/);
-    await here.push(task(rank));
-    await here.put('Task', 'a', { title: 'a', rank: 0 });
-    expect((await here.push(indexed)).applied).toBe(true);
-  }));
-
 test('duplicates refuse a new @unique until they are fixed', () =>
   withGateways(async ({ here }) => {
     await here.push(task('code: String'));
