@@ -1,8 +1,8 @@
-import { dateTime, dyn, type Type } from '../rules/cel/static-type.ts';
+import { date, dateTime, dyn, type Type } from '../rules/cel/static-type.ts';
 import { memoize } from '../runtime/memoize.ts';
 import type { Field, FieldType, RecordShape, ScalarName } from './model.ts';
 
-/** Numbers are doubles, as in all JSON that rules read. */
+/** Int and Float are doubles, as in all JSON that rules read. */
 const scalars: Readonly<Record<ScalarName, Type>> = {
   ID: { kind: 'string' },
   String: { kind: 'string' },
@@ -11,9 +11,9 @@ const scalars: Readonly<Record<ScalarName, Type>> = {
   Boolean: { kind: 'bool' },
   DateTime: dateTime,
   JSON: dyn,
-  Date: { kind: 'string' },
-  Decimal: { kind: 'string' },
-  BigInt: { kind: 'string' },
+  Date: date,
+  Decimal: { kind: 'decimal' },
+  BigInt: { kind: 'decimal' },
 };
 
 /** Returns the type that a model's records have in rules. It is optional, because `value` is null in CREATE. */

@@ -163,7 +163,8 @@ export class Scope {
     if (input === undefined) return this.#unknown();
     if (input === null) return null;
     this.charge(input.text.length * this.#condition.amplification);
-    return this.isModel ? input.asRecord(type ?? dyn) : input.parsed;
+    if (this.isModel) return input.asRecord(type ?? dyn);
+    return type ? input.asLookedUp(type) : input.parsed;
   }
 
   #unknown(): never {

@@ -12,6 +12,7 @@ const model = {
   fields: [
     { name: 'owner', type: scalar('ID'), isRequired: true },
     { name: 'n', type: scalar('Float'), isRequired: false },
+    { name: 'price', type: scalar('Decimal'), isRequired: false },
     { name: 'at', type: scalar('DateTime'), isRequired: false },
     { name: 'state', type: scalar('String'), isRequired: false, defaultValue: '"open"' },
     { name: 'tags', type: { kind: 'list', item: scalar('ID') }, isRequired: false },
@@ -26,6 +27,7 @@ const texts = {
   owner: ['"ada"', '"\\u0061da"', '"bob"', 'null', `"${long}a"`, `"${long}b"`],
   n: ['1', '1.0', '10e-1', '0', '-0', '1e999', '1.00000000000000000001', '"1"', 'null'],
   at: ['"2027-01-01T00:00:00.000Z"', '"2027-01-01T01:00:00+01:00"', '"soon"', 'null'],
+  price: ['"1.5"', '"1.50"', '1.5', '"15e-1"', '"10"', 'null'],
   state: ['"open"', 'true', 'null'],
   tags: ['["ada"]', '["bob","ada"]', '["bob"]', '[]', '[null]', '"ada"', '{"ada":1}', 'null'],
 };
@@ -36,6 +38,7 @@ const indexes = [
   ['/owner', '/state'],
   ['/tags/*', '/n'],
   ['/state', '/tags/*'],
+  ['/price', '/owner'],
   ['/0'],
   [''],
 ];
@@ -43,13 +46,14 @@ const conditions = [
   ...['value.owner == auth.sub', "value.owner.endsWith('a')", 'value.owner == null'],
   ...['value.n == 1', '1.0 / value.n > 0.0', 'value.n == null', 'has(value.n)', "'n' in value"],
   ...["value.at < timestamp('2028-01-01T00:00:00Z')", "value.at.endsWith('Z')", 'value.at == null'],
+  ...["value.price < '9'", "string(value.price) == '1.50'"],
   ...["value.state == 'open'", 'value.state == null', 'value.state', 'size(value) == 1'],
   ...['auth.sub in value.tags', 'null in value.tags', 'size(value.tags) == 1'],
   ...['value.tags.all(tag, tag == auth.sub)', "value['0'] == auth.sub", 'type(value) == map'],
 ];
 
 function open({ when, fields, equal, isModel }) {
-  const index = { id: '1', name: 'i', fields };
+  const index = { id: '1', name: 'i', fields, decimalFields: ['/price'] };
   const rules = [{ keys: '**', allow: ['READ'], when }];
   const keyspace = { conflicts: 'MERGE', rules, indexes: [index], ...(isModel && { model }) };
   const request = new UserRequest({}, ada, keyspace);

@@ -1,11 +1,12 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { calleeOf, childrenOf, isLookup, loopOf, stringOf, type Loop } from '../syntax.ts';
 import { constants, literalOf } from './constants.ts';
+import { plainFormOf } from './decimal.ts';
 import { overloads } from './functions.ts';
 import { numberKinds, relations } from './operators.ts';
 import { accepts, describeCall, type Overload } from './overload.ts';
-import { parseTimestamp } from './time.ts';
-import { dyn, isDateTime, type Type } from './static-type.ts';
+import { parseDate, parseTimestamp } from './time.ts';
+import { dyn, isDate, isDateTime, type Type } from './static-type.ts';
 import { kindOf } from './values.ts';
 
 /** A part of a condition that is always an error, or a test that no value can pass. */
@@ -14,6 +15,8 @@ export interface TypeProblem {
   readonly offset: number;
   readonly message: string;
   readonly hint: string;
+  /** Set if the condition reads a Date, Decimal or BigInt. No earlier release accepted it, so a push can refuse it. */
+  readonly isFatal?: true;
 }
 
 export interface Declarations {
@@ -28,7 +31,8 @@ export interface Declarations {
 export function checkTypes(root: ASTNode, declarations: Declarations): readonly TypeProblem[] {
   const checker = new Checker(declarations);
   checker.expectBool(root, 'The condition');
-  return checker.problems;
+  const { problems, readsExact } = checker;
+  return readsExact ? problems.map((problem) => ({ ...problem, isFatal: true })) : problems;
 }
 
 const bool: Type = { kind: 'bool' };
@@ -41,11 +45,15 @@ const testRole = 'The test before "?"';
 const nameOf = ({ name, kind }: Type): string => name ?? kind;
 const isNumber = ({ kind }: Type): boolean => numberKinds.some((number) => number === kind);
 
+const isExact = (type: Type): boolean =>
+  type.item ? isExact(type.item) : type.kind === 'decimal' || isDate(type);
+
 /** An expression with its type. */
 type Typed = readonly [node: ASTNode, type: Type];
 
 class Checker {
   readonly problems: TypeProblem[] = [];
+  readsExact = false;
   readonly #declarations: Declarations;
   #loop: { readonly variable: string; readonly type: Type } | undefined;
 
@@ -119,6 +127,7 @@ class Checker {
     const { kind, fields } = parent;
     if (!fields && (kind === 'dyn' || kind === 'map')) return dyn;
     const field = fields?.get(name);
+    if (field && isExact(field)) this.readsExact = true;
     if (field) return field;
     const hint = fields ? this.#declarations.suggest(name, fields.keys()) : 'Remove it.';
     return this.#report(offset, `${nameOf(parent)} has no field "${name}".`, hint);
@@ -184,7 +193,10 @@ class Checker {
     const name = calleeOf(node);
     const types = operands.map(([, type]) => type);
     const matching = (kinds: readonly Type['kind'][]): readonly Overload[] =>
-      overloads.get(name)?.filter((candidate) => accepts(candidate, kinds)) ?? [];
+      (overloads.get(name) ?? [])
+        // An unknown operand is rarely a decimal, and that overload would make most results unknown.
+        .filter(({ parameters }) => kinds.includes('decimal') || !parameters.includes('decimal'))
+        .filter((candidate) => accepts(candidate, kinds));
     const exact = matching(types.map(({ kind }) => kind));
     const isSettled = exact.length > 0 && !types.some(({ kind }) => kind === 'dyn');
     const others =
@@ -246,6 +258,7 @@ class Checker {
   /** The start of a time, such as '2027-01', is a meaningful bound. Other text has the same result for every time. */
   #orderWithText(type: Type, other: ASTNode): void {
     const text = stringOf(other);
+    if (isExact(type)) return this.#compareWithText(type, other);
     if (text === undefined || !isDateTime(type) || /^\d{4}(-|$)/.test(text)) return;
     const message = `"${text}" is not a time, so it is compared with the DateTime as text.`;
     this.#report(other.start, message, "Write now, or a time such as '2026-01-31T12:00:00Z'.");
@@ -258,7 +271,12 @@ class Checker {
       const hint = this.#declarations.suggest(text, type.values);
       this.#report(other.start, `${nameOf(type)} has no value "${text}".`, hint);
     }
-    if (isDateTime(type) && parseTimestamp(text) === undefined) {
+    if (type.kind === 'decimal' && plainFormOf(text) === undefined)
+      this.#report(other.start, `"${text}" is not a number.`, "Write one such as 9.5 or '9.50'.");
+    if (isDate(type)) {
+      if ((parseDate(text) ?? parseTimestamp(text)) === undefined)
+        this.#report(other.start, `"${text}" is not a date.`, "Write one such as '2026-01-31'.");
+    } else if (isDateTime(type) && parseTimestamp(text) === undefined) {
       const hint = "Write a complete time, such as '2026-01-31T12:00:00Z'.";
       this.#report(other.start, `A DateTime never equals "${text}".`, hint);
     }
@@ -271,6 +289,8 @@ function canBeEqual(a: Type, b: Type): boolean {
     return b.values.some((value) => values.has(value));
   }
   if (isNumber(a) && isNumber(b)) return true;
+  if (a.kind === 'decimal' || b.kind === 'decimal')
+    return [a, b].every((type) => isNumber(type) || ['decimal', 'string'].includes(type.kind));
   return a.kind === b.kind || [a, b].every((type) => type.kind === 'string' || isDateTime(type));
 }
 
@@ -295,6 +315,8 @@ function adviceFor(name: string, types: readonly Type[]): string {
   if (name === '.contains' && first === 'list') return 'Write "item in list".';
   if (name === 'in' && second === 'string') return 'Write "text.contains(part)".';
   if (name === '==' && (first === 'list') !== (second === 'list')) return 'Write "item in list".';
+  if (name === '/' && (first === 'decimal' || second === 'decimal'))
+    return 'Multiply the other side instead, or convert the value with double().';
   if (first !== 'timestamp' && second !== 'timestamp')
     return 'Check the types, or convert a value with int(), double() or string().';
   return name in relations || name === '==' || name === '!='

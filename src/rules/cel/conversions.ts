@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { Decimal } from './decimal.ts';
 import { overload, type Overload } from './overload.ts';
 import { Duration, nsPerSecond, parseDuration, parseTimestamp, Timestamp } from './time.ts';
 import { DateTime, kindOf, toInt, TypeValue, Uint } from './values.ts';
@@ -42,16 +43,17 @@ export const conversions: readonly Overload[] = [
   ...([...ownKinds, 'timestamp', 'duration', 'dyn'] as const).map((kind) =>
     overload(kind, [kind], kind, (value) => value),
   ),
-  // A rule that tests the type of a DateTime field expects that of its stored JSON.
+  // A rule that tests the type of a DateTime or Decimal field expects that of its stored JSON.
   overload(
     'type',
     ['dyn'],
     'type',
-    (a) => new TypeValue(a instanceof DateTime ? 'string' : kindOf(a)),
+    (a) => new TypeValue(a instanceof DateTime || a instanceof Decimal ? 'string' : kindOf(a)),
   ),
   overload('bool', ['string'], 'bool', parseBool),
   overload('int', ['double'], 'int', (a) => truncate(a, Math.abs(a) < 2 ** 63)),
   overload('int', ['string'], 'int', (text) => toInt(parseInteger(text))),
+  overload('int', ['decimal'], 'int', ({ text }) => toInt(BigInt(text.replace(/\..*/, '')))),
   overload('int', ['uint'], 'int', (a) => toInt(a.value)),
   overload('int', ['timestamp'], 'int', (time) => time.floor(nsPerSecond)),
   overload('uint', ['double'], 'uint', (a) => new Uint(truncate(a, a >= 0 && a < 2 ** 64))),
@@ -61,6 +63,8 @@ export const conversions: readonly Overload[] = [
   overload('uint', ['int'], 'uint', (a) => new Uint(a)),
   overload('double', ['int'], 'double', Number),
   overload('double', ['uint'], 'double', (a) => Number(a.value)),
+  overload('double', ['decimal'], 'double', ({ text }) => Number(text)),
+  overload('string', ['decimal'], 'string', ({ text }) => text),
   overload('double', ['string'], 'double', parseDouble),
   overload('string', ['double'], 'string', formatDouble),
   overload('string', ['int'], 'string', String),

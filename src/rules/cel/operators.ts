@@ -1,3 +1,5 @@
+import { addDecimals, multiplyDecimals } from '../../json/decimal.ts';
+import { Decimal, plainFormOf } from './decimal.ts';
 import { overload, type Overload } from './overload.ts';
 import { Duration, Timestamp } from './time.ts';
 import { compare, equals, memberOf, toInt, Uint } from './values.ts';
@@ -36,7 +38,36 @@ const doubleArithmetic = Object.entries<(a: number, b: number) => number>({
   overload(name, ['int', 'double'], 'double', (a, b) => apply(Number(a), b)),
 ]);
 
+/** Returns the pairs of a decimal and one of these kinds, in both orders. */
+const withDecimal = <Other extends 'int' | 'uint' | 'double' | 'string'>(...kinds: Other[]) => [
+  ['decimal', 'decimal'] as const,
+  ...kinds.flatMap((kind) => [['decimal', kind] as const, [kind, 'decimal'] as const]),
+];
+
+/** Limits the digits of operands and results, and with them the cost of an operation. */
+function plainForm(value: unknown): string {
+  const plain = plainFormOf(value);
+  if (plain === undefined) throw new Error('Decimal overflow.');
+  return plain;
+}
+
+/** There is no division, because its result is not exact. */
+const decimalArithmetic = Object.entries<(a: string, b: string) => string>({
+  '+': addDecimals,
+  '-': (a, b) => addDecimals(a, multiplyDecimals(b, '-1')),
+  '*': multiplyDecimals,
+}).flatMap(([name, apply]) =>
+  withDecimal('int', 'double').map((parameters): Overload => ({
+    name,
+    parameters,
+    result: 'decimal',
+    apply: (a, b) => new Decimal(plainForm(apply(plainForm(a), plainForm(b)))),
+    cost: () => 1_000,
+  })),
+);
+
 const orderedPairs = [
+  ...withDecimal(...numberKinds, 'string'),
   ...numberKinds.flatMap((a) => numberKinds.map((b) => [a, b] as const)),
   ...(['string', 'timestamp', 'duration', 'bool', 'bytes'] as const).map((a) => [a, a] as const),
 ];
@@ -63,6 +94,7 @@ export const operators: readonly Overload[] = [
   overload('!_', ['bool'], 'bool', (a) => !a),
   overload('-_', ['int'], 'int', (a) => toInt(-a)),
   overload('-_', ['double'], 'double', (a) => -a),
+  overload('-_', ['decimal'], 'decimal', ({ text }) => new Decimal(multiplyDecimals(text, '-1'))),
   overload('+', ['string', 'string'], 'string', (a, b) => a + b),
   overload('+', ['bytes', 'bytes'], 'bytes', (a, b) => Buffer.concat([a, b])),
   overload('+', ['list', 'list'], 'list', (a, b) => [...a, ...b]),
@@ -74,5 +106,6 @@ export const operators: readonly Overload[] = [
   overload('-', ['duration', 'duration'], 'duration', (a, b) => new Duration(a.ns - b.ns)),
   ...doubleArithmetic,
   ...integerArithmetic,
+  ...decimalArithmetic,
   ...comparisons,
 ];

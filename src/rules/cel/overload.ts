@@ -1,3 +1,4 @@
+import type { Decimal } from './decimal.ts';
 import type { Duration, Timestamp } from './time.ts';
 import type { Kind } from './static-type.ts';
 import type { List, TypeValue, Uint, Value, ValueMap } from './values.ts';
@@ -8,6 +9,7 @@ interface ValueOf {
   int: bigint;
   uint: Uint;
   double: number;
+  decimal: Decimal;
   string: string;
   bytes: Uint8Array;
   timestamp: Timestamp;

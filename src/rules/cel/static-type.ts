@@ -5,6 +5,7 @@ export type Kind =
   | 'int'
   | 'uint'
   | 'double'
+  | 'decimal'
   | 'string'
   | 'bytes'
   | 'timestamp'
@@ -34,6 +35,13 @@ export interface Type {
 export const dyn: Type = { kind: 'dyn' };
 export const dateTime: Type = { kind: 'timestamp', name: 'DateTime' };
 
-export function isDateTime({ kind, name }: Type): boolean {
-  return kind === dateTime.kind && name === dateTime.name;
+export const date: Type = { kind: 'timestamp', name: 'Date' };
+
+export function isDate({ kind, name }: Type): boolean {
+  return kind === date.kind && name === date.name;
+}
+
+/** Reports whether values of the type are times that also act as their stored text. A Date is one. */
+export function isDateTime(type: Type): boolean {
+  return isDate(type) || (type.kind === dateTime.kind && type.name === dateTime.name);
 }

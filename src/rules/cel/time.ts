@@ -94,3 +94,8 @@ export function parseDuration(text: string): bigint | undefined {
   if (length === 0 || length < parts.length) return undefined;
   return text.startsWith('-') ? -ns : ns;
 }
+
+/** Parses a date such as '2026-01-31', as the start of that day in UTC. */
+export function parseDate(text: string): bigint | undefined {
+  return parseTimestamp(`${text}T00:00:00Z`);
+}

@@ -1,5 +1,7 @@
+import { compareDecimals } from '../../json/decimal.ts';
 import { compareKeys } from '../../placement/key-order.ts';
-import { Duration, parseTimestamp, Timestamp } from './time.ts';
+import { Decimal, plainFormOf } from './decimal.ts';
+import { Duration, parseDate, parseTimestamp, Timestamp } from './time.ts';
 import type { Kind, Type } from './static-type.ts';
 
 /** A CEL value. An int is a `bigint`, and a double is a `number`. */
@@ -10,6 +12,7 @@ export type Value =
   | number
   | string
   | Uint
+  | Decimal
   | Uint8Array
   | Timestamp
   | Duration
@@ -55,6 +58,9 @@ export class DateTime extends Timestamp {
     this.text = text;
   }
 }
+
+/** The value of a model's Date field: the start of that day in UTC. */
+export class CalendarDate extends DateTime {}
 
 /** An object in a model's record. It has no null members, so that null and missing behave alike. */
 export class RecordMap extends Map<Value, Value> {
@@ -169,20 +175,35 @@ export function compare(a: Value, b: Value): number | undefined {
   if (typeof a === 'string' && typeof b === 'string') return compareKeys(a, b);
   if (typeof a === 'boolean' && typeof b === 'boolean') return Number(a) - Number(b);
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
-  return compareTimes(a, b);
+  if (a instanceof Decimal) return compareWithDecimal(a, b);
+  return b instanceof Decimal ? negate(compareWithDecimal(b, a)) : compareTimes(a, b);
+}
+
+const negate = (order: number | undefined): number | undefined => order && -order;
+
+/** A string compares by the number that it spells, and has no order if it spells none. */
+function compareWithDecimal({ text }: Decimal, other: Value): number | undefined {
+  const plain = plainFormOf(numberOf(other) ?? other);
+  if (plain !== undefined) return compareDecimals(text, plain);
+  return typeof other === 'number' ? compareNumbers(Number(text), other) : undefined;
 }
 
 function compareTimes(a: Value, b: Value): number | undefined {
   if (a instanceof Timestamp && b instanceof Timestamp) return Number(a.ns - b.ns);
   if (a instanceof Duration && b instanceof Duration) return Number(a.ns - b.ns);
   if (a instanceof DateTime && typeof b === 'string') return compareWithText(a, b);
-  return b instanceof DateTime && typeof a === 'string' ? -compareWithText(b, a) : undefined;
+  return b instanceof DateTime && typeof a === 'string' ? negate(compareWithText(b, a)) : undefined;
 }
 
-/** A complete time compares by its instant, and any other text, such as '2027-01', with the stored text. */
-function compareWithText(time: DateTime, text: string): number {
-  const ns = parseTimestamp(text);
-  return ns === undefined ? compareKeys(time.text, text) : Number(time.ns - ns);
+/**
+ * A complete time compares by its instant. A DateTime compares any other text, such as '2027-01', with its stored text,
+ * whereas a Date takes only a date.
+ */
+function compareWithText(time: DateTime, text: string): number | undefined {
+  const isDate = time instanceof CalendarDate;
+  const ns = parseTimestamp(text) ?? (isDate ? parseDate(text) : undefined);
+  if (ns !== undefined) return Number(time.ns - ns);
+  return isDate ? undefined : compareKeys(time.text, text);
 }
 
 function compareNumbers(a: number | bigint, b: number | bigint): number {
@@ -201,7 +222,7 @@ export function numberOf(value: Value): number | bigint | undefined {
 /** Returns undefined if the map lacks the key. */
 export function memberOf(map: ValueMap, key: Value): Value | undefined {
   if (key instanceof DateTime) return map.get(key.text);
-  if (typeof key === 'string' || numberOf(key) === undefined) return map.get(key);
+  if (numberOf(key) === undefined && !(key instanceof Decimal)) return map.get(key);
   for (const [candidate, member] of map) if (equals(candidate, key)) return member;
   return undefined;
 }

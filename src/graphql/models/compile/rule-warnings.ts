@@ -9,9 +9,13 @@ import { sourceOffset } from './string-offsets.ts';
 
 /**
  * Warns of the parts of valid conditions that cannot work with the models' types. They do not stop a push, because
- * earlier releases accepted them.
+ * earlier releases accepted them. Those that no release has accepted go to `problems`.
  */
-export function warnOfRules(declared: readonly DeclaredModel[], warnings: Problems): void {
+export function warnOfRules(
+  declared: readonly DeclaredModel[],
+  warnings: Problems,
+  problems = warnings,
+): void {
   const models = new Map(declared.map(({ model }) => [model.name, recordTypeOf(model.shape)]));
   for (const { name, directives } of declared.map(({ declaration }) => declaration)) {
     const variables = variableTypes(['id'], models.get(name));
@@ -19,9 +23,10 @@ export function warnOfRules(declared: readonly DeclaredModel[], warnings: Proble
       const when = directive.name === 'allow' && stringArgument(directive, 'when');
       if (!when) continue;
       const found = checkTypes(parseCondition(when.value), { variables, models, suggest });
-      for (const { offset, message, hint } of found) {
-        warnings.add(sourceOffset(when.node, offset), message, hint);
-        if (warnings.count === schemaLimits.problems) return;
+      for (const { offset, message, hint, isFatal } of found) {
+        const at = sourceOffset(when.node, offset);
+        if (isFatal) problems.add(at, message, hint);
+        else if (warnings.count < schemaLimits.problems) warnings.add(at, message, hint);
       }
     }
   }
