@@ -44,6 +44,7 @@ export function assembleSchemas(
     getFresh: (tenant) => schemas.getFresh(tenant),
     find: (tenant, deadlineMs) => schemas.find(tenant, deadlineMs),
     reload: (tenant) => schemas.reloadUnlessCutOff(tenant),
+    history: (tenant, current) => schemas.history.list(tenant, current),
     push: (caller, request) => pushSchema(deps, caller, request),
     async planWrites(caller, { models }) {
       const keyspaces = await listKeyspaces(directory, caller, { mayBeStale: true });

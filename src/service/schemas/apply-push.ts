@@ -28,6 +28,8 @@ export interface ApplyDeps {
 export interface PushPlan {
   readonly schema: PushedSchema;
   readonly isNewVersion: boolean;
+  /** The credential that sent the push. */
+  readonly author: string | undefined;
   readonly targets: readonly KeyspaceTarget[];
 }
 
@@ -64,7 +66,7 @@ export async function fenceEarlierPush(
 export async function applyPlan(
   deps: ApplyDeps,
   lease: PushLease,
-  { schema, isNewVersion, targets }: PushPlan,
+  { schema, isNewVersion, author, targets }: PushPlan,
 ): Promise<boolean> {
   const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
@@ -73,7 +75,7 @@ export async function applyPlan(
   await waitForBuilds(deps, lease, await writeAll(deps, lease, steps));
   const isWaiting =
     steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
-  if (isNewVersion) await deps.schemas.publish(lease, schema);
+  if (isNewVersion) await deps.schemas.publish(lease, schema, author);
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
 }
 

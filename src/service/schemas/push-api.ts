@@ -1,6 +1,7 @@
 import type { CompiledSchema, Model, SchemaProblem } from '../../models/model.ts';
 import type { Caller } from '../store.ts';
 import type { SchemaLookup } from './schema-directory.ts';
+import type { SchemaVersion } from './schema-history.ts';
 import type { WritePlans } from './write-plan.ts';
 
 export interface PushChange {
@@ -62,6 +63,8 @@ export interface PushAuthor extends Caller {
 export interface SchemaService extends SchemaLookup {
   /** Rejects only with `StoreError`. Its outcome is NONE unless the push had started to store its target. */
   push(caller: PushAuthor, request: PushRequest): Promise<PushResult>;
+  /** Returns the kept versions up to `current`, newest first. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
+  history(tenant: string, current: number): Promise<readonly SchemaVersion[]>;
   /** Plans the writes of a schema with the tenant's current keyspaces. A region that is cut off uses its last ones. */
   planWrites(caller: Caller, compiled: CompiledSchema): Promise<WritePlans>;
 }

@@ -42,6 +42,8 @@ export class PushLease {
   readonly isTakeover: boolean;
   /** The fencing token of the previous holder. */
   readonly previousFence: number;
+  /** The version that was published when the lease was taken. */
+  readonly previousVersion: number;
   readonly #deps: LeaseDeps;
   #renewedMs: number;
   #isHeld = true;
@@ -49,6 +51,7 @@ export class PushLease {
   private constructor(deps: LeaseDeps, fence: number, previous: SchemaHead) {
     this.isTakeover = previous.leasedUntilMs !== undefined;
     this.previousFence = previous.fence;
+    this.previousVersion = previous.version;
     this.#deps = deps;
     this.tenant = deps.tenant;
     this.fence = fence;

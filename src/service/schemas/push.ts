@@ -81,7 +81,8 @@ export async function pushSchema(
       };
       await deps.schemas.unfinished.store(lease, schema, progress);
       if (earlier) await reportReplaced(deps, earlier);
-      await endPush(deps, lease, await applyPlan(deps, lease, { schema, isNewVersion, targets }));
+      const plan = { schema, isNewVersion, author: caller.credential, targets };
+      await endPush(deps, lease, await applyPlan(deps, lease, plan));
       const building = buildingIndexes(await deps.directory.list(caller.tenant));
       return { version: schema.version, applied: changes.length > 0, changes, building, ...plans };
     } catch (error) {

@@ -120,6 +120,7 @@ async function choosePlan(deps: ResumeDeps, situation: Situation) {
   const planFor = (schema: PushedSchema): PushPlan => ({
     schema,
     isNewVersion: schema.version > published.version,
+    author: situation.push.progress.actor,
     targets: targetsFor(schema.compiled.models, situation.keyspaces, deps.directory),
   });
   const [forward, back] = [planFor(target), planFor(published)];

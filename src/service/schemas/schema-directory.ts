@@ -7,6 +7,7 @@ import { SystemRecords } from '../system/system-records.ts';
 import { readOrUseMirror, type RecordMirror } from '../system/record-mirror.ts';
 import { PreloadedSchemas } from './preloaded-schemas.ts';
 import { PushLease } from './push-lease.ts';
+import { SchemaHistory } from './schema-history.ts';
 import {
   bodyKey,
   bodyRecords,
@@ -49,6 +50,7 @@ export class SchemaDirectory implements SchemaLookup {
   readonly #bodies: SystemRecords<SchemaBody>;
   readonly #cache: LRUCache<string, PushedSchema>;
   readonly unfinished: UnfinishedPushes;
+  readonly history: SchemaHistory;
   readonly preloaded = new PreloadedSchemas({
     heads: () => this.#heads.mirror,
     find: (tenant) => this.find(tenant),
@@ -64,6 +66,7 @@ export class SchemaDirectory implements SchemaLookup {
     this.#heads = new SystemRecords(deps, cluster, headRecords);
     this.#bodies = new SystemRecords(deps, cluster, bodyRecords);
     this.unfinished = new UnfinishedPushes(this.#bodies);
+    this.history = new SchemaHistory(this.#bodies);
     this.#cache = new LRUCache<string, PushedSchema>({
       maxSize: cacheSize,
       sizeCalculation: (schema) => JSON.stringify(schema).length,
@@ -118,9 +121,11 @@ export class SchemaDirectory implements SchemaLookup {
   }
 
   /** Makes `schema` the tenant's current one. Throws CONTENDED if the lease has passed to another push. */
-  async publish(lease: PushLease, { version, sdl, compiled }: PushedSchema): Promise<void> {
+  async publish(lease: PushLease, schema: PushedSchema, author?: string): Promise<void> {
+    const { version, sdl, compiled } = schema;
     const { tenant, fence } = lease;
-    const body = packSchema({ version, sdl, compiled }, fence);
+    await this.history.archive(tenant, lease.previousVersion);
+    const body = { ...packSchema(schema, fence), pushedAtMs: this.#deps.clock.nowMs(), author };
     await this.#bodies.change(bodyKey(tenant, version), (before) =>
       before && before.fence > fence ? undefined : body,
     );
@@ -138,6 +143,7 @@ export class SchemaDirectory implements SchemaLookup {
     await this.unfinished.remove({ tenant, fence: Infinity });
     for (const version of [0, 1])
       await this.#bodies.change(bodyKey(tenant, version), (before) => before && 'REMOVED');
+    await this.history.remove(tenant);
     this.#cache.delete(tenant);
     return existed;
   }

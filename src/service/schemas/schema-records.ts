@@ -54,6 +54,9 @@ const bodySchema = z.object({
   version: z.int(),
   fence: z.int(),
   data: z.string(),
+  /** When the version was published, and the credential that sent it. Older gateways store neither. */
+  pushedAtMs: z.number().optional(),
+  author: z.string().optional(),
   /** Set only in the target of an unfinished push. */
   progress: progressSchema.optional(),
 });
