@@ -70,6 +70,7 @@ const config: CodegenConfig = {
           Caller: '../tenancy/principal.ts#Principal',
           Tenant: '../tenancy/tenant-directory.ts#Tenant as StoreTenant',
           IdentityProvider: '../tenancy/providers/provider-directory.ts#TenantProvider',
+          PushedSchema: './resolvers/views.ts#PushedSchemaView',
           Usage: '../quotas/usage.ts#Usage as TenantUsage',
           ApiKey: '../tenancy/api-keys.ts#ApiKey as StoreApiKey',
           AuditRecord: '../audit/audit-record.ts#AuditRecord as StoredAuditRecord',

@@ -157,7 +157,12 @@ function openComponents(
   return {
     ...{ assembled, follower, mirrors },
     services: {
-      ...{ tenants, topology, authenticator, audit, schemas },
+      tenants,
+      topology,
+      authenticator,
+      audit,
+      schemas,
+      jobs: assembled.jobs,
       ...quotas.services,
       ...{ store: access.store, changes: access.protectFeed(changes.feed), rules: access.rules },
     },

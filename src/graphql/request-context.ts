@@ -1,4 +1,5 @@
 import type { ReadHorizon, ResponseSizeMeter, Store } from '../service/store.ts';
+import type { JobReporter } from '../service/jobs/job.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
 import type { LevelName } from '../service/levels.ts';
 import type { Feed } from '../feed/feed.ts';
@@ -25,6 +26,7 @@ export interface Services {
   readonly changes: Feed;
   readonly rules: RuleAdministration;
   readonly schemas: SchemaService;
+  readonly jobs: JobReporter;
   readonly tenants: TenantAdministration;
   readonly topology: TopologyAdmin;
   /** The keyspaces that the configuration lists, as `tenant/name`. */
@@ -115,6 +117,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     changes: services.changes,
     rules: services.rules,
     schemas: services.schemas,
+    jobs: services.jobs,
     tenants: services.tenants,
     topology: services.topology,
     configuredKeyspaces: services.configuredKeyspaces,

@@ -4,7 +4,7 @@ import type { Entry as StoreEntry, ClientReceipt, KeyCopy as StoreKeyCopy, Entry
 import type { Sibling as StoreSibling } from '../causality/cell.ts';
 import type { ReplicaOutcome as StoreReplicaOutcome } from '../coordinator/receipt.ts';
 import type { KeyHistory as FoundHistory, PastVersion as FoundVersion } from '../feed/history/past-versions.ts';
-import type { RangeEdge, EntryChangedEvent, EntryLeftEvent, IndexView, LeaderView, CreatedKey } from './resolvers/views.ts';
+import type { RangeEdge, EntryChangedEvent, EntryLeftEvent, IndexView, LeaderView, PushedSchemaView, CreatedKey } from './resolvers/views.ts';
 import type { Keyspace as StoreKeyspace } from '../service/keyspaces/keyspace.ts';
 import type { IndexFailure as StoreIndexFailure, IndexViolation as StoreIndexViolation } from '../service/indexes/index-api.ts';
 import type { Rule } from '../rules/rule.ts';
@@ -970,10 +970,16 @@ export type Path = {
 export type PushedSchema = {
   readonly __typename?: 'PushedSchema';
   readonly cutOffLookups: ReadonlyArray<CutOffLookup>;
+  readonly history: ReadonlyArray<SchemaPushVersion>;
   readonly preparing: ReadonlyArray<Scalars['String']['output']>;
   readonly sdl: Scalars['String']['output'];
   readonly version: Scalars['Int']['output'];
   readonly writes: ReadonlyArray<WritePlan>;
+};
+
+
+export type PushedSchemaHistoryArgs = {
+  version?: InputMaybe<Scalars['Int']['input']>;
 };
 
 export type PutItem = {
@@ -1381,6 +1387,14 @@ export type SchemaPushPayload = {
   readonly writes: ReadonlyArray<WritePlan>;
 };
 
+export type SchemaPushVersion = {
+  readonly __typename?: 'SchemaPushVersion';
+  readonly author?: Maybe<Scalars['String']['output']>;
+  readonly pushedAt?: Maybe<Scalars['DateTime']['output']>;
+  readonly sdl: Scalars['String']['output'];
+  readonly version: Scalars['Int']['output'];
+};
+
 export type SchemaPushWarning = {
   readonly __typename?: 'SchemaPushWarning';
   readonly column: Scalars['Int']['output'];
@@ -1474,10 +1488,27 @@ export type Tenant = Node & {
   readonly createdAt: Scalars['DateTime']['output'];
   readonly id: Scalars['ID']['output'];
   readonly identityProviders: ReadonlyArray<IdentityProvider>;
+  readonly jobs: ReadonlyArray<TenantJob>;
   readonly name: Scalars['String']['output'];
   readonly quota: Quota;
   readonly usage: Usage;
 };
+
+export type TenantJob = {
+  readonly __typename?: 'TenantJob';
+  readonly description: Scalars['String']['output'];
+  readonly id: Scalars['String']['output'];
+  readonly keyspaces: ReadonlyArray<Scalars['String']['output']>;
+  readonly kind: TenantJobKind;
+  readonly obstacle?: Maybe<Scalars['String']['output']>;
+  readonly processed?: Maybe<Scalars['Float']['output']>;
+  readonly progress?: Maybe<Scalars['Float']['output']>;
+};
+
+export type TenantJobKind =
+  | 'CASCADE'
+  | 'INDEX_BUILD'
+  | 'SCHEMA_PUSH';
 
 export type TopologyChange = {
   readonly __typename?: 'TopologyChange';
@@ -1809,7 +1840,7 @@ export type ResolversTypes = {
   Partitioner: Partitioner;
   PastVersion: ResolverTypeWrapper<FoundVersion>;
   Path: Path;
-  PushedSchema: ResolverTypeWrapper<PushedSchema>;
+  PushedSchema: ResolverTypeWrapper<PushedSchemaView>;
   PutItem: PutItem;
   PutManyPayload: ResolverTypeWrapper<Omit<PutManyPayload, 'results'> & { results: ReadonlyArray<ResolversTypes['PutResult']> }>;
   PutPayload: ResolverTypeWrapper<StoreWriteResult>;
@@ -1834,6 +1865,7 @@ export type ResolversTypes = {
   SchemaPushChange: ResolverTypeWrapper<SchemaPushChange>;
   SchemaPushIndex: ResolverTypeWrapper<SchemaPushIndex>;
   SchemaPushPayload: ResolverTypeWrapper<SchemaPushPayload>;
+  SchemaPushVersion: ResolverTypeWrapper<SchemaPushVersion>;
   SchemaPushWarning: ResolverTypeWrapper<SchemaPushWarning>;
   SeenEvents: ResolverTypeWrapper<SeenEvents>;
   SessionToken: ResolverTypeWrapper<Scalars['SessionToken']['output']>;
@@ -1846,6 +1878,8 @@ export type ResolversTypes = {
   String: ResolverTypeWrapper<Scalars['String']['output']>;
   Subscription: ResolverTypeWrapper<ConsistencyOptions>;
   Tenant: ResolverTypeWrapper<StoreTenant>;
+  TenantJob: ResolverTypeWrapper<TenantJob>;
+  TenantJobKind: TenantJobKind;
   TopologyChange: ResolverTypeWrapper<ChangeView>;
   TopologyPlan: ResolverTypeWrapper<PlannedTopology>;
   TopologyStage: TopologyStage;
@@ -1938,7 +1972,7 @@ export type ResolversParentTypes = {
   PageInfo: PageInfo;
   PastVersion: FoundVersion;
   Path: Path;
-  PushedSchema: PushedSchema;
+  PushedSchema: PushedSchemaView;
   PutItem: PutItem;
   PutManyPayload: Omit<PutManyPayload, 'results'> & { results: ReadonlyArray<ResolversParentTypes['PutResult']> };
   PutPayload: StoreWriteResult;
@@ -1957,6 +1991,7 @@ export type ResolversParentTypes = {
   SchemaPushChange: SchemaPushChange;
   SchemaPushIndex: SchemaPushIndex;
   SchemaPushPayload: SchemaPushPayload;
+  SchemaPushVersion: SchemaPushVersion;
   SchemaPushWarning: SchemaPushWarning;
   SeenEvents: SeenEvents;
   SessionToken: Scalars['SessionToken']['output'];
@@ -1968,6 +2003,7 @@ export type ResolversParentTypes = {
   String: Scalars['String']['output'];
   Subscription: ConsistencyOptions;
   Tenant: StoreTenant;
+  TenantJob: TenantJob;
   TopologyChange: ChangeView;
   TopologyPlan: PlannedTopology;
   TransactPayload: TransactResult;
@@ -2453,6 +2489,7 @@ export type PastVersionResolvers<ContextType = RequestContext, ParentType extend
 
 export type PushedSchemaResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['PushedSchema'] = ResolversParentTypes['PushedSchema']> = {
   cutOffLookups?: Resolver<ReadonlyArray<ResolversTypes['CutOffLookup']>, ParentType, ContextType>;
+  history?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushVersion']>, ParentType, ContextType, Partial<PushedSchemaHistoryArgs>>;
   preparing?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -2627,6 +2664,13 @@ export type SchemaPushPayloadResolvers<ContextType = RequestContext, ParentType 
   writes?: Resolver<ReadonlyArray<ResolversTypes['WritePlan']>, ParentType, ContextType>;
 };
 
+export type SchemaPushVersionResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SchemaPushVersion'] = ResolversParentTypes['SchemaPushVersion']> = {
+  author?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  pushedAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
+  sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+};
+
 export type SchemaPushWarningResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SchemaPushWarning'] = ResolversParentTypes['SchemaPushWarning']> = {
   column?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   hint?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
@@ -2683,10 +2727,21 @@ export type TenantResolvers<ContextType = RequestContext, ParentType extends Res
   createdAt?: Resolver<ResolversTypes['DateTime'], ParentType, ContextType>;
   id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
   identityProviders?: Resolver<ReadonlyArray<ResolversTypes['IdentityProvider']>, ParentType, ContextType>;
+  jobs?: Resolver<ReadonlyArray<ResolversTypes['TenantJob']>, ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   quota?: Resolver<ResolversTypes['Quota'], ParentType, ContextType>;
   usage?: Resolver<ResolversTypes['Usage'], ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
+};
+
+export type TenantJobResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['TenantJob'] = ResolversParentTypes['TenantJob']> = {
+  description?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  id?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  keyspaces?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  kind?: Resolver<ResolversTypes['TenantJobKind'], ParentType, ContextType>;
+  obstacle?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  processed?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  progress?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
 };
 
 export type TopologyChangeResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['TopologyChange'] = ResolversParentTypes['TopologyChange']> = {
@@ -2840,6 +2895,7 @@ export type Resolvers<ContextType = RequestContext> = {
   SchemaPushChange?: SchemaPushChangeResolvers<ContextType>;
   SchemaPushIndex?: SchemaPushIndexResolvers<ContextType>;
   SchemaPushPayload?: SchemaPushPayloadResolvers<ContextType>;
+  SchemaPushVersion?: SchemaPushVersionResolvers<ContextType>;
   SchemaPushWarning?: SchemaPushWarningResolvers<ContextType>;
   SeenEvents?: SeenEventsResolvers<ContextType>;
   SessionToken?: GraphQLScalarType;
@@ -2850,6 +2906,7 @@ export type Resolvers<ContextType = RequestContext> = {
   Snapshot?: SnapshotResolvers<ContextType>;
   Subscription?: SubscriptionResolvers<ContextType>;
   Tenant?: TenantResolvers<ContextType>;
+  TenantJob?: TenantJobResolvers<ContextType>;
   TopologyChange?: TopologyChangeResolvers<ContextType>;
   TopologyPlan?: TopologyPlanResolvers<ContextType>;
   TransactPayload?: TransactPayloadResolvers<ContextType>;

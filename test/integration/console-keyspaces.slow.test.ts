@@ -287,3 +287,27 @@ browserTest('a push does not replace a concurrent one, and edits outlive the pag
   await see(reader, 'mine');
   expect(await reader.getByRole('textbox').count()).toBe(0);
 });
+
+browserTest('an earlier version is loaded and pushed, and a job shows its progress', async () => {
+  const tenant = await newTenant();
+  const first = 'type Note @model { id: ID! a: Int }';
+  await tenant.push(first);
+  await tenant.push(`${first} # second`);
+  const page = await tenant.open('models');
+  const editor = field(page, 'Schema (GraphQL SDL)');
+  await page.getByText('History', { exact: true }).click();
+  await click(page, 'Load version 1');
+  await see(page, 'with unpushed edits');
+  expect(await editor.inputValue()).not.toContain('second');
+  await click(page, 'Preview changes');
+  await click(page, 'Push schema');
+  await button(page, 'Load version 2').waitFor();
+  await editor.fill('my edits');
+  expect(await button(page, 'Load version 2').isDisabled()).toBe(true);
+  await click(page, 'Discard edits');
+  await tenant.run(
+    'mutation { pushSchema(force: true, sdl: "type Note @model { id: ID! @generated a: Int }") { version } }',
+  );
+  await page.getByRole('cell', { name: 'Prepare the records of Note' }).waitFor();
+  await expectAccessible(page, 'history and jobs');
+});

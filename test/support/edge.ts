@@ -69,6 +69,7 @@ export async function startMemoryEdge(
     }),
     tenants,
     schemas: noSchemas,
+    jobs: { report: async () => [] },
     topology: memoryTopology,
     audit: memoryAudit(),
     admission,

@@ -735,6 +735,11 @@ export type DropIndexMutationVariables = Exact<{
 
 export type DropIndexMutation = { readonly dropIndex: boolean };
 
+export type JobsQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type JobsQuery = { readonly tenant: { readonly jobs: ReadonlyArray<{ readonly id: string, readonly keyspaces: ReadonlyArray<string>, readonly description: string, readonly progress: number | null, readonly processed: number | null, readonly obstacle: string | null }> } };
+
 export type HistoryQueryVariables = Exact<{
   keyspace: string;
   key: string;
@@ -939,6 +944,18 @@ export type PushSchemaMutationVariables = Exact<{
 
 
 export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly preparing: ReadonlyArray<string>, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly warnings: ReadonlyArray<{ readonly message: string, readonly hint: string, readonly line: number, readonly column: number }>, readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
+
+export type SchemaHistoryQueryVariables = Exact<{ [key: string]: never; }>;
+
+
+export type SchemaHistoryQuery = { readonly pushedSchema: { readonly history: ReadonlyArray<{ readonly version: number, readonly pushedAt: string | null, readonly author: string | null }> } | null };
+
+export type SchemaVersionQueryVariables = Exact<{
+  version: number;
+}>;
+
+
+export type SchemaVersionQuery = { readonly pushedSchema: { readonly history: ReadonlyArray<{ readonly sdl: string }> } | null };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -1997,6 +2014,20 @@ export const DropIndexDocument = new TypedDocumentString(`
   dropIndex(keyspace: $keyspace, name: $name)
 }
     `) as unknown as TypedDocumentString<DropIndexMutation, DropIndexMutationVariables>;
+export const JobsDocument = new TypedDocumentString(`
+    query Jobs {
+  tenant {
+    jobs {
+      id
+      keyspaces
+      description
+      progress
+      processed
+      obstacle
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<JobsQuery, JobsQueryVariables>;
 export const HistoryDocument = new TypedDocumentString(`
     query History($keyspace: String!, $key: String!, $minutes: Int!) {
   history(keyspace: $keyspace, key: $key, minutes: $minutes) {
@@ -2570,6 +2601,26 @@ export const PushSchemaDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<PushSchemaMutation, PushSchemaMutationVariables>;
+export const SchemaHistoryDocument = new TypedDocumentString(`
+    query SchemaHistory {
+  pushedSchema {
+    history {
+      version
+      pushedAt
+      author
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<SchemaHistoryQuery, SchemaHistoryQueryVariables>;
+export const SchemaVersionDocument = new TypedDocumentString(`
+    query SchemaVersion($version: Int!) {
+  pushedSchema {
+    history(version: $version) {
+      sdl
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<SchemaVersionQuery, SchemaVersionQueryVariables>;
 export const RulesDocument = new TypedDocumentString(`
     query Rules($keyspace: String!) {
   keyspace(name: $keyspace) {

@@ -3,6 +3,7 @@ import { request } from '../api/client.ts';
 import type { Index } from '../api/models.ts';
 import { DropIndexDocument } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
+import { JobsPanel } from '../jobs/jobs-panel.tsx';
 import { KeyspacePage, UnknownKeyspace } from '../keys/keyspace-page.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { hasRole } from '../shell/roles.ts';
@@ -67,6 +68,10 @@ function KeyspaceIndexes({ keyspace, canManage }: KeyspaceIndexesProps) {
       {error && <ErrorMessage error={error} onRetry={refetch} />}
       {indexes?.length === 0 && <p>This keyspace has no indexes.</p>}
       {indexes?.[0] && <IndexTable {...{ keyspace, indexes, onDrop }} />}
+      <JobsPanel
+        isAdmin={canManage}
+        filter={(job) => job.obstacle !== null && job.keyspaces.includes(keyspace)}
+      />
       {drop.error && <ErrorMessage error={drop.error} />}
       {canManage && (
         <p class="actions">

@@ -5,6 +5,7 @@ import {
   WritePlansDocument,
 } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
+import { JobsPanel } from '../jobs/jobs-panel.tsx';
 import type { PageProps } from '../shell/page-props.ts';
 import { hasRole } from '../shell/roles.ts';
 import { linkTo } from '../shell/route.ts';
@@ -40,6 +41,7 @@ export function ModelsPage({ caller }: PageProps) {
           onPushed={() => [list, plans].forEach(({ refetch }) => refetch())}
         />
       )}
+      <JobsPanel isAdmin={isAdmin} />
       {models && <ModelList models={models} isAdmin={isAdmin} />}
       {writes && writes.writes.length > 0 && (
         <section class="panel" aria-labelledby="write-plans">

@@ -3,6 +3,7 @@ import { useRef } from 'preact/hooks';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { PushOutcome } from './push-outcome.tsx';
 import type { Problem, Schema } from './push-schema.ts';
+import { SchemaHistory } from './schema-history.tsx';
 import { offsetOf } from './schema-text.ts';
 import { starterSchema } from './starter-schema.ts';
 import { useSchemaDraft } from './use-schema-draft.ts';
@@ -26,47 +27,57 @@ export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
     action();
     input.current?.focus();
   };
+  const load = (sdl: string): void => {
+    editor.edit(sdl);
+    input.current?.focus();
+  };
   const problems = outcome?.kind === 'problems' ? outcome.problems : [];
   const isNew = draft.sdl.trim() === '' && saved.sdl.trim() === '';
   return (
-    <section class="schema-editor" aria-label="Schema editor">
-      <div class="title-row">
-        <h2>Schema</h2>
-        <p class="muted">
-          {saved.version === 0 ? 'Not pushed yet' : `Version ${saved.version}`}
-          {isDirty && ', with unpushed edits'}
-        </p>
-        {isNew && (
-          <button type="button" onClick={thenFocus(() => editor.edit(starterSchema))}>
-            Start from an example
-          </button>
-        )}
-      </div>
-      <CodeInput inputRef={input} text={draft.sdl} problems={problems} onChange={editor.edit} />
-      <div class="push-panel">
-        <p class="actions">
-          <button
-            type="button"
-            class={outcome?.kind === 'plan' ? undefined : 'primary'}
-            disabled={isNew}
-            aria-disabled={editor.isRunning}
-            onClick={editor.preview}
-          >
-            Preview changes
-          </button>
-          {isDirty && (
-            <button type="button" class="quiet" onClick={thenFocus(editor.discard)}>
-              Discard edits
+    <>
+      <section class="schema-editor" aria-label="Schema editor">
+        <div class="title-row">
+          <h2>Schema</h2>
+          <p class="muted">
+            {saved.version === 0 ? 'Not pushed yet' : `Version ${saved.version}`}
+            {isDirty && ', with unpushed edits'}
+          </p>
+          {isNew && (
+            <button type="button" onClick={() => load(starterSchema)}>
+              Start from an example
             </button>
           )}
-        </p>
-        {editor.error && <ErrorMessage error={editor.error} />}
-        <PushOutcome
-          {...{ outcome, isRunning: editor.isRunning }}
-          {...{ onPush: editor.push, onRebase: thenFocus(editor.rebase), onGoTo: goTo }}
-        />
-      </div>
-    </section>
+        </div>
+        <CodeInput inputRef={input} text={draft.sdl} problems={problems} onChange={editor.edit} />
+        <div class="push-panel">
+          <p class="actions">
+            <button
+              type="button"
+              class={outcome?.kind === 'plan' ? undefined : 'primary'}
+              disabled={isNew}
+              aria-disabled={editor.isRunning}
+              onClick={editor.preview}
+            >
+              Preview changes
+            </button>
+            {isDirty && (
+              <button type="button" class="quiet" onClick={thenFocus(editor.discard)}>
+                Discard edits
+              </button>
+            )}
+          </p>
+          {editor.error && <ErrorMessage error={editor.error} />}
+          <PushOutcome
+            outcome={outcome}
+            isRunning={editor.isRunning}
+            onPush={editor.push}
+            onRebase={thenFocus(editor.rebase)}
+            onGoTo={goTo}
+          />
+        </div>
+      </section>
+      {saved.version > 1 && <SchemaHistory saved={saved} draft={draft} onLoad={load} />}
+    </>
   );
 }
 

@@ -34,6 +34,11 @@ interface Build {
   readonly interrupt: Interrupt;
 }
 
+interface BuildDisplay {
+  show(progress: number): Promise<void> | void;
+  clear(): void;
+}
+
 export async function createIndex(
   flags: Flags,
   ctx: CliContext,
@@ -103,12 +108,20 @@ function continues(keyspace: string): string {
   return `The build continues in the background; "quorate index list ${printable(keyspace)}" shows its progress.`;
 }
 
+function createBar(ctx: CliContext): BuildDisplay {
+  const { show, clear } = createProgressLine(ctx);
+  return { show: (done) => show({ done }), clear };
+}
+
 /** Returns BUILDING if Ctrl-C ends the wait. */
-export async function waitForBuild(build: Build, ctx: CliContext): Promise<IndexData['state']> {
+export async function waitForBuild(
+  build: Build,
+  ctx: CliContext,
+  display = createBar(ctx),
+): Promise<IndexData['state']> {
   const { keyspace, index, interrupt } = build;
   const { clock, printErr } = ctx;
   printErr(`Building index ${indexLabel(keyspace, index.name)}. Press Ctrl-C to stop waiting.\n`);
-  const progress = createProgressLine(ctx);
   let lastResponseMs = clock.monotonicMs();
   const tolerateOutage = (error: unknown): undefined => {
     if (!(error instanceof RejectedError || error instanceof ConnectionError)) throw error;
@@ -123,12 +136,12 @@ export async function waitForBuild(build: Build, ctx: CliContext): Promise<Index
       if (state && state.state !== 'BUILDING') return state.state;
       if (state) {
         lastResponseMs = clock.monotonicMs();
-        progress.show({ done: state.progress });
+        await display.show(state.progress);
       }
       if (!interrupt.isStopped()) await clock.sleep(pollIntervalMs);
     }
   } finally {
-    progress.clear();
+    display.clear();
   }
   printErr('Stopped waiting. The build was not canceled.\n');
   return 'BUILDING';

@@ -22,7 +22,7 @@ export function formatResult(
   const preparation =
     preparing.length === 0
       ? ''
-      : `The stored records of ${preparing.join(', ')} are prepared in the background, which takes at least 35 seconds. "quorate status" shows when that has ended.\n`;
+      : `The stored records of ${preparing.join(', ')} are prepared in the background, which takes at least 35 seconds. "quorate jobs --wait" waits for that.\n`;
   const writes = isDryRun || changes.length > 0 ? formatWrites(result) : '';
   if (changes.length === 0)
     return `${writes}The schema is up to date (version ${version}).\n${preparation}`;

@@ -1,5 +1,5 @@
 import type { PushResult } from '../../service/schemas/push-api.ts';
-import { integerFlag, type Flags } from '../args.ts';
+import { integerFlag, UsageError, type Flags } from '../args.ts';
 import { getGatewayAddress } from '../client/action.ts';
 import type { CliContext } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -8,17 +8,19 @@ import { formatFailure } from '../indexes/format.ts';
 import { createReader, readFailure, requireLatest } from '../indexes/index-client.ts';
 import { stopOnInterrupt } from '../interrupt.ts';
 import { pushTimeoutMs } from '../specs/schema-commands.ts';
-import { formatRefusal, formatResult, formatWarnings } from './format.ts';
+import { formatRefusal, formatResult, formatWarnings, type SchemaSource } from './format.ts';
+import { notKept, readVersion, versionFlag } from './history.ts';
+import { createJobDisplay, readJobs } from './jobs.ts';
 import { readSchemaFile, sendPush } from './push-client.ts';
 
 export async function pushCommand(
   flags: Flags,
   ctx: CliContext,
-  [file = '']: readonly string[],
+  [path]: readonly string[],
 ): Promise<number> {
   const address = getGatewayAddress({ 'timeout-ms': String(pushTimeoutMs), ...flags }, ctx);
   const expectedVersion = integerFlag(flags, 'expected-version', { min: 0, max: 2 ** 31 - 1 });
-  const sdl = readSchemaFile(file);
+  const { file, sdl } = await readSource(path, flags, ctx);
   const dryRun = flags['dry-run'] === true;
   const variables = { sdl, dryRun, force: flags['force'] === true, expectedVersion };
   const response = await sendPush(address, variables, ctx);
@@ -42,8 +44,24 @@ export async function pushCommand(
   return exitCode;
 }
 
+async function readSource(
+  path: string | undefined,
+  flags: Flags,
+  ctx: CliContext,
+): Promise<SchemaSource> {
+  const version = versionFlag(flags);
+  if (version === undefined) {
+    if (path === undefined) throw new UsageError('Missing FILE.');
+    return { file: path, sdl: readSchemaFile(path) };
+  }
+  if (path !== undefined) throw new UsageError('Give either FILE or --version, not both.');
+  const sdl = await readVersion(createReader(flags, ctx), version);
+  if (sdl === undefined) throw new Error(notKept(version));
+  return { file: `version ${version}`, sdl };
+}
+
 export function formatBuilding({ keyspace, name }: PushResult['building'][number]): string {
-  return `Index ${keyspace}.${name} is not ready yet. "quorate index list ${keyspace}" shows its progress.\n`;
+  return `Index ${keyspace}.${name} is not ready yet. "quorate jobs" shows its progress.\n`;
 }
 
 /** Returns the indexes that did not become ready. */
@@ -54,12 +72,20 @@ async function waitForIndexes(
 ): Promise<{ building: PushResult['building']; exitCode: number }> {
   const read = createReader(flags, ctx);
   const interrupt = stopOnInterrupt();
+  const display = createJobDisplay(ctx);
   const failed = [];
   try {
     for (const [position, { keyspace, name }] of indexes.entries()) {
       const index = (await requireLatest(read, keyspace)).find((found) => found.name === name);
       if (!index) throw new Error(`Index ${keyspace}.${name} was dropped by a later push.`);
-      const state = await waitForBuild({ keyspace, index, read, interrupt }, ctx);
+      const show = async (progress: number): Promise<void> => {
+        // The wait does not depend on the report, which an older gateway lacks.
+        const jobs = await Promise.race([readJobs(read).catch(() => []), interrupt.stopped]);
+        const description = `Build index ${keyspace}.${name}`;
+        display.show(jobs ?? [{ id: description, description, progress }]);
+      };
+      const build = { keyspace, index, read, interrupt };
+      const state = await waitForBuild(build, ctx, { show, clear: () => display.clear() });
       if (state === 'BUILDING')
         return {
           building: [...failed, ...indexes.slice(position)],
@@ -74,18 +100,6 @@ async function waitForIndexes(
   } finally {
     interrupt.dispose();
   }
-}
-
-export async function schemaCommand(flags: Flags, ctx: CliContext): Promise<number> {
-  const read = createReader(flags, ctx);
-  const data = await read<{ pushedSchema: { sdl: string } | null }>(
-    '{ pushedSchema { version sdl } }',
-  );
-  const { pushedSchema } = data;
-  if (flags['json'] === true) ctx.print(toJson(data));
-  else if (pushedSchema) ctx.print(pushedSchema.sdl);
-  else ctx.printErr('No schema has been pushed. Run "quorate push FILE".\n');
-  return pushedSchema ? exitCodes.ok : exitCodes.noMatch;
 }
 
 function toJson(value: object): string {

@@ -10,8 +10,12 @@ export const schemaCommands = {
       'Checks the file and the stored data, creates or updates the keyspace of each model, prints the plan, and waits for new indexes. Requires the ADMIN role.',
       'A refused push changes nothing, and no push deletes data. Repeating a push changes nothing, or completes one that was interrupted.',
     ],
-    operands: 'FILE',
+    operands: '[FILE]',
     options: {
+      version: {
+        value: 'N',
+        help: 'Push this earlier version again instead of a file. It is checked like a file, and gets a new version',
+      },
       'dry-run': { help: 'Run all checks and print the plan, without applying it' },
       force: {
         help: 'Allow changes that can break clients, and an empty file, which removes all models. Stored data must still fit',
@@ -26,7 +30,11 @@ export const schemaCommands = {
       json,
       help,
     },
-    examples: ['quorate push schema.graphql --dry-run', 'quorate push schema.graphql'],
+    examples: [
+      'quorate push schema.graphql --dry-run',
+      'quorate push schema.graphql',
+      'quorate push --version 3',
+    ],
     exitCodes: {
       3: 'The schema was pushed, but records written meanwhile violate a new unique index',
       130: 'Interrupted by Ctrl-C while waiting for an index. The build continues',
@@ -34,9 +42,26 @@ export const schemaCommands = {
   },
   schema: {
     summary: "Print the tenant's schema file, as last pushed",
-    description: ['--json adds the version. Requires the ADMIN role.'],
-    options: { ...gateway, json, help },
-    examples: ['quorate schema', 'quorate schema --json'],
-    exitCodes: { 3: 'No schema has been pushed' },
+    description: [
+      'The last 20 versions are kept. --json adds the version. Requires the ADMIN role.',
+    ],
+    options: {
+      history: { help: 'List the kept versions, with their times and authors' },
+      version: { value: 'N', help: 'Print this version instead of the current one' },
+      ...gateway,
+      json,
+      help,
+    },
+    examples: ['quorate schema', 'quorate schema --history', 'quorate schema --version 3'],
+    exitCodes: { 3: 'No schema has been pushed, or the version is not kept' },
+  },
+  jobs: {
+    summary: 'Show the progress of index builds, pushes and cascades',
+    description: [
+      "Lists the tenant's unfinished background jobs, and the obstacle of any that is stuck. Every gateway reports the same jobs. Requires the ADMIN role.",
+    ],
+    options: { wait: { help: 'Show the progress until no job is left' }, ...gateway, json, help },
+    examples: ['quorate jobs', 'quorate jobs --wait'],
+    exitCodes: { 130: 'Interrupted by Ctrl-C while waiting. The jobs continue' },
   },
 } satisfies Record<string, CommandSpec>;

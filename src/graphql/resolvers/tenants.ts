@@ -1,7 +1,8 @@
 import type { ClaimValues } from '../../config/claim-restrictions.ts';
+import { StoreError } from '../../errors.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
-import { coversAll } from '../../tenancy/keyspace-patterns.ts';
-import { tenantNameOf } from '../../tenancy/principal.ts';
+import { canAccessKeyspace, coversAll } from '../../tenancy/keyspace-patterns.ts';
+import { hasRole, tenantNameOf, type Principal } from '../../tenancy/principal.ts';
 import type { Quota as StoredQuota } from '../../tenancy/tenant-record.ts';
 import { RawJson } from '../../json/raw.ts';
 import { orUndefined } from './arguments.ts';
@@ -16,7 +17,7 @@ import { formatOptionalTime, formatTime } from './timestamps.ts';
 
 export const tenantResolvers: Pick<
   Resolvers,
-  'Tenant' | 'Usage' | 'Caller' | 'ApiKey' | 'IdentityProvider'
+  'Tenant' | 'PushedSchema' | 'Usage' | 'Caller' | 'ApiKey' | 'IdentityProvider'
 > = {
   Tenant: {
     id: ({ name }) => tenantId(name),
@@ -28,7 +29,33 @@ export const tenantResolvers: Pick<
         coversAll(principal, record.keyspaces ?? []),
       ),
     identityProviders: (tenant, _args, { tenants }) => tenants.providers.list(tenant),
+    jobs: async ({ storedName }, _args, { jobs, principal }) => {
+      if (!hasRole(principal.role, 'ADMIN')) {
+        const message = `Field "jobs" requires the ADMIN role; this credential has ${principal.role}.`;
+        throw new StoreError('FORBIDDEN', message, { field: 'jobs', role: 'ADMIN' });
+      }
+      return (await jobs.report(storedName))
+        .filter(isVisibleTo(principal))
+        .map(({ progress = null, processed = null, obstacle = null, ...job }) => ({
+          ...job,
+          progress,
+          processed,
+          obstacle,
+        }));
+    },
     createdAt: ({ record }) => formatTime(record.createdAtMs),
+  },
+  PushedSchema: {
+    history: async ({ version: current }, { version: wanted }, { schemas, principal }) =>
+      (await schemas.history(principal.tenant, current))
+        .filter(({ version }) => version === (wanted ?? version))
+        .filter(isVisibleTo(principal))
+        .map(({ version, sdl, pushedAtMs, author = null }) => ({
+          version,
+          sdl,
+          author,
+          pushedAt: formatOptionalTime(pushedAtMs),
+        })),
   },
   IdentityProvider: {
     issuer: ({ provider }) => provider.issuer,
@@ -90,6 +117,11 @@ export const tenantMutations: Required<Pick<MutationResolvers, TenantMutationNam
     return { token, expiresAt: formatTime(expiresAtMs) };
   },
 };
+
+function isVisibleTo(principal: Principal) {
+  return ({ keyspaces }: { readonly keyspaces: readonly string[] }): boolean =>
+    keyspaces.every((name) => canAccessKeyspace(principal, name));
+}
 
 function providersOf({ identityProviders }: UpdateTenantInput): readonly unknown[] | undefined {
   const parse = ({ text }: RawJson): unknown => JSON.parse(text);

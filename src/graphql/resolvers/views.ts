@@ -1,5 +1,7 @@
 import type { ChangeEvent } from '../../feed/change-event.ts';
 import type { Index } from '../../service/indexes/index-api.ts';
+import type { PushedSchema } from '../../service/schemas/schema-records.ts';
+import type { WritePlans } from '../../service/schemas/write-plan.ts';
 import type { RangeResult } from '../../service/store.ts';
 import type { ApiKey } from '../../tenancy/api-keys.ts';
 import type { LeadersView } from '../../topology/leaders/leader-administration.ts';
@@ -14,6 +16,8 @@ export interface CreatedKey {
 }
 
 export type IndexView = Index & { readonly keyspace: string };
+
+export type PushedSchemaView = PushedSchema & WritePlans;
 
 export type EntryChangedEvent = Extract<ChangeEvent, { __typename: 'EntryChanged' }>;
 

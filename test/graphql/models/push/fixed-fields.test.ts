@@ -245,6 +245,17 @@ describe('adding directives to a model with records', () => {
     await pass(preparedMs);
     expect(await fixed()).toBeUndefined();
     us.schemas.startFinishing();
+    expect(
+      await bench.run(us.run('{ tenant { jobs { description processed obstacle } } }')),
+    ).toEqual({
+      jobs: [
+        {
+          description: 'Prepare the records of Note',
+          processed: 200,
+          obstacle: 'The gateway stops.',
+        },
+      ],
+    });
     await pass(5_000);
     expect([await fixed(), starts]).toEqual([['owner'], [undefined, 'k1199', 'k1199']]);
   });

@@ -29,13 +29,14 @@ export function withGateways(body) {
 
 /** Returns shortcuts for the tenant `t`. `run` and `push` throw the resolver's error. */
 export function connect(assembled, tenant = 't') {
-  const { store, directory, deps, cluster, signer } = assembled;
+  const { store, directory, deps, cluster, signer, jobs } = assembled;
   const quota = {};
   const admission = new Admission({ clock: deps.clock, quotaOf: () => quota });
   const entries = new SystemLog(deps, cluster, { name: 'audit', retentionMs: 3_600_000 });
   const audit = new AuditLog({ ...deps, entries, signer });
   const schemas = assembleSchemas(assembled, pushQuotaCheck({ store, admission }), audit);
-  const services = { ...deps, store, schemas, admission, audit, tenants: {} };
+  const tenants = { getOwnTenant: (principal) => ({ storedName: principal.tenant }) };
+  const services = { ...deps, store, schemas, jobs, admission, audit, tenants };
   const caller = { ...admin, tenant };
   const run = async (query, { as = caller, ...variableValues } = {}) => {
     const request = { principal: as, transport: 'http', preferences: {} };

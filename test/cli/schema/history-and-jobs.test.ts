@@ -1,0 +1,63 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { assembleSchemas } from '../../../src/assembly/schemas.ts';
+import { systemClock } from '../../../src/runtime/clock.ts';
+import { runAt } from '../../support/command.ts';
+import { startMemoryEdge } from '../../support/edge.ts';
+import { openSite } from '../backup/cluster.ts';
+import { temporaryFiles } from '../rules/files.ts';
+
+const { save } = temporaryFiles();
+const { assembled } = openSite();
+/** The responses to the next requests for jobs. */
+const reports = [];
+const clock = { ...systemClock, sleep: async () => {} };
+let edge;
+
+const run = (...args) => runAt(edge, args, { clock });
+const sdl = (fields) => `type Task @model { id: ID! ${fields} }\n`;
+
+beforeAll(async () => {
+  const jobs = { report: async () => reports.shift() ?? [] };
+  edge = await startMemoryEdge({
+    store: assembled.store,
+    schemas: assembleSchemas(assembled),
+    jobs,
+  });
+});
+afterAll(async () => {
+  await edge.close();
+  await assembled.close();
+});
+
+test('a return to an earlier version is checked like any push, and gets a new version', async () => {
+  expect((await run('schema', '--history')).code).toBe(3);
+  for (const fields of ['a: Int', 'a: Int b: Int'])
+    await run('push', save('s.graphql', sdl(fields)));
+  expect((await run('schema', '--version', '1')).out).toBe(sdl('a: Int'));
+  expect(await run('push', '--version', '1')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('add --force'),
+  });
+  expect((await run('push', '--version', '1', '--force')).out).toContain('version 1 as version 3.');
+  expect((await run('schema')).out).toBe(sdl('a: Int'));
+  expect((await run('schema', '--history')).out).toMatch(
+    /^VERSION +PUSHED +AUTHOR\n( +[123] {2}\d{4}-\S+Z {2}anonymous\n){3}$/,
+  );
+  expect((await run('schema', '--version', '9')).code).toBe(3);
+  await expect(run('push', '--version', '9')).rejects.toThrow(/Version 9 .* is not kept/);
+  await expect(run('push', 'file', '--version', '1')).rejects.toThrow(/not both/);
+  await expect(run('push')).rejects.toThrow('Missing FILE.');
+});
+
+test('jobs prints amounts and obstacles, and --wait prints only what changes', async () => {
+  const description = 'Build index Task.byA';
+  const job = { id: 'a', kind: 'INDEX_BUILD', keyspaces: ['Task'], description, progress: 0.5 };
+  const stuck = { ...job, processed: 12_000, obstacle: 'Disk full.' };
+  reports.push([stuck], [stuck], [job], [job], [stuck], [stuck]);
+  const text = /Build index Task\.byA {2}█+░+ 50% {2}12,000 keys\n {2}Stuck: Disk full\.\n$/;
+  expect((await run('jobs')).out).toMatch(text);
+  expect(JSON.parse((await run('jobs', '--json')).out)).toEqual({ jobs: [stuck] });
+  const { code, out, err } = await run('jobs', '--wait');
+  expect([code, out, err.split('\n').length]).toEqual([0, 'No jobs are running.\n', 4]);
+  expect(err).toMatch(text);
+});
