@@ -48,6 +48,12 @@ const rangesStartAt = (...keys: string[]): Step => [
 const rules = 'rules: [{ keys: "a", allow: [READ] }]';
 const ranged = 'partitioner: RANGE, replicationFactor: 1';
 
+/** Pushes a model, stores the record `a`, and then pushes the model with a new field that has a default. */
+const addDefault = (directives: string) => `
+  before: pushSchema(sdl: "type Note @model { id: ID! text: String }") { applied }
+  put(keyspace: "Note", key: "a", value: { text: "a" }, overwrite: true) { __typename }
+  after: pushSchema(sdl: ${JSON.stringify(`type Note @model ${directives} { id: ID! text: String rank: Int! @default(value: 1) }`)}) { applied }`;
+
 export const initialValue = { color: 'red' };
 const keyIsKept = get('a', initialValue);
 
@@ -285,6 +291,40 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     proof: [
       [put('key: "a", value: { text: "Ada" }', 'Note'), stored],
       [put('key: "b", value: { text: "ADA" }', 'Note'), 'UNIQUE_VIOLATION'],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'Decimal',
+    level: 11,
+    enable: 'pushSchema(sdl: "type Note @model { id: ID! amount: Decimal! @unique }") { applied }',
+    proof: [
+      [put('key: "a", value: { amount: "1.50" }', 'Note'), stored],
+      [put('key: "b", value: { amount: "1.5" }', 'Note'), 'UNIQUE_VIOLATION'],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'a new default in an index',
+    level: 11,
+    enable: addDefault('@index(name: "byRank", fields: ["rank"])'),
+    proof: [
+      [
+        '{ find(keyspace: "Note", index: "byRank", equal: [1]) { nodes { key } } }',
+        { nodes: [{ key: 'a' }] },
+      ],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'a new default in a rule',
+    level: 11,
+    enable: addDefault('@allow(to: [READ], when: "value.rank == 1")'),
+    proof: [
+      [
+        '{ checkAccess(keyspace: "Note", key: "a", operation: READ, claims: { sub: "ada" }) { allowed } }',
+        { allowed: true },
+      ],
     ],
     isInBackup: true,
   },

@@ -1,4 +1,4 @@
-/** Decides which defaults a keyspace's indexes and rules must supply. See docs/internals/schema-pushes.md. */
+/** Decides which defaults a keyspace's indexes and rules must supply. See docs/internals/indexes.md. */
 import type { Model, RecordShape } from '../../models/model.ts';
 import { fieldKey, fieldsReadByRules } from '../../models/rule-fields.ts';
 import { mustBeStored } from '../../models/validation/misfit.ts';
