@@ -194,25 +194,7 @@ export async function* backupRecords(
       records.push({ apiKey: { prefix, record } });
   }
   records.push(...schemas.records);
-  yield createHeader(startedAt, {
-    hasModelEvolution: keyspaces.some(usesModelEvolution) || records.some(hasModelEvolution),
-    hasCaseFolding: keyspaces.some((keyspace) => foldsCase(keyspace, keyspace.indexes)),
-    hasWriteDirectives:
-      keyspaces.some(usesWriteDirectives) || schemas.records.some(hasWriteDirectives),
-    hasClaimRestrictions: records.some(hasClaimRestrictions),
-    hasNewerConditions: keyspaces.some(({ rules }) => usesNewerConditions(rules)),
-    hasApiKeyNames: records.some(isNamedApiKey),
-    hasRegions:
-      records.some(usesRegions) ||
-      keyspaces.some((keyspace) =>
-        usesRegionFeatures(currentSettings(keyspace, assembled.cluster.topology)),
-      ),
-    hasModels: schemas.records.length > 0 || keyspaces.some(({ model }) => model),
-    hasUserFeatures: records.some(usesUserFeatures) || keyspaces.some(hasRules),
-    hasStrictContext: keyspaces.some(({ strictContext }) => strictContext),
-    hasIndexes: records.some(usesIndexes) || keyspaces.flatMap(indexesOf).length > 0,
-    hasUniqueIndexes: keyspaces.flatMap(indexesOf).some(({ unique }) => unique),
-  });
+  yield createHeader(startedAt, contentsOf(keyspaces, records, assembled.cluster));
   yield* records;
   let cells = 0;
   for (const keyspace of keyspaces) cells += yield* keyspaceRecords(keyspace, assembled, onCell);
@@ -271,4 +253,28 @@ function currentSettings(keyspace: Keyspace, topology: Topology): KeyspaceSettin
   const settings = stored.regions ? withCopies(stored, stored.regions) : stored;
   if (settings.partitioner !== 'RANGE') return settings;
   return { ...settings, splitKeys: rangesIn(topology, keyspace).flatMap(({ from }) => from || []) };
+}
+
+/** Returns the kinds of content that decide a backup's format. */
+function contentsOf(
+  keyspaces: readonly Keyspace[],
+  records: readonly BackupRecord[],
+  { topology }: AssembledStore['cluster'],
+) {
+  return {
+    hasModelEvolution: keyspaces.some(usesModelEvolution) || records.some(hasModelEvolution),
+    hasCaseFolding: keyspaces.some((keyspace) => foldsCase(keyspace, keyspace.indexes)),
+    hasWriteDirectives: keyspaces.some(usesWriteDirectives) || records.some(hasWriteDirectives),
+    hasClaimRestrictions: records.some(hasClaimRestrictions),
+    hasNewerConditions: keyspaces.some(({ rules }) => usesNewerConditions(rules)),
+    hasApiKeyNames: records.some(isNamedApiKey),
+    hasRegions:
+      records.some(usesRegions) ||
+      keyspaces.some((keyspace) => usesRegionFeatures(currentSettings(keyspace, topology))),
+    hasModels: records.some((record) => 'schema' in record) || keyspaces.some(({ model }) => model),
+    hasUserFeatures: records.some(usesUserFeatures) || keyspaces.some(hasRules),
+    hasStrictContext: keyspaces.some(({ strictContext }) => strictContext),
+    hasIndexes: records.some(usesIndexes) || keyspaces.flatMap(indexesOf).length > 0,
+    hasUniqueIndexes: keyspaces.flatMap(indexesOf).some(({ unique }) => unique),
+  };
 }
