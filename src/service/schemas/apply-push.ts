@@ -7,6 +7,7 @@ import type { IndexBuilder } from '../indexes/index-builder.ts';
 import { rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
 import { toSettings, type Keyspace } from '../keyspaces/keyspace.ts';
 import { waitUntilLoaded } from '../keyspaces/propagation.ts';
+import { fenceForModels } from '../keyspaces/settings-fence.ts';
 import { needsPreparation, releasesFields } from './fixed-fields.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
@@ -68,6 +69,9 @@ export async function applyPlan(
   lease: PushLease,
   { schema, isNewVersion, author, targets }: PushPlan,
 ): Promise<boolean> {
+  // A plan that undoes a push, or finishes one of an older gateway, can need a level that the push did not.
+  const settings = targets.map((target) => target.settings);
+  await fenceForModels(deps.coordinator, deps.cluster, settings);
   const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
   if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
