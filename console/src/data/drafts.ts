@@ -92,11 +92,8 @@ export function parseDraft(editor: Editor, draft: string): Parsed {
       return parseNumber(text);
     case 'date':
       return parseDate(text);
-    case 'exact': {
-      const { parse, expected } = exactScalars[editor.scalar];
-      const stored = parse(text);
-      return stored ? { json: JSON.stringify(stored) } : { problem: `Enter ${expected}.` };
-    }
+    case 'exact':
+      return parseExact(editor.scalar, text);
     case 'choice':
       if (!editor.options.includes(text))
         return { problem: `Enter one of ${editor.options.join(', ')}.` };
@@ -119,6 +116,12 @@ function parseNumber(text: string): Parsed {
   const scalar = parseScalar(text);
   if ('type' in scalar && scalar.type === 'number' && Number.isFinite(Number(text))) return scalar;
   return { problem: 'Enter a number, such as 42 or -0.5.' };
+}
+
+function parseExact(scalar: ExactScalarName, text: string): Parsed {
+  const { parse, expected } = exactScalars[scalar];
+  const stored = parse(text);
+  return stored ? { json: JSON.stringify(stored) } : { problem: `Enter ${expected}.` };
 }
 
 function parseDate(text: string): Parsed {

@@ -32,8 +32,7 @@ export function readCheck(
   const directive = findDirective(directives, 'check');
   if (!directive) return undefined;
   const named = namedTypeOf(field.type);
-  const exact = exactScalarOf(named);
-  const allowed = exact ? numberArguments : argumentsByType.get(named.name);
+  const allowed = exactScalarOf(named) ? numberArguments : argumentsByType.get(named.name);
   if (field.merge === 'counter') {
     const message = '@check cannot limit a counter, because concurrent increments add up.';
     problems.add(directive.node, message, 'Use @counter(min, max) instead.');
@@ -58,14 +57,19 @@ export function readCheck(
     problems.add(argument.node, message, `Use ${alternatives(allowed)}.${note}`);
   }
   if (problems.count > before) return undefined;
-  const limits = exact && readExactLimits(directive, exact, problems);
-  if (!limits) checkNumbers(directive, field, problems);
+  const limits = readLimits(directive, field, problems);
   checkLengths(directive, problems);
   checkPattern(directive, problems);
   checkMessage(directive, problems);
   if (problems.count > before) return undefined;
-  if (limits) return { check: { exact: limits, ...valuesOf(directive, ['message']) } };
-  return { check: valuesOf(directive, [...allowed, 'message']) };
+  return { check: { ...limits, ...valuesOf(directive, [...textArguments, 'message']) } };
+}
+
+function readLimits(directive: Directive, field: Field, problems: Problems): FieldCheck {
+  const exact = exactScalarOf(field.type);
+  if (exact) return { exact: readExactLimits(directive, exact, problems) };
+  checkNumbers(directive, field, problems);
+  return valuesOf(directive, numberArguments);
 }
 
 /** Returns the bounds of a counter, if it has valid ones. */
