@@ -6,6 +6,7 @@ import { openTenancy } from './tenancy.ts';
 import { assembleAccess } from './access.ts';
 import { assembleSchemas } from './schemas.ts';
 import { bootstrap, configuredKeyspaces, type Bootstrap } from './bootstrap.ts';
+import { startCascades } from './cascades.ts';
 import { Connections } from './connections.ts';
 import { Mirrors } from './mirrors.ts';
 import { readinessDetails, whyNotReady } from './readiness.ts';
@@ -154,6 +155,8 @@ function openComponents(
   const mirrors = new Mirrors(assembled, { credentials: tenancy.records, maxCutOffMs });
   const schemas = assembleSchemas(assembled, quotas.checkPush, audit);
   const finishing = schemas.startFinishing();
+  const sources = () => connections.sources;
+  const cascades = startCascades(assembled, { sources, onWork: scheduler.onRequest });
   return {
     ...{ assembled, follower, mirrors },
     services: {
@@ -168,6 +171,7 @@ function openComponents(
     },
     async close() {
       finishing.stop();
+      cascades.stop();
       outages.stop();
       follower.stop();
       mirrors.stop();

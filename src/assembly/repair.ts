@@ -1,3 +1,4 @@
+import type { PurgeGuard } from '../service/cascades/purge-guard.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { Consensus } from '../coordinator/agreement.ts';
 import { finishRound } from '../coordinator/finish-round.ts';
@@ -49,6 +50,7 @@ export interface RepairDeps {
   readonly consensus: Consensus;
   readonly repair: ReadRepair;
   readonly settings: RepairSettings;
+  readonly purgeGuard?: Pick<PurgeGuard, 'isNeeded'>;
 }
 
 export interface AssembledRepair {
@@ -98,7 +100,8 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     // Purge nothing during a move: a key's former replica may still hold the deleted value, and its rows are merged
     // once more.
     isHealthy: ({ id }) => cluster.replica(id)?.state === 'UP' && !cluster.topology.move,
-    isNeeded: (ref) => recordGuard.isNeeded(ref),
+    isNeeded: async (ref) =>
+      (await recordGuard.isNeeded(ref)) || (await deps.purgeGuard?.isNeeded(ref)) === true,
     hasHint: (ref) => hasHint(cluster, ref, deadlineIn(clock, hintCheckTimeoutMs)),
   });
   const everyMs = settings.antiEntropyEveryMs;

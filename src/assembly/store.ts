@@ -14,6 +14,7 @@ import type { IntentSweeper } from '../service/transactions/sweeper/intent-sweep
 import type { Intents } from '../service/transactions/intents.ts';
 import type { Claims } from '../service/unique/claims.ts';
 import { ReadCache, type ReadCacheOptions } from '../service/cache/read-cache.ts';
+import { PurgeGuard } from '../service/cascades/purge-guard.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
 import { createDataStore, type DataStore } from '../service/data-store.ts';
 import type { IndexBuilder, IndexBuildSettings } from '../service/indexes/index-builder.ts';
@@ -92,6 +93,7 @@ export interface AssembledStore {
   readonly indexes: IndexManager;
   readonly indexBuilder: IndexBuilder;
   readonly jobs: JobRunner;
+  readonly purgeGuard: PurgeGuard;
   readonly claims: Claims;
   readonly intents: Intents;
   readonly cache: ReadCache;
@@ -131,7 +133,20 @@ function assembleWithTime(time: ClusterTime, options: StoreOptions): AssembledSt
   const service = assembleService(options, { coordinator: deps, cluster });
   const { directory, indexBuilder } = service;
   const repairOptions = { ...repairSettings, ...options.repair };
-  const repair = assembleRepair({ ...deps, cluster, directory, owner, settings: repairOptions });
+  const purgeGuard = new PurgeGuard({
+    coordinator: deps,
+    cluster,
+    directory,
+    store: service.store,
+  });
+  const repair = assembleRepair({
+    ...deps,
+    cluster,
+    directory,
+    owner,
+    purgeGuard,
+    settings: repairOptions,
+  });
   if (repairOptions.antiEntropyEveryMs > 0) repair.loop.start();
   if (repairOptions.retireEveryMs > 0) repair.retirer.start(repairOptions.retireEveryMs);
   const handoff = startHandoff({ cluster, directory, ...hinting }, deps);
@@ -156,6 +171,7 @@ function assembleWithTime(time: ClusterTime, options: StoreOptions): AssembledSt
     cluster,
     deps,
     repair,
+    purgeGuard,
     handoff,
     admission,
     topology,

@@ -81,6 +81,18 @@ export interface RecordShape {
   readonly impliesDefaults?: true;
   /** From `@generated`: a USER cannot choose a record's ID. */
   readonly isGenerated?: true;
+  /** From `@belongsTo(onDelete:)`. Absent if there are none. */
+  readonly cascades?: readonly Cascade[];
+}
+
+/** The action on the records whose `field` holds the ID of a deleted record. */
+export interface Cascade {
+  readonly field: string;
+  /** The keyspace of the model that `field` refers to. */
+  readonly parent: string;
+  readonly action: 'CASCADE' | 'SET_NULL';
+  /** An index that starts with `field`. */
+  readonly index: string;
 }
 
 export interface ModelIndex {

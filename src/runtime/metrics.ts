@@ -163,6 +163,11 @@ function transactionMetrics(counter: Instruments['counter']) {
 
 function jobMetrics({ counter, gauge }: Pick<Instruments, 'counter' | 'gauge'>) {
   return {
+    cascadeWrites: counter(
+      'quorate_cascade_writes_total',
+      'Writes of onDelete to records, by action and outcome',
+      ['action', 'outcome'],
+    ),
     jobAttempts: counter(
       'quorate_job_attempts_total',
       'Attempts to advance index builds, schema pushes and cascades, by kind and outcome',

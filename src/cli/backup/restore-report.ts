@@ -26,7 +26,7 @@ export interface JoinResult {
   readonly wrote: boolean;
 }
 
-const comparedSeparately = ['rules', 'model', 'modelIndexes', 'regions'];
+const comparedSeparately = ['rules', 'model', 'modelIndexes', 'cascadesSinceMs', 'regions'];
 const maxExamples = 3;
 
 export class RestoreReport {

@@ -55,6 +55,7 @@ const settingsSchema = z.object({
   model: z.custom<RecordShape>((value) => typeof value === 'object' && value !== null).optional(),
   modelIndexes: z.array(z.string()).readonly().optional(),
   fixedFields: z.array(z.string()).readonly().optional(),
+  cascadesSinceMs: z.record(z.string(), z.number()).readonly().optional(),
 });
 
 const violationSchema = z.object({

@@ -59,6 +59,8 @@ export interface Keyspace {
    * equal in all versions of a record. A USER's write needs no consensus if a rule allows it by these fields alone.
    */
   readonly fixedFields?: readonly string[] | undefined;
+  /** The time at which each of the model's cascades was pushed, in Unix ms. See `withCascadeStarts`. */
+  readonly cascadesSinceMs?: Readonly<Record<string, number>> | undefined;
   /** Undefined if the keyspace has never had an index. */
   readonly indexes?: readonly Index[] | undefined;
   /** See `IndexCatalog.version`. */

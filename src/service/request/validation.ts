@@ -25,6 +25,12 @@ export function checkKey(key: string, field = 'key'): string {
   return checkBound(key, field);
 }
 
+/** Returns whether `checkKey` accepts the text. */
+export function isValidKey(text: string): boolean {
+  const isText = text !== '' && text.isWellFormed() && !text.includes('\0');
+  return isText && Buffer.byteLength(text) <= maxKeyBytes;
+}
+
 /** Checks a range bound. The rules are those of a key, except that a bound may be empty. */
 export function checkBound(text: string, field: string): string {
   if (!text.isWellFormed())

@@ -1,4 +1,5 @@
 import { StoreError } from '../../errors.ts';
+import { withCascadeStarts } from '../cascades/link.ts';
 import { checkCanAdd, withIndex, withoutIndex } from '../indexes/catalog-changes.ts';
 import {
   keyspaceOf,
@@ -21,7 +22,8 @@ export function recordAfterPush(
   const base = live ?? emptyRecordAfter(before);
   // A change of the copies may have finished since the push read the keyspace.
   const { replicationFactor, regions } = live?.settings ?? target.settings;
-  const settings = { ...target.settings, replicationFactor, regions };
+  const placed = { ...target.settings, replicationFactor, regions };
+  const settings = withCascadeStarts(placed, live?.settings, nowMs);
   const catalog = catalogAfterPush(live?.catalog, target, nowMs);
   checkLevelKept(target.name, settings, catalog?.indexes);
   const version = base.version + 1;

@@ -3,6 +3,7 @@ import { toIndexInput } from '../../indexing/definition.ts';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
 import type { RegionCopies } from '../../placement/regions.ts';
+import { hasUnstartedCascade, withCascadeStarts } from '../cascades/link.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Index } from '../indexes/index-api.ts';
 import type { Directory } from '../keyspaces/directory.ts';
@@ -66,7 +67,7 @@ export function targetFor(
     existing?.replicationFactor ?? defaultFactor,
   );
   const fixedFields = fixedFieldsAfter(existing, modeled);
-  const settings = fixedFields ? { ...modeled, fixedFields } : modeled;
+  const settings = withCascadeStarts(fixedFields ? { ...modeled, fixedFields } : modeled, existing);
   const stored = existing?.indexes ?? [];
   // Indexes that were created outside the schema stay, unless the model takes their name.
   const owned = new Set([...(existing?.modelIndexes ?? []), ...modelIndexes]);
@@ -88,6 +89,7 @@ function releaseTarget(existing: Keyspace): KeyspaceTarget {
     model: _model,
     modelIndexes: _modelIndexes,
     fixedFields: _fixedFields,
+    cascadesSinceMs: _cascadesSinceMs,
     ...others
   } = toSettings(existing);
   const settings = applyChanges(others, { rules: [] });
@@ -98,7 +100,7 @@ function releaseTarget(existing: Keyspace): KeyspaceTarget {
 export function hasChanges(target: KeyspaceTarget): boolean {
   const { existing, settings, droppedIndexes, addedIndexes } = target;
   if (!existing || droppedIndexes.length + addedIndexes.length > 0) return true;
-  return !isSameJson(toSettings(existing), settings);
+  return hasUnstartedCascade(settings) || !isSameJson(toSettings(existing), settings);
 }
 
 /** Compares two values as they would be stored, without their undefined members. */

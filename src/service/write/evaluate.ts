@@ -41,7 +41,7 @@ import {
   type RecordRef,
 } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
-import { findEarlierCreation, stepBeforeReuse } from './generated-ids.ts';
+import { findEarlierCreation, reuseMarkerId, stepBeforeReuse } from './generated-ids.ts';
 import { firstOutcome } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
 import { isProtectedPut } from './route.ts';
@@ -270,9 +270,8 @@ function checkReusedId({ write, change, before, time }: Encounter): Step | undef
   const step = change.value === null ? undefined : stepBeforeReuse(write, before);
   if (step !== 'delete') return step && { kind: 'everywhere' };
   const { merging, maxSiblings } = change;
-  // Versions replace each other by write ID, so each such deletion needs its own.
   const deletion = {
-    writeId: `${change.writeId}-${time.stamp()}`,
+    writeId: reuseMarkerId(change.writeId, time.stamp()),
     value: null,
     seen: seenNothing,
     maxSiblings,

@@ -1,6 +1,7 @@
 /** Keeps all versions under a `@generated` ID to one record at a time. See docs/internals/access-rules.md. */
 import { pastOf, visibleVersions, type Cell } from '../../causality/cell.ts';
 import { covers, includes } from '../../causality/version-vector.ts';
+import { parseTransactionWriteId } from '../../causality/write-id.ts';
 import { creationDot } from '../../merging/document.ts';
 import { fixedFieldsOf, hasGeneratedForm } from '../../models/protected-fields.ts';
 import { toEntry } from '../entry.ts';
@@ -43,7 +44,7 @@ export function stepBeforeReuse(
   write: PreparedWrite,
   { cell, live }: Entry,
 ): 'delete' | 'readEverywhere' | undefined {
-  if (live.length > 0 || !mayReuseId(write, cell)) return undefined;
+  if (live.length > 0 || write.isSameRecord || !mayReuseId(write, cell)) return undefined;
   const { onAllReplicas, startedUs } = write;
   const isEverywhere = onAllReplicas !== undefined && includes(pastOf(onAllReplicas), pastOf(cell));
   // The deletion would remove an expired record, whose expiry a replica outside the majority may have postponed.
@@ -53,6 +54,16 @@ export function stepBeforeReuse(
   );
   if (!isDeleted) return 'delete';
   return isEverywhere ? undefined : 'readEverywhere';
+}
+
+/** Returns the ID of a deletion that `stepBeforeReuse` asks for. Versions replace each other by ID, so each needs its own. */
+export function reuseMarkerId(writeId: string, stampUs: number): string {
+  return `${writeId}-${stampUs}`;
+}
+
+/** Returns whether the write only prepared an ID for a creation. A transaction's ID can end in 16 digits too. */
+export function isReuseMarker(writeId: string): boolean {
+  return /-\d{16}$/.test(writeId) && !parseTransactionWriteId(writeId);
 }
 
 function mayReuseId({ keyspace, key, protection, record }: PreparedWrite, cell: Cell): boolean {

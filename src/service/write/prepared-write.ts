@@ -61,6 +61,8 @@ export interface PreparedWrite {
   readonly guard: WriteGuard | undefined;
   /** Set for a conditional write, which is always LINEARIZABLE. */
   readonly expect?: VerifiedExpectation | undefined;
+  /** See `CompareAndSetArguments.isSameRecord`. */
+  readonly isSameRecord?: boolean | undefined;
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   readonly protection: Protection | undefined;
@@ -138,7 +140,9 @@ export function prepareWrite(
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
-    writeId: retry ? writeIdOf(retry) : newWriteId(startedUs, coordinator.random.uuid()),
+    writeId: retry
+      ? writeIdOf(retry)
+      : newWriteId(startedUs, coordinator.random.uuid()) + (args.record?.writeIdSuffix ?? ''),
     value,
     seen: policies[keyspace.conflicts].isLww
       ? withSessionFloor(seen, session, { keyspace, key })

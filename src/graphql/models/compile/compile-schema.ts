@@ -3,6 +3,7 @@ import { isEmptySchema, noModels } from '../../../models/empty-schema.ts';
 import type { CompiledSchema, ModelNames, SchemaProblem } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
 import { printApi } from './api/print-api.ts';
+import { withCascades } from './cascades.ts';
 import { warnOfPatterns } from './checks.ts';
 import { checkCollisions } from './collisions.ts';
 import type { Declarations, DeclaredModel, ObjectDeclaration } from './declarations.ts';
@@ -95,7 +96,7 @@ function readModels(
     return { model, declaration };
   });
   checkCollisions(declared, { baseSchema, declarations, indexes, problems });
-  return declared;
+  return withCascades(declared, problems);
 }
 
 function readNames({ name, model }: ObjectDeclaration, problems: Problems): ModelNames {

@@ -33,7 +33,7 @@ directive @set on FIELD_DEFINITION
 directive @unique on FIELD_DEFINITION
 directive @caseInsensitive on FIELD_DEFINITION
 directive @hasMany(index: String!) on FIELD_DEFINITION
-directive @belongsTo(field: String!) on FIELD_DEFINITION
+directive @belongsTo(field: String!, onDelete: OnDelete) on FIELD_DEFINITION
 
 scalar DateTime
 scalar Date
@@ -44,6 +44,7 @@ input RegionCopiesInput { region: String! copies: Int! }
 enum AccessOperation { READ CREATE UPDATE DELETE }
 enum ConflictPolicy { SIBLINGS LAST_WRITE_WINS MERGE }
 enum ConsistencyLevel { ONE QUORUM LOCAL_QUORUM EACH_QUORUM ALL READ_YOUR_WRITES SESSION CAUSAL LINEARIZABLE }
+enum OnDelete { CASCADE SET_NULL }
 enum Partitioner { CONSISTENT_HASH MODULO_HASH RANGE }
 enum Replication { LEADERLESS LEADER }
 enum ResolveRule { NONE NEWEST LARGEST SMALLEST UNION }

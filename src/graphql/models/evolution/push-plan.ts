@@ -1,5 +1,5 @@
 import type { KeyspaceIndex } from '../../../models/model-keyspace.ts';
-import type { ModelSettings, RecordShape } from '../../../models/model.ts';
+import type { Cascade, ModelSettings, RecordShape } from '../../../models/model.ts';
 import type { Rule } from '../../../rules/rule.ts';
 
 /** The settings that differ, with their new values. Null clears `defaultTtlSeconds`. */
@@ -11,6 +11,13 @@ export type PushAction =
   | { readonly kind: 'DROP_INDEX'; readonly index: string }
   | { readonly kind: 'UPDATE_SETTINGS'; readonly changes: SettingChanges }
   | { readonly kind: 'UPDATE_SHAPE'; readonly shape: RecordShape }
+  /** Part of the shape. `action` is undefined if the field no longer has one. */
+  | {
+      readonly kind: 'UPDATE_ON_DELETE';
+      readonly field: string;
+      readonly parent: string;
+      readonly action: Cascade['action'] | undefined;
+    }
   | { readonly kind: 'UPDATE_RULES'; readonly rules: readonly Rule[] }
   | { readonly kind: 'CREATE_INDEX'; readonly index: KeyspaceIndex }
   /** Turns a removed model's keyspace into an ordinary one, with all its data. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { keyspaceFor, type KeyspaceIndex } from '../../../models/model-keyspace.ts';
-import type { Model } from '../../../models/model.ts';
+import type { Cascade, Model } from '../../../models/model.ts';
 import type { PushAction, PushStep } from './push-plan.ts';
 import { findSettingChanges } from './setting-changes.ts';
 
@@ -15,6 +15,7 @@ const order: readonly PushAction['kind'][] = [
   'UPDATE_SHAPE',
   'UPDATE_RULES',
   'CREATE_INDEX',
+  'UPDATE_ON_DELETE',
   'RELEASE_KEYSPACE',
 ];
 
@@ -39,15 +40,32 @@ function actionsFor(before: Model | undefined, after: Model): readonly PushActio
   for (const { name } of without(oldIndexes, indexes))
     actions.push({ kind: 'DROP_INDEX', index: name });
   for (const index of without(indexes, oldIndexes)) actions.push({ kind: 'CREATE_INDEX', index });
+  actions.push(...cascadeChanges(before?.shape.cascades ?? [], after.shape.cascades ?? []));
   if (!before) return [{ kind: 'CREATE_KEYSPACE' }, ...actions];
   const changes = findSettingChanges(before, after);
   if (Object.keys(changes).length > 0) actions.push({ kind: 'UPDATE_SETTINGS', changes });
   // A change of `queriedDefaults` is part of the step for its index or rule.
-  const fieldsOf = ({ shape }: Model) => ({ ...shape, queriedDefaults: undefined });
+  const fieldsOf = ({ shape }: Model) => ({
+    ...shape,
+    queriedDefaults: undefined,
+    cascades: undefined,
+  });
   if (!isSame(fieldsOf(before), fieldsOf(after)))
     actions.push({ kind: 'UPDATE_SHAPE', shape: after.shape });
   if (!isSame(before.rules, rules)) actions.push({ kind: 'UPDATE_RULES', rules });
   return actions;
+}
+
+function cascadeChanges(before: readonly Cascade[], after: readonly Cascade[]): PushAction[] {
+  const kind = 'UPDATE_ON_DELETE';
+  const removed = before.filter(({ field }) => !after.some((other) => other.field === field));
+  const added = after.filter(
+    (one) => !before.some((old) => isSame({ ...old, index: one.index }, one)),
+  );
+  return [
+    ...removed.map(({ field, parent }): PushAction => ({ kind, field, parent, action: undefined })),
+    ...added.map(({ field, parent, action }): PushAction => ({ kind, field, parent, action })),
+  ];
 }
 
 /** Compares as JSON, because one side may have been stored and parsed. */
@@ -83,6 +101,15 @@ function describe(model: string, action: PushAction): string {
       const { name, unique, caseInsensitiveFields } = action.index;
       const note = caseInsensitiveFields ? ', ignoring case' : '';
       return `Create ${unique ? 'unique ' : ''}index ${name} of ${model}${note}.`;
+    }
+    case 'UPDATE_ON_DELETE': {
+      const { field, parent } = action;
+      if (!action.action) return `Stop applying deletions of ${parent} to ${model}.${field}.`;
+      const effect =
+        action.action === 'CASCADE'
+          ? `deletes each ${model} whose ${field} refers to it`
+          : `sets ${model}.${field} to null where it refers to it`;
+      return `From now on, deleting a record of ${parent} ${effect}, whatever the access rules of ${model} allow.`;
     }
     case 'RELEASE_KEYSPACE':
       return `Remove model ${model}. Its keyspace and data are kept.`;

@@ -239,7 +239,9 @@ describe('directives.graphql', () => {
   test('has the enums of the API, and every keyspace setting that is a single value', () => {
     const schema = buildSchema(directiveDefinitions);
     const names = (members) => members.map(({ name }) => name).toSorted();
-    for (const { name } of file.definitions.filter(({ kind }) => kind === 'EnumTypeDefinition'))
+    const enums = file.definitions.filter(({ kind }) => kind === 'EnumTypeDefinition');
+    // Only schema files use OnDelete.
+    for (const { name } of enums.filter((one) => one.name.value !== 'OnDelete'))
       expect(names(schema.getType(name.value).getValues())).toEqual(
         names(baseSchema.getType(name.value).getValues()),
       );

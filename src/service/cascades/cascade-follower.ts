@@ -1,0 +1,220 @@
+import { StoreError } from '../../errors.ts';
+import type { Change, ChangeSource, KeyRange } from '../../replica/change-source.ts';
+import { jobLease, type Lease } from '../../replica/lease.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
+import { repeat, type Loop } from '../../runtime/loop.ts';
+import { toEntry } from '../entry.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { isFenced } from '../keyspaces/older-gateways.ts';
+import { isValidKey } from '../request/validation.ts';
+import type { Findings } from './backlog.ts';
+import type { CascadeRecords, Positions } from './cascade-records.ts';
+import { isOpen, linksOf, type Link } from './link.ts';
+import { LogTails, type LogBatch } from './log-tails.ts';
+import { findDeleted, type CascadeDeps } from './reads.ts';
+import { isDeleted, movedRecord, parentsOf } from './verdicts.ts';
+
+export interface FollowerDeps extends CascadeDeps {
+  readonly records: CascadeRecords;
+  readonly sources: () => readonly ChangeSource[];
+  /** Called after work was stored, and when this gateway takes over. */
+  readonly onWork: () => void;
+}
+
+/** The state of the gateway that holds the lease. */
+interface Term {
+  positions: Positions;
+  /** The open links, by tenant. */
+  links: Map<string, readonly Link[]>;
+  /** The monotonic time at which to store `positions`. */
+  saveAtMs: number;
+}
+
+const pollMs = 250;
+/** Longer than the interval of an idle gateway's loops. */
+const leaseMs = 5_000;
+const renewMs = 1_500;
+/** The maximum age of the stored positions after a change to a followed keyspace, and otherwise. */
+const saveMs = { busy: 2_000, idle: 60_000 };
+const maxConcurrentLinks = 8;
+/** The directory is followed too, so a push or a restore takes effect without polling it. */
+const directoryRange = rangeOf({ tenant: '$system', storageName: 'keyspaces' });
+
+/**
+ * Turns the change logs into backlogs, on one gateway at a time and with one read per replica for all tenants. A
+ * position is stored only after the work from before it, so a successor misses nothing. Two followers only repeat work.
+ */
+export class CascadeFollower {
+  readonly #deps: FollowerDeps;
+  readonly #lease: Lease;
+  readonly #tails: LogTails;
+  #term: Term | undefined;
+  #claimAtMs = -Infinity;
+  #isStopped = false;
+
+  constructor(deps: FollowerDeps) {
+    const { coordinator, cluster, sources } = deps;
+    const { clock, gatewayId: owner } = coordinator;
+    this.#deps = deps;
+    this.#lease = jobLease('cascade-follower', {
+      clock,
+      owner,
+      leaseMs,
+      replicas: () => cluster.members,
+    });
+    this.#tails = new LogTails(cluster, sources);
+  }
+
+  get isLeading(): boolean {
+    return this.#term !== undefined && !this.#isStopped;
+  }
+
+  start(): Loop {
+    const { clock, log } = this.#deps.coordinator;
+    const loop = repeat({ clock, log, name: 'cascade follower', everyMs: pollMs }, () =>
+      this.#tick(),
+    );
+    return {
+      stop: () => {
+        loop.stop();
+        this.#isStopped = true;
+        this.#tails.close();
+      },
+    };
+  }
+
+  async #tick(): Promise<void> {
+    const { cluster, coordinator } = this.#deps;
+    if (cluster.topology.epoch === 0 || !isFenced(cluster, 'modelEvolution')) return;
+    try {
+      for (let hasMore = true; hasMore && (await this.#holdLease());)
+        hasMore = await this.#follow((this.#term ??= await this.#takeOver()));
+    } catch (error) {
+      // Another gateway may reach the replicas that this one cannot.
+      this.#term = undefined;
+      await this.#lease.release();
+      this.#claimAtMs = coordinator.clock.monotonicMs() + 2 * renewMs;
+      if (!(error instanceof StoreError)) throw error;
+    } finally {
+      if (!this.isLeading) this.#tails.close();
+    }
+  }
+
+  async #holdLease(): Promise<boolean> {
+    const nowMs = this.#deps.coordinator.clock.monotonicMs();
+    if (nowMs >= this.#claimAtMs && !this.#isStopped) {
+      this.#claimAtMs = nowMs + renewMs;
+      if (!(await this.#lease.tryAcquire())) this.#term = undefined;
+    }
+    return this.#lease.isHeld && !this.#isStopped;
+  }
+
+  async #takeOver(): Promise<Term> {
+    const positions = await this.#deps.records.readPositions();
+    const links = await this.#loadAllLinks();
+    this.#deps.onWork();
+    return { positions, links, saveAtMs: -Infinity };
+  }
+
+  /** Processes one page of each log. Returns true if a log has more. */
+  async #follow(term: Term): Promise<boolean> {
+    const { records, coordinator, onWork } = this.#deps;
+    const keyspaces = new Set(
+      [...term.links.values()].flat().flatMap(({ child, parent }) => [child, parent]),
+    );
+    const batch = await this.#tails.read(term.positions, [
+      directoryRange,
+      ...[...keyspaces].map(rangeOf),
+    ]);
+    const changed = await this.#reloadLinks(term, batch);
+    const byKeyspace = Map.groupBy(
+      batch.changes.filter(({ isLock }) => !isLock),
+      storedName,
+    );
+    const changesOf = (keyspace: Keyspace) => byKeyspace.get(storedName(keyspace)) ?? [];
+    await forEachLimited([...term.links.values()].flat(), maxConcurrentLinks, async (link) => {
+      const { child, parent } = link;
+      const needsScan =
+        batch.hasGap || changed.has(recordKey(child)) || changed.has(recordKey(parent));
+      const { deleted, moved } = await this.#examine(link, changesOf(parent), changesOf(child));
+      if (!needsScan && deleted.length + moved.length === 0) return;
+      await records.add(link, { deleted, moved, needsScan });
+      onWork();
+    });
+    term.positions = batch.positions;
+    const nowMs = coordinator.clock.monotonicMs();
+    if (batch.hasGap || batch.changes.length > 0)
+      term.saveAtMs = Math.min(term.saveAtMs, nowMs + saveMs.busy);
+    if (nowMs >= term.saveAtMs) {
+      await records.savePositions(term.positions);
+      term.saveAtMs = nowMs + saveMs.idle;
+    }
+    return batch.hasMore;
+  }
+
+  /** Reloads the links that the batch may have changed. Returns the keys of the changed directory records. */
+  async #reloadLinks(term: Term, { changes, hasGap }: LogBatch): Promise<ReadonlySet<string>> {
+    const keys = new Set(
+      changes.flatMap(({ tenant, key }) => (tenant === directoryRange.tenant ? key : [])),
+    );
+    const tenants = new Set([...keys].map((key) => key.slice(0, key.indexOf('/'))));
+    if (hasGap) term.links = await this.#loadAllLinks();
+    else
+      await forEachLimited(tenants, maxConcurrentLinks, async (tenant) => {
+        const links = linksOf(await this.#deps.directory.list(tenant)).filter(isOpen);
+        if (links.length > 0) term.links.set(tenant, links);
+        else term.links.delete(tenant);
+      });
+    return keys;
+  }
+
+  async #loadAllLinks(): Promise<Term['links']> {
+    const tenants = Map.groupBy(await this.#deps.directory.all(), ({ tenant }) => tenant);
+    const links = [...tenants.values()].flatMap(linksOf).filter(isOpen);
+    return Map.groupBy(links, ({ tenant }) => tenant);
+  }
+
+  /**
+   * A parent that a majority holds as alive needs no task. If a deletion is on its way, each replica that stores it
+   * logs it, and so does the one that completes a majority.
+   */
+  async #examine(
+    link: Link,
+    parents: readonly Change[],
+    children: readonly Change[],
+  ): Promise<Required<Omit<Findings, 'needsScan'>>> {
+    const nowMs = this.#deps.coordinator.clock.nowMs();
+    const entriesOf = (keyspace: Keyspace, changes: readonly Change[]) =>
+      changes.map(({ key, cell }) => toEntry(keyspace, key, { cell, nowMs }));
+    const childEntries = entriesOf(link.child, children);
+    const ids = [
+      ...entriesOf(link.parent, parents).flatMap((entry) =>
+        isDeleted(link, entry) ? entry.key : [],
+      ),
+      ...childEntries.flatMap((entry) => parentsOf(link, entry).flatMap((id) => id ?? [])),
+    ];
+    // One tenant's unavailable keys must not stop the others, so its job checks them later.
+    const deleted = await findDeleted(this.#deps, link, ids).catch((error: unknown) => {
+      if (error instanceof StoreError) return ids.filter(isValidKey);
+      throw error;
+    });
+    return {
+      deleted,
+      moved: childEntries.flatMap((entry) => (movedRecord(entry) ? entry.key : [])),
+    };
+  }
+}
+
+type StoredKeyspace = Pick<Keyspace, 'tenant' | 'storageName'>;
+
+function rangeOf({ tenant, storageName }: StoredKeyspace): KeyRange {
+  return { tenant, storageName, from: '', to: undefined };
+}
+
+function storedName({ tenant, storageName }: StoredKeyspace): string {
+  return `${tenant}/${storageName}`;
+}
+
+function recordKey({ tenant, name }: Keyspace): string {
+  return `${tenant}/${name}`;
+}

@@ -1,0 +1,194 @@
+/** One bounded step of a cascade. Every write is conditional, so a step is safe to repeat, also concurrently. */
+import { StoreError } from '../../errors.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
+import type { Entry, Page } from '../store.ts';
+import { isFull, type Backlog, type Progress, type Task } from './backlog.ts';
+import type { Link } from './link.ts';
+import {
+  cascadeTimeoutMs,
+  confirmDeleted,
+  findDeleted,
+  readChildren,
+  readKeys,
+  readOptions,
+  type CascadeDeps,
+} from './reads.ts';
+import { cascadeSuffix, followsParent, movedRecord, parentsOf } from './verdicts.ts';
+
+/** `changed`: the record is no longer as it was read. `refused`: its model does not accept the write. */
+type WriteOutcome = 'written' | 'changed' | 'refused';
+
+const maxTasks = 50;
+/** The number of children that one slice reads, for all its parents together. */
+const maxChildren = 250;
+const maxConcurrentWrites = 32;
+const writeOptions = { level: 'LINEARIZABLE', timeoutMs: cascadeTimeoutMs } as const;
+
+/** Throws the errors of the store. The backlog then stays as it was. */
+export async function runCascadeSlice(
+  deps: CascadeDeps,
+  link: Link,
+  backlog: Backlog,
+): Promise<Progress> {
+  const tasks = backlog.tasks.slice(0, maxTasks);
+  const restored = await restoreMoved(
+    deps,
+    link,
+    tasks.filter(({ kind }) => kind === 'MOVED'),
+  );
+  const { attempts, processed } = await followParents(
+    deps,
+    link,
+    tasks.filter(({ kind }) => kind === 'DELETED'),
+  );
+  const scanned =
+    backlog.scan && !isFull(backlog) ? await scanPage(deps, link, backlog.scan) : undefined;
+  return { attempts: [...restored, ...attempts], scanned, processed };
+}
+
+/**
+ * Reads the children before it confirms the deletion. Each child that it changes therefore referred to the parent at a
+ * moment when that was deleted, and has not been written since.
+ */
+async function followParents(
+  deps: CascadeDeps,
+  link: Link,
+  tasks: readonly Task[],
+): Promise<Progress> {
+  // The first read also brings the deletion to the replicas, which then accept no edit that the second could miss.
+  const suspected = await confirmDeleted(
+    deps,
+    link,
+    tasks.map(({ key }) => key),
+  );
+  const parents = tasks.filter(({ key }) => suspected.has(key));
+  const first = Math.ceil(maxChildren / parents.length);
+  const pages = parents.length > 0 ? await readChildren(deps, link, { parents, first }) : [];
+  const pageOf = new Map(parents.map(({ key }, at) => [key, pages[at]]));
+  const deleted = await confirmDeleted(
+    deps,
+    link,
+    [...suspected].filter((key) => pageOf.get(key)?.edges.length),
+  );
+  const children = [...deleted].flatMap((parent) =>
+    (pageOf.get(parent)?.edges ?? []).flatMap(({ entry }) =>
+      followsParent(link, entry, parent) ? { entry, parent } : [],
+    ),
+  );
+  const unfinished = new Set<string>();
+  let processed = 0;
+  await forEachLimited(children, maxConcurrentWrites, async ({ entry, parent }) => {
+    const outcome = await attempt(deps, link, link.action, writeChild(deps, link, entry, parent));
+    if (outcome === 'written') processed += 1;
+    if (outcome === 'changed') unfinished.add(parent);
+  });
+  const attempts = tasks.map((task) => {
+    const page = pageOf.get(task.key);
+    const after = page && cursorAfter(page);
+    const continued = after === undefined ? undefined : { ...task, after };
+    return { task, next: unfinished.has(task.key) ? task : continued };
+  });
+  return { attempts, processed };
+}
+
+/** Writes as a typed mutation with a context does, so claims, indexes, events and `@updatedAt` follow. */
+async function writeChild(
+  { store }: CascadeDeps,
+  link: Link,
+  entry: Entry,
+  parent: string,
+): Promise<boolean> {
+  const { tenant, child, field, action } = link;
+  const shape = child.model;
+  if (!shape) return false;
+  const target = {
+    keyspace: child.name,
+    key: entry.key,
+    context: store.contextOf(entry, { tenant }),
+  };
+  if (action === 'SET_NULL') {
+    const changes = [{ kind: 'set', path: `/${field}`, value: 'null' }] as const;
+    const record = { action: 'update', shape } as const;
+    await store.update({ tenant }, { ...target, record, changes, keepExpiry: true }, writeOptions);
+  } else {
+    const record = {
+      action: 'delete',
+      shape,
+      writeIdSuffix: cascadeSuffix(field, parent),
+    } as const;
+    await store.delete({ tenant }, { ...target, record }, writeOptions);
+  }
+  return true;
+}
+
+/** Writes back the records that were moved to another parent while a cascade deleted them. */
+async function restoreMoved(
+  deps: CascadeDeps,
+  link: Link,
+  tasks: readonly Task[],
+): Promise<Progress['attempts']> {
+  const { store, coordinator } = deps;
+  const caller = { tenant: link.tenant };
+  const entries = await readKeys(deps, link.child, {
+    keys: tasks.map(({ key }) => key),
+    level: 'ALL',
+  });
+  const unfinished = new Set<string>();
+  await forEachLimited(entries, maxConcurrentWrites, async (entry) => {
+    const { value, expiresAtMs } = movedRecord(entry) ?? {};
+    const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);
+    if (!value || (ttlSeconds ?? 1) <= 0) return;
+    const expect = { context: store.contextOf(entry, caller) };
+    const request = {
+      keyspace: link.child.name,
+      key: entry.key,
+      expect,
+      value,
+      ttlSeconds,
+      isSameRecord: true,
+    };
+    const writing = store
+      .compareAndSet(caller, request, writeOptions)
+      .then(({ applied }) => applied);
+    if ((await attempt(deps, link, 'RESTORE', writing)) === 'changed') unfinished.add(entry.key);
+  });
+  return tasks.map((task) => ({ task, next: unfinished.has(task.key) ? task : undefined }));
+}
+
+async function attempt(
+  { coordinator: { metrics, log } }: CascadeDeps,
+  { tenant, id }: Link,
+  action: Link['action'] | 'RESTORE',
+  writing: Promise<boolean>,
+): Promise<WriteOutcome> {
+  const outcome = await writing.then(
+    (applied): WriteOutcome => (applied ? 'written' : 'changed'),
+    (error: unknown): WriteOutcome => {
+      if (!(error instanceof StoreError)) throw error;
+      if (['CONFLICT', 'NOT_FOUND', 'CONTENDED'].includes(error.code)) return 'changed';
+      if (!['BAD_USER_INPUT', 'UNIQUE_VIOLATION'].includes(error.code)) throw error;
+      log.warn({ tenant, cascade: id, reason: error.message }, 'a cascade skipped a record');
+      return 'refused';
+    },
+  );
+  metrics.cascadeWrites.inc({ action, outcome });
+  return outcome;
+}
+
+async function scanPage(
+  deps: CascadeDeps,
+  link: Link,
+  { stamp, after }: NonNullable<Backlog['scan']>,
+): Promise<Progress['scanned']> {
+  const { tenant, child, index } = link;
+  // Null sorts before the strings.
+  const query = { keyspace: child.name, index, from: '""', first: maxChildren, after };
+  const page = await deps.store.find({ tenant }, query, readOptions(child, 'QUORUM'));
+  const ids = page.edges.flatMap(({ entry }) => parentsOf(link, entry).flatMap((id) => id ?? []));
+  return { stamp, after: cursorAfter(page), deleted: await findDeleted(deps, link, ids) };
+}
+
+/** Returns undefined after the last page. */
+function cursorAfter({ hasNextPage, endCursor, edges }: Page): string | undefined {
+  return hasNextPage ? (endCursor ?? edges.at(-1)?.cursor) : undefined;
+}
