@@ -2,22 +2,59 @@ import { bounds, gateway, help, jsonLines, level, type CommandSpec } from './opt
 
 export const transferCommands = {
   import: {
-    summary: 'Import keys from a JSON or CSV file',
+    summary: "Import keys or a model's records from a JSON or CSV file",
     description: [
       'Each row has a "key", a "value" and an optional "expiresAt", unless you pass --key. FILE may be compressed with gzip. Without FILE, or with "-", import reads standard input.',
-      'Import writes only the keys that differ from the file, so it is safe to repeat. Ctrl-C finishes the writes in flight and prints how to resume. Warnings, such as skipped rows, go to standard error.',
+      'For a model, the file is a table: the "id" column holds the key, columns match fields in any letter case or in snake_case, and the types of the fields decide how each value is read.',
+      'The entire file is checked before the first write. Import writes only the keys that differ from the file, so it is safe to repeat. Ctrl-C finishes the writes in flight and prints how to resume. Warnings, such as skipped rows, go to standard error.',
     ],
     operands: 'KEYSPACE [FILE]',
     options: {
       format: {
         value: 'FORMAT',
-        help: 'File format: json or csv',
+        help: 'File format: json, csv, or copy for the text format of Postgres',
         default: 'detected from the content',
-        choices: ['json', 'csv'],
+        choices: ['json', 'csv', 'copy'],
       },
       key: {
         value: 'COLUMN',
-        help: 'Column, member or JSON Pointer that holds the key. The entire row becomes the value',
+        help: 'Column, member or JSON Pointer that holds the key, or several as A,B. The entire row becomes the value',
+      },
+      'key-separator': { value: 'TEXT', help: 'Text between the parts of a key', default: '/' },
+      map: { value: 'COLUMN=FIELD', help: 'Store a column under another name', isRepeatable: true },
+      ignore: { value: 'A,B', help: 'Columns to leave out', isRepeatable: true },
+      table: {
+        value: 'NAME',
+        help: 'The table to import from a JSON object of tables, or from the output of pg_dump',
+        default: 'the one named like the model',
+      },
+      duplicates: {
+        value: 'ACTION',
+        help: 'Whether to reject rows with the same key, or keep the last',
+        default: 'reject for a model, otherwise last',
+        choices: ['reject', 'last'],
+      },
+      'dry-run': { help: 'Check the file, and write nothing' },
+      'time-zone': {
+        value: 'ZONE',
+        help: 'Models: Zone of times without an offset, such as UTC or Europe/Berlin',
+        default: 'reject them',
+      },
+      dst: {
+        value: 'CHOICE',
+        help: 'Models: Read a time that the clocks skip or repeat as the earlier or later instant',
+        default: 'reject it',
+        choices: ['earlier', 'later'],
+      },
+      null: {
+        value: 'TEXT',
+        help: 'Models: A cell that stands for a missing value, such as NULL',
+        default: 'an empty cell or \\N',
+        isRepeatable: true,
+      },
+      'list-separator': {
+        value: 'TEXT',
+        help: 'Models: Text between the items of a list that has no brackets',
       },
       expires: {
         value: 'COLUMN',
@@ -32,21 +69,22 @@ export const transferCommands = {
       text: { value: 'A,B', help: 'CSV: Columns to import as strings, without type detection' },
       decimal: {
         value: 'SIGN',
-        help: 'CSV: Decimal separator, comma or point',
+        help: 'CSV and models: Decimal separator, comma or point',
         default: 'reject ambiguous numbers such as 1,234',
         choices: ['comma', 'point'],
       },
       dates: {
         value: 'ORDER',
-        help: 'CSV: Date order: dmy, mdy, ymd, or text to leave dates unchanged. Per column: since=dmy,until=mdy',
-        default: 'reject dates that are not ISO 8601',
+        help: 'CSV and models: Date order: dmy, mdy, ymd, or text to leave dates unchanged. Per column: since=dmy,until=mdy',
+        default: 'reject ambiguous dates such as 01/02/2026',
         choices: ['dmy', 'mdy', 'ymd', 'text'],
       },
       'first-year': {
         value: 'YEAR',
-        help: 'CSV: Read two-digit years as YEAR to YEAR+99',
+        help: 'CSV and models: Read two-digit years as YEAR to YEAR+99',
         default: 'reject them',
       },
+      header: { value: 'A,B', help: 'CSV: Column names for a file without a header' },
       'header-line': { value: 'N', help: 'CSV: Line number of the header', default: 'detected' },
       'short-rows': { help: 'CSV: Accept rows that omit their last cells' },
       totals: {
@@ -68,6 +106,7 @@ export const transferCommands = {
     },
     examples: [
       'quorate import demo products.csv --key sku',
+      'quorate import Invoice invoices.csv --time-zone UTC --ignore notes',
       'quorate import demo mongo.jsonl --unwrap mongodb --key _id',
     ],
     exitCodes: {
@@ -88,6 +127,9 @@ export const transferCommands = {
         default: 'csv for .csv, .tsv, .tab and .psv, otherwise json',
         choices: ['json', 'csv'],
       },
+      columns: {
+        help: 'Models: Write a column or member for each field, instead of "key" and "value"',
+      },
       ...bounds,
       delimiter: {
         value: 'CHAR',
@@ -99,7 +141,11 @@ export const transferCommands = {
       ...gateway,
       help,
     },
-    examples: ['quorate export demo demo.jsonl.gz', 'quorate export demo users.csv --prefix user/'],
-    exitCodes: { 4: 'Some keys have conflicting versions, and the CSV file has only the newest' },
+    examples: [
+      'quorate export demo demo.jsonl.gz',
+      'quorate export demo users.csv --prefix user/',
+      'quorate export Invoice invoices.csv --columns',
+    ],
+    exitCodes: { 4: 'Some keys have conflicting versions, and the file has only the newest' },
   },
 } satisfies Record<string, CommandSpec>;

@@ -1,10 +1,27 @@
 import { UsageError } from '../args.ts';
 
 export class FileError extends Error {
-  constructor(line: number, message: string) {
+  readonly line: number;
+  /** The column or field at fault, if the error has one. */
+  readonly column: string | undefined;
+
+  constructor(line: number, message: string, column?: string) {
     super(`Line ${line}: ${message.replace(/\.?$/, '.')}`);
     this.name = 'FileError';
+    this.line = line;
+    this.column = column;
   }
+}
+
+/** The start of a file's text, and the chunks after it. */
+export interface PeekedText {
+  readonly start: string;
+  readonly rest: AsyncIterable<string>;
+}
+
+export async function* prepend<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T, void, void> {
+  yield first;
+  yield* rest;
 }
 
 /** Returns the canonical name of a WHATWG encoding label. Throws `UsageError` for an unknown one. */

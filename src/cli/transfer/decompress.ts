@@ -1,6 +1,6 @@
 import { Readable, pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { withMinFirstChunk } from './decode.ts';
+import { prepend, withMinFirstChunk } from './decode.ts';
 
 const decompressAdvice = 'Decompress it first, or compress it with gzip';
 const saveAsCsvAdvice = 'Save the sheet as CSV (UTF-8) and import that file';
@@ -56,12 +56,8 @@ async function peek(
 ): Promise<{ readonly start: string; readonly chunks: AsyncIterable<Uint8Array> }> {
   const rest = withMinFirstChunk(source, signatureBytes);
   const first = (await rest.next()).value ?? new Uint8Array();
-  const chunks = async function* () {
-    yield first;
-    yield* rest;
-  };
   const start = Buffer.from(first.subarray(0, signatureBytes)).toString('latin1');
-  return { start, chunks: chunks() };
+  return { start, chunks: prepend(first, rest) };
 }
 
 async function* gunzipChunks(

@@ -31,7 +31,7 @@ function fromTimestamp(text: string): string | undefined {
 }
 
 /** The digit counts cover 2001 to 2286 in both units. A smaller number is probably a duration, not a time. */
-function fromUnixTime(text: string): string | undefined {
+export function fromUnixTime(text: string): string | undefined {
   if (/^[1-9]\d{9}(\.\d+)?$/.test(text)) return new Date(Number(text) * 1_000).toISOString();
   if (/^[1-9]\d{12}(\.\d+)?$/.test(text)) return new Date(Number(text)).toISOString();
   return undefined;

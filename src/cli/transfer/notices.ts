@@ -8,6 +8,7 @@ export type NoticeKind =
   | 'columns with mixed types'
   | 'duplicate keys'
   | 'unusual keys'
+  | 'unusual values'
   | 'ignored expiry times'
   | 'kept expiry times'
   | 'removed expiry times'
@@ -18,7 +19,7 @@ export type NoticeKind =
 /** Reports a warning that does not stop the import. */
 export type Notify = (kind: NoticeKind, line: number, message: string) => void;
 
-const maxPrintedPerKind = 10;
+export const maxPrintedPerKind = 10;
 
 /** Prints the first notices of each kind and counts the rest, so that a large file cannot flood the terminal. */
 export class Notices {
@@ -34,6 +35,11 @@ export class Notices {
     this.#counts.set(kind, count);
     if (count <= maxPrintedPerKind) this.#print(`Line ${line}: ${printable(message)}\n`);
   };
+
+  /** Counts notices that come after the printed ones. */
+  addUnprinted(kind: NoticeKind, count: number): void {
+    this.#counts.set(kind, this.count(kind) + count);
+  }
 
   count(kind: NoticeKind): number {
     return this.#counts.get(kind) ?? 0;

@@ -1,35 +1,63 @@
-import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';
+import type { RecordShape } from '../../models/model.ts';
+import {
+  UsageError,
+  integerFlag,
+  listFlag,
+  repeatedFlag,
+  stringFlag,
+  type Flags,
+} from '../args.ts';
+import type { ColumnOptions } from './columns.ts';
+import { unescapeChunks } from './csv/copy.ts';
 import { dateOrders, type DateOrder } from './csv/dates.ts';
 import { csvRows, type CsvOptions } from './csv/rows.ts';
-import { FileError, decodeChunks, resolveEncoding } from './decode.ts';
+import { FileError, decodeChunks, prepend, resolveEncoding, type PeekedText } from './decode.ts';
 import { decompressInput } from './decompress.ts';
-import { jsonRows } from './json/rows.ts';
+import { jsonRows, readObjects, requireExpiry, type JsonOptions } from './json/rows.ts';
+import { selectTable } from './json/select-table.ts';
 import type { Notify } from './notices.ts';
 import { checkRow, type Row } from './row.ts';
+import { TableChoice } from './tables.ts';
+import { modelJsonRows, startsWithTable } from './typed/json-rows.ts';
+import type { ModelOptions } from './typed/model-table.ts';
+import { TimeZone } from './typed/time-zone.ts';
 
-/** Reads the bytes of a file as rows. Without `notify`, notices are discarded. */
-export type RowReader = (chunks: AsyncIterable<Uint8Array>, notify?: Notify) => AsyncIterable<Row>;
+/**
+ * Reads the bytes of a file as rows. Without `notify`, notices are discarded. With a `shape`, the types of that model
+ * decide how each value is read.
+ */
+export type RowReader = (
+  chunks: AsyncIterable<Uint8Array>,
+  notify?: Notify,
+  shape?: RecordShape,
+) => AsyncIterable<Row>;
 
+/** Size of the sample that shows the format, the delimiter and the header. */
+const sampleChars = 65_536;
 const maxLeadingSpace = 1_048_576;
 const jsonAfterComment = /^\s*(?:(?:\/\/|\/\*|#|```).*[\r\n]\s*)+(?:\[\s*)?\{\s*"/;
+/** The result of `json_agg` as `COPY` writes it, with an escaped line break between the objects. */
+const escapedJsonArray = /^\[\{.*\}, \\n \{"/;
+const modelFlags = ['time-zone', 'dst', 'null', 'list-separator'];
 
 /** Returns a reader that tells JSON from CSV by the first character, unless `--format` is set. */
 export function createRowReader(flags: Flags): RowReader {
   const encodingName = stringFlag(flags, 'encoding');
   const encoding = encodingName === undefined ? undefined : resolveEncoding(encodingName);
-  const format = choiceFlag(flags, 'format', ['json', 'csv']);
   const wrapping = choiceFlag(flags, 'unwrap', ['dynamodb', 'mongodb']);
   const csv = parseCsvOptions(flags);
-  const json = { keyMember: csv.keyColumn, expiryMember: csv.expiryColumn, wrapping };
-  return async function* (chunks, notify = () => undefined) {
+  const typed = parseModelOptions(flags);
+  const { format } = csv;
+  return async function* (chunks, notify = () => undefined, shape) {
+    const modelFlag = modelFlags.find((name) => flags[name] !== undefined);
+    if (!shape && modelFlag !== undefined)
+      throw new UsageError(`--${modelFlag} applies only to a model, and this keyspace has none.`);
     const text = decodeChunks(decompressInput(chunks), encoding);
     try {
-      const start = await firstText(text);
-      const allText = async function* () {
-        yield start;
-        yield* text;
-      };
-      const isJson = format === undefined ? /^\s*[{[]/.test(start) : format === 'json';
+      const peeked = await peekText(text);
+      const { start } = peeked;
+      const isJson =
+        format === 'json' || (format !== 'csv' && /^\s*[{[]/.test(start) && !csv.header);
       if (format === undefined && jsonAfterComment.test(start.slice(0, 4_096)))
         throw new FileError(
           1,
@@ -37,17 +65,36 @@ export function createRowReader(flags: Flags): RowReader {
         );
       if (wrapping && !isJson)
         throw new UsageError('--unwrap applies to JSON, but the file is CSV.');
-      const rows = isJson
-        ? jsonRows(allText(), { ...json, notify })
-        : csvRows(allText(), { ...csv, notify });
+      const options = { ...csv, wrapping, notify };
+      const model = shape && { ...options, ...typed, shape };
+      const rows = isJson ? readJson(peeked, options, model) : csvRows(peeked, options, model);
       for await (const row of rows) {
-        checkRow(row);
+        if (row.versions.length > 0) checkRow(row);
         yield row;
       }
     } finally {
       await text.return();
     }
   };
+}
+
+function readJson(
+  { start, rest }: PeekedText,
+  options: JsonOptions & Pick<CsvOptions, 'format' | 'table'>,
+  model: (ModelOptions & JsonOptions) | undefined,
+): AsyncIterable<Row> {
+  const { format, table, wrapping, expiryColumn } = options;
+  const isEscaped = format === 'copy' || (format === undefined && escapedJsonArray.test(start));
+  const chunks = prepend(start, rest);
+  const text = isEscaped ? unescapeChunks(chunks) : chunks;
+  const hasTables =
+    table !== undefined || (model && wrapping !== 'dynamodb' && startsWithTable(start, model));
+  const objects = readObjects(
+    hasTables ? selectTable(text, new TableChoice(table, model?.shape.name)) : text,
+    options,
+  );
+  const rows = model ? modelJsonRows(objects, model) : jsonRows(objects, options);
+  return expiryColumn === undefined ? rows : requireExpiry(rows, expiryColumn);
 }
 
 export function choiceFlag<T extends string>(
@@ -61,22 +108,54 @@ export function choiceFlag<T extends string>(
   throw new UsageError(`--${name} must be ${choices.join(' or ')}; got "${text}".`);
 }
 
-/** Reads up to the first chunk that is not blank. */
-async function firstText(text: AsyncIterator<string, void>): Promise<string> {
-  let start = '';
-  while (start.length <= maxLeadingSpace) {
+/** Reads a sample that is not blank, unless the entire file is. */
+async function peekText(text: AsyncGenerator<string, void, void>): Promise<PeekedText> {
+  let [start, isBlank] = ['', true];
+  while (isBlank || start.length < sampleChars) {
+    if (start.length > maxLeadingSpace)
+      throw new FileError(1, `the file begins with more than ${maxLeadingSpace} blank characters`);
     const next = await text.next();
-    if (next.done) return start;
+    if (next.done) break;
     start += next.value;
-    if (/\S/.test(next.value)) return start;
+    isBlank &&= !/\S/.test(next.value);
   }
-  throw new FileError(1, `the file begins with more than ${maxLeadingSpace} blank characters`);
+  return { start, rest: text };
+}
+
+function parseColumnOptions(flags: Flags): ColumnOptions {
+  const pairs = repeatedFlag(flags, 'map').flatMap((option) => option.split(','));
+  const renames = pairs.map((pair) => {
+    const [, from, to] = /^(.+)=(.+)$/s.exec(pair) ?? [];
+    if (from !== undefined && to !== undefined) return [from, to] as const;
+    throw new UsageError(`--map must be COLUMN=FIELD, such as surname=lastName; got "${pair}".`);
+  });
+  return {
+    keyColumn: stringFlag(flags, 'key'),
+    keySeparator: stringFlag(flags, 'key-separator') ?? '/',
+    expiryColumn: stringFlag(flags, 'expires'),
+    renames: new Map(renames),
+    ignored: repeatedFlag(flags, 'ignore').flatMap((option) => option.split(',')),
+  };
+}
+
+function parseModelOptions(
+  flags: Flags,
+): Pick<ModelOptions, 'timeZone' | 'dst' | 'nullTexts' | 'listSeparator'> {
+  const zone = stringFlag(flags, 'time-zone');
+  return {
+    timeZone: zone === undefined ? undefined : new TimeZone(zone),
+    dst: choiceFlag(flags, 'dst', ['earlier', 'later']),
+    nullTexts: repeatedFlag(flags, 'null'),
+    listSeparator: stringFlag(flags, 'list-separator'),
+  };
 }
 
 function parseCsvOptions(flags: Flags): Omit<CsvOptions, 'notify'> {
   return {
-    keyColumn: stringFlag(flags, 'key'),
-    expiryColumn: stringFlag(flags, 'expires'),
+    ...parseColumnOptions(flags),
+    format: choiceFlag(flags, 'format', ['json', 'csv', 'copy']),
+    table: stringFlag(flags, 'table'),
+    header: flags['header'] === undefined ? undefined : listFlag(flags, 'header'),
     headerLine: integerFlag(flags, 'header-line', { min: 1, max: 1_000 }),
     textColumns: stringFlag(flags, 'text')?.split(',') ?? [],
     decimal: choiceFlag(flags, 'decimal', ['comma', 'point']),

@@ -15,10 +15,12 @@ export interface Row {
   readonly siblingExpiries?: readonly (string | undefined)[];
   /** True if the file explicitly states that the key does not expire. */
   readonly isPermanent?: boolean;
+  /** The values that do not fit the model. Such a row is never written. */
+  readonly problems?: readonly FileError[];
 }
 
 /** The deepest nesting that the gateway accepts in a value. */
-const maxDepth = 500;
+export const maxDepth = 500;
 
 /** Throws for a row that no keyspace accepts. The gateway would reject the entire batch without naming the row. */
 export function checkRow({ line, key, versions }: Row): void {
@@ -43,5 +45,5 @@ export function excerpt(text: string): string {
 
 /** Quotes a column name for a suggested option, so that pasting it into a shell runs nothing. */
 export function shellQuote(name: string): string {
-  return /^[\w.-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+  return /^[\w.,-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 }

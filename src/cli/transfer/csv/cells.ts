@@ -1,5 +1,5 @@
 import { oneLine } from '../json/one-line.ts';
-import { AmbiguousCellError, toIsoDate, type DateOptions } from './dates.ts';
+import { CellError, toIsoDate, type DateOptions } from './dates.ts';
 
 /**
  * Converts between CSV cells and JSON values.
@@ -28,6 +28,20 @@ export function unescapeFormula(cell: string): string {
   return escapedFormulaStart.test(cell) ? cell.slice(1) : cell;
 }
 
+/** Converts text to a cell of `export --columns`. Text that CSV would not preserve is written as a JSON string. */
+export function toTextCell(text: string): string {
+  const needsJson = !text.isWellFormed() || text.includes('\0') || isEscapedString(text);
+  return needsJson ? JSON.stringify(text) : escapeFormula(text);
+}
+
+export function fromTextCell(cell: string): string {
+  return isEscapedString(cell) ? (JSON.parse(cell) as string) : unescapeFormula(cell);
+}
+
+function isEscapedString(text: string): boolean {
+  return text.startsWith('"') && text.includes('\\') && isJson(text);
+}
+
 /** Converts JSON to a cell that `cellToJson` converts back to the same JSON. */
 export function jsonToCell(json: string, { hasSemicolons = false }: CellFormat): string {
   if (!json.startsWith('"'))
@@ -49,7 +63,7 @@ export function jsonToCell(json: string, { hasSemicolons = false }: CellFormat):
   }
 }
 
-/** Converts a cell to JSON text, or to undefined if it is empty. Throws `AmbiguousCellError`. */
+/** Converts a cell to JSON text, or to undefined if it is empty. Throws `CellError`. */
 export function cellToJson(cell: string, format: CellFormat): string | undefined {
   const text = cell.trim();
   if (text === '') return undefined;
@@ -62,7 +76,7 @@ export function cellToJson(cell: string, format: CellFormat): string | undefined
   );
 }
 
-function isJson(text: string): boolean {
+export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
     return true;
@@ -108,8 +122,8 @@ function parseNumberAs(text: string, decimal: keyof typeof numberFormats): strin
   return isJson(plain) ? plain : undefined;
 }
 
-function ambiguousNumber(text: string): AmbiguousCellError {
-  return new AmbiguousCellError(
+function ambiguousNumber(text: string): CellError {
+  return new CellError(
     `"${text}" is an ambiguous number. Pass --decimal comma or --decimal point, or --text COLUMN to keep it as text`,
   );
 }

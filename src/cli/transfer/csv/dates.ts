@@ -12,8 +12,8 @@ export interface DateOptions {
   readonly firstYear?: number | undefined;
 }
 
-/** A cell that cannot be read without guessing. The message names the option that decides it. */
-export class AmbiguousCellError extends Error {}
+/** A cell that is invalid, or cannot be read without guessing. The message names the option that decides it. */
+export class CellError extends Error {}
 
 const date =
   /^(\d{1,4})([./-])(\d{1,2})\2(\d{1,4})(?:,? +(\d{1,2}):(\d{2})(?::(\d{2}))?(?:[ \u202f]?([ap])m)?)?$/i;
@@ -22,7 +22,7 @@ const isoDate = /^\d{4}-\d{2}-\d{2}(?: |$)/;
 const hasYear = /^(?:\d{1,2}\D\d+\D(?:\d{2}|\d{4})|\d{4}\D\d+\D\d{1,2})(?!\d)/;
 const startsWithShortYear = /^\d{2}\D\d+\D\d(?!\d)/;
 
-/** Converts a date such as `31.12.2026` to ISO 8601. Returns undefined for other text. Throws `AmbiguousCellError`. */
+/** Converts a date such as `31.12.2026` to ISO 8601. Returns undefined for other text. Throws `CellError`. */
 export function toIsoDate(text: string, { dates, firstYear }: DateOptions): string | undefined {
   const match = date.exec(text);
   if (!match || dates === 'text') return undefined;
@@ -33,13 +33,13 @@ export function toIsoDate(text: string, { dates, firstYear }: DateOptions): stri
   }
   if (!hasYear.test(text) && !(dates === 'ymd' && startsWithShortYear.test(text))) return undefined;
   if (dates === undefined)
-    throw new AmbiguousCellError(
+    throw new CellError(
       `"${text}" may be a date. Pass --dates COLUMN=dmy, mdy or ymd to store it in ISO 8601, or --dates text to keep it`,
     );
   return convertDate(match, { dates, firstYear });
 }
 
-/** Returns a matched date in ISO 8601. Throws `AmbiguousCellError` if its day or time does not exist. */
+/** Returns a matched date in ISO 8601. Throws `CellError` if its day or time does not exist. */
 function convertDate(
   match: RegExpExecArray,
   { dates, firstYear }: DateOptions & { readonly dates: keyof typeof orders },
@@ -54,7 +54,7 @@ function convertDate(
   const fullYear =
     year.length === 2 && isValid(2_000) ? withCentury(year, text, firstYear) : Number(year);
   if (fullYear < 1_000 || !isValid(fullYear))
-    throw new AmbiguousCellError(
+    throw new CellError(
       `"${text}" is not a valid date for --dates ${dates}. Correct it, or pass --text COLUMN to keep it`,
     );
   const time = formatTime(match.slice(5), text);
@@ -67,9 +67,9 @@ export function isCalendarDay(year: number, month: number, day: number): boolean
   return parsed.getUTCMonth() === month - 1 && parsed.getUTCDate() === day;
 }
 
-function withCentury(year: string, text: string, firstYear: number | undefined): number {
+export function withCentury(year: string, text: string, firstYear: number | undefined): number {
   if (firstYear === undefined)
-    throw new AmbiguousCellError(
+    throw new CellError(
       `"${text}" has a two-digit year. Pass --first-year 1970 to read such years as 1970 to 2069, or --text COLUMN if it is not a date`,
     );
   return firstYear + ((Number(year) - (firstYear % 100) + 100) % 100);
@@ -82,7 +82,7 @@ function formatTime(parts: readonly (string | undefined)[], text: string): strin
   const hour = Number(hourText);
   const isHour = meridiem === undefined ? hour <= 23 : hour >= 1 && hour <= 12;
   if (!isHour || Number(minute) > 59 || Number(second) > 59)
-    throw new AmbiguousCellError(
+    throw new CellError(
       `"${text}" has an invalid time of day. Correct it, or pass --text COLUMN to keep it`,
     );
   const hours = meridiem === undefined ? hour : (hour % 12) + (/p/i.test(meridiem) ? 12 : 0);

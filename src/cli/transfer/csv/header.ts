@@ -1,12 +1,17 @@
 import { truncate } from '../../output/printable.ts';
+import { isNamed } from '../columns.ts';
 import { FileError } from '../decode.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt } from '../row.ts';
 import { firstRecords, type CsvRecord, type Dialect } from './records.ts';
 
 export interface HeaderOptions {
-  /** The column that holds the key. Default: `key`. */
-  readonly keyColumn?: string | undefined;
+  /** From `--key`. */
+  readonly keyColumn: string | undefined;
+  /** The name that the key column has without `--key`. */
+  readonly defaultKey: string;
+  /** Returns true for the name of a column that can hold the key, or a part of it. */
+  readonly isKey: (name: string) => boolean;
   readonly headerLine?: number | undefined;
 }
 
@@ -23,17 +28,20 @@ const delimiters = [',', ';', '\t', '|'] as const;
  * above it as skipped, and rejects the file if those rows look like part of the table.
  */
 export function findHeader(start: string, options: HeaderOptions, notify: Notify): Header {
-  const { keyColumn = 'key', headerLine } = options;
+  const { isKey, headerLine } = options;
   const attempts = delimiters.map((delimiter) => ({
     delimiter,
     records: firstRecords(start, { delimiter, isSpaced: false }, headerLine ?? maxRowsAbove),
   }));
   const isCandidate = ({ line }: CsvRecord): boolean => line === (headerLine ?? line);
   const candidates = attempts.flatMap(({ delimiter, records }) => {
-    const header = records.find((record) => isCandidate(record) && hasColumn(record, keyColumn));
+    const header = records.find((record) => isCandidate(record) && hasColumn(record, isKey));
     return header ? [{ delimiter, header, above: records.slice(0, records.indexOf(header)) }] : [];
   });
-  const [best] = candidates.toSorted((a, b) => b.header.cells.length - a.header.cells.length);
+  // A table that starts on the first line wins, because a cell below it may hold the key's name between other delimiters.
+  const rank = ({ line, cells }: CsvRecord): number =>
+    cells.length + (line === 1 && cells.length > 1 ? start.length : 0);
+  const [best] = candidates.toSorted((a, b) => rank(b.header) - rank(a.header));
   if (!best)
     throw missingKeyColumn(
       attempts.flatMap(({ records }) => records.filter(isCandidate)),
@@ -53,14 +61,21 @@ export function findHeader(start: string, options: HeaderOptions, notify: Notify
   return { delimiter, isSpaced, line: header.line };
 }
 
-/** Compares a column name with a name from the command line, ignoring case and surrounding spaces. */
-export function isNamed(cell: string, name: string): boolean {
-  return cell.trim().normalize().toLowerCase() === name.trim().normalize().toLowerCase();
+function hasColumn({ cells }: CsvRecord, matches: (name: string) => boolean): boolean {
+  // The dialect is not known yet, so a quoted name that follows a space still has its quotes.
+  return cells.some((cell) => matches(cell.replace(/^ +"(.*)"$/, '$1')));
 }
 
-function hasColumn({ cells }: CsvRecord, name: string): boolean {
-  // The dialect is not known yet, so a quoted name that follows a space still has its quotes.
-  return cells.some((cell) => isNamed(cell.replace(/^ +"(.*)"$/, '$1'), name));
+/** Returns the dialect of a file without a header: the one that gives its first row `count` cells. */
+export function findDialect(start: string, count: number): Dialect {
+  const attempts = delimiters.map((delimiter) => {
+    const [first] = firstRecords(start, { delimiter, isSpaced: false }, 1);
+    return { delimiter, isSpaced: false, cells: first?.cells.length ?? 0 };
+  });
+  return (
+    attempts.find(({ cells }) => cells === count) ??
+    attempts.reduce((best, attempt) => (attempt.cells > best.cells ? attempt : best))
+  );
 }
 
 function width({ cells }: CsvRecord): number {
@@ -82,11 +97,13 @@ function checkAbove(header: CsvRecord, above: readonly CsvRecord[], options: Hea
   const [first, last] = [tableRows[0], tableRows.at(-1)];
   if (!first || !last) return;
   // One wide row can be a title with a comma in it, if an empty line or the standard column names follow.
-  const isStandard = hasColumn(header, 'key') && hasColumn(header, 'value');
+  const isStandard = ['key', 'value'].every((name) =>
+    hasColumn(header, (cell) => isNamed(cell, name)),
+  );
   if (!hasNumber && tableRows.length === 1 && (isStandard || isSeparate)) return;
   throw new FileError(
     first.line,
-    `${noKeyColumn(first, options)}. Line ${header.line} contains "${options.keyColumn ?? 'key'}", but the rows above it look like data; if it is the header, pass --header-line ${header.line}`,
+    `${noKeyColumn(first, options)}. Line ${header.line} contains "${options.keyColumn ?? options.defaultKey}", but the rows above it look like data; if it is the header, pass --header-line ${header.line}`,
   );
 }
 
@@ -97,16 +114,20 @@ function missingKeyColumn(records: readonly CsvRecord[], options: HeaderOptions)
     .toSorted((a, b) => a.line - b.line || width(b) - width(a))[0];
   // The first row is the header, unless it is a title that is much narrower than the table.
   const likely = first && widest && 2 * width(first) > width(widest) ? first : widest;
-  if (likely) return new FileError(likely.line, noKeyColumn(likely, options));
+  if (likely)
+    return new FileError(
+      likely.line,
+      `${noKeyColumn(likely, options)}. If the file has no header, name its columns with --header A,B`,
+    );
   return new FileError(
     options.headerLine ?? 1,
     'no complete header row begins here. Check --header-line, and check for an unclosed quotation mark',
   );
 }
 
-function noKeyColumn({ cells }: CsvRecord, { keyColumn }: HeaderOptions): string {
+function noKeyColumn({ cells }: CsvRecord, { keyColumn, defaultKey }: HeaderOptions): string {
   const names = truncate(cells.map((name) => `"${name.trim()}"`).join(', '), 200);
   return keyColumn === undefined
-    ? `no column is named "key"; found ${names}. Pass --key COLUMN to choose the key column`
+    ? `no column is named "${defaultKey}"; found ${names}. Pass --key COLUMN to choose the key column`
     : `the --key column "${keyColumn}" does not exist; found ${names}`;
 }

@@ -18,7 +18,7 @@ export interface Dialect {
 /** The column limit of Excel. */
 const maxColumns = 16_384;
 /** Four times the largest value that a keyspace can accept. */
-const maxRowChars = 4_194_304;
+export const maxRowChars = 4_194_304;
 
 interface Parsed {
   readonly record: readonly string[];

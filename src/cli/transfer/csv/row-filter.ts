@@ -1,6 +1,6 @@
+import { isNamed } from '../columns.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt } from '../row.ts';
-import { isNamed } from './header.ts';
 import type { CsvRecord } from './records.ts';
 
 export interface FilterOptions {

@@ -1,85 +1,150 @@
-import { FileError } from '../decode.ts';
+import {
+  indexOfColumn,
+  isNamed,
+  joinKey,
+  keyColumns,
+  targetNames,
+  warnAboutKey,
+  exportedExpiry,
+  type ColumnOptions,
+} from '../columns.ts';
+import { FileError, type PeekedText } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt, shellQuote, type Row } from '../row.ts';
+import { createModelRowReader, isModelTable } from '../typed/csv-rows.ts';
+import { createExportFitter } from '../typed/json-rows.ts';
+import type { ModelOptions } from '../typed/model-table.ts';
+import { estimateNumber } from '../typed/numbers.ts';
 import { cellToJson, unescapeFormula, type CellFormat } from './cells.ts';
 import { createTypeCheck } from './column-types.ts';
-import { AmbiguousCellError, type DateOrder } from './dates.ts';
-import { findHeader, isNamed, type HeaderOptions } from './header.ts';
+import { CellError, type DateOrder } from './dates.ts';
 import { unescapeInnerFormulas } from './inner-formulas.ts';
-import { csvRecords, type CsvRecord } from './records.ts';
+import { openTable, type LayoutOptions, type OpenTable } from './open-table.ts';
+import type { CsvRecord } from './records.ts';
 import { RowFilter, type FilterOptions } from './row-filter.ts';
 
-export interface CsvOptions extends CellFormat, HeaderOptions {
+export interface CsvOptions extends CellFormat, ColumnOptions, LayoutOptions {
   /** Columns to import as strings, without type detection. */
   readonly textColumns: readonly string[];
   /** The date order of individual columns. `dates` applies to the others. */
   readonly dateColumns: ReadonlyMap<string, DateOrder>;
-  readonly expiryColumn: string | undefined;
   readonly allowsShortRows: boolean;
   readonly totals: FilterOptions['totals'];
   readonly notify: Notify;
 }
 
-/** Size of the sample used to detect the delimiter and the header. */
-const sampleChars = 65_536;
+interface TableOptions extends CsvOptions {
+  /** True for a file from `quorate export`. */
+  readonly isExport: boolean;
+}
 
 /** Detects the header and delimiter of a CSV file and yields its data rows. */
 export async function* csvRows(
-  chunks: AsyncIterable<string>,
-  csvOptions: CsvOptions,
+  text: PeekedText,
+  options: CsvOptions,
+  model: ModelOptions | undefined,
 ): AsyncGenerator<Row, void, void> {
-  const iterator = chunks[Symbol.asyncIterator]();
-  let start = '';
-  while (start.length < sampleChars) {
-    const next = await iterator.next();
-    if (next.done) break;
-    start += next.value;
-  }
-  if (start.trim() === '') throw new FileError(1, 'the file is empty');
-  const header = findHeader(start, csvOptions, csvOptions.notify);
-  const fromHeader = async function* () {
-    yield start.replace(
-      new RegExp(String.raw`^(?:[^\r\n]*(?:\r\n|\n|\r(?!\n))){${header.line - 1}}`),
-      '',
-    );
-    yield* { [Symbol.asyncIterator]: () => iterator };
-  };
-  const options = { ...csvOptions, hasSemicolons: header.delimiter === ';' };
-  let table: Table | undefined;
-  for await (const record of csvRecords(fromHeader(), header, header.line)) {
-    const row = table?.toRow(record);
+  const table = openTable(text, options, model);
+  const hasSemicolons = table.delimiter === ';';
+  let toRow: ((record: CsvRecord) => Row | undefined) | undefined;
+  for await (const record of table.records) {
+    const row = toRow?.(record);
     if (row) yield row;
-    table ??= new Table(record, options);
+    toRow ??= createRecordReader(
+      { ...table, header: record },
+      { ...options, hasSemicolons },
+      model && { ...model, hasSemicolons },
+    );
   }
+}
+
+/** Returns a converter for the records below a header. It returns undefined for a row that holds no data. */
+function createRecordReader(
+  { header, syntax }: OpenTable & { readonly header: CsvRecord },
+  options: CsvOptions,
+  model: ModelOptions | undefined,
+): (record: CsvRecord) => Row | undefined {
+  const names = header.cells.map((cell) => cell.trim());
+  checkNames(names, header.line, options);
+  const isKeyValue = options.keyColumn === undefined && names.join() === 'key,value,expiresAt';
+  const isColumnExport = names.includes(exportedExpiry);
+  const filter = new RowFilter({
+    names,
+    // Exports and dumps have no totals.
+    totals:
+      options.totals ?? (isKeyValue || isColumnExport || syntax === 'copy' ? 'keep' : undefined),
+    notify: options.notify,
+    parseNumber: (cell) => (model ? estimateNumber(cell, options) : parseNumber(cell, options)),
+  });
+  const minCells = options.allowsShortRows ? 0 : names.findLastIndex((name) => name !== '') + 1;
+  const isHeaderQuoted = syntax !== 'copy' && header.quoted.every(Boolean);
+  const toRow =
+    model && isModelTable(names, model)
+      ? createModelRowReader(header, syntax, model)
+      : createUntypedReader(header, { ...options, isExport: isKeyValue }, model);
+  return (record) => {
+    const { line, cells, quoted } = record;
+    // The key of an exported row can consist of spaces.
+    const isExported = isColumnExport && quoted[0] === true && cells[0] !== '' && !cells[0]?.trim();
+    if (!isExported && !filter.isData(record)) return undefined;
+    if (cells.length < minCells)
+      throw new FileError(
+        line,
+        `the row has ${cells.length} of the header's ${minCells} cells, so the file may be truncated or a line break may be unquoted. Pass --short-rows if rows omit their empty last cells`,
+      );
+    // Postgres quotes "" and "null" to distinguish them from NULL. Quotes carry no meaning if every cell is quoted.
+    return toRow(record, !isHeaderQuoted || !quoted.every(Boolean));
+  };
+}
+
+function createUntypedReader(
+  header: CsvRecord,
+  options: TableOptions,
+  model: ModelOptions | undefined,
+): (record: CsvRecord, hasLiterals: boolean) => Row {
+  // For a model, --map and --ignore name the members inside the value.
+  const table = new Table(
+    header,
+    model ? { ...options, ignored: [], renames: new Map() } : options,
+  );
+  const fit = model ? createExportFitter(model) : (row: Row) => row;
+  return (record, hasLiterals) => fit(table.toRow(record, hasLiterals));
 }
 
 /** Returns the JSON of a cell, or undefined for a missing value. */
 type CellReader = (cell: string, line: number) => string | undefined;
 
-/** Converts the records below a header to rows. Column indexes are -1 for columns that the file does not have. */
+/** Converts records to rows by detecting each cell's type. Column indexes are -1 for columns that the file lacks. */
 class Table {
   readonly #names: readonly string[];
-  readonly #keyIndex: number;
+  /** The member that each column is stored as. */
+  readonly #targets: readonly (string | undefined)[];
+  readonly #keyIndexes: readonly number[];
   readonly #valueIndex: number;
   readonly #expiryIndex: number;
-  readonly #minCells: number;
-  readonly #isHeaderQuoted: boolean;
   readonly #readers: readonly CellReader[];
-  readonly #filter: RowFilter;
-  readonly #notify: Notify;
+  readonly #options: CsvOptions;
 
-  constructor(header: CsvRecord, options: CsvOptions) {
-    const { keyColumn, expiryColumn, notify } = options;
+  constructor(header: CsvRecord, options: TableOptions) {
+    const { isExport, keyColumn, expiryColumn, notify } = options;
     const names = header.cells.map((cell) => cell.trim());
-    checkNames(names, header.line, options);
+    const indexOf = (name: string): number => indexOfColumn(names, name);
+    const keyNames = keyColumns(keyColumn ?? 'key', (name) => indexOf(name) >= 0);
+    checkExist(names, header.line, {
+      key: keyNames,
+      ignore: options.ignored,
+      map: [...options.renames.keys()],
+    });
     this.#names = names;
-    this.#notify = notify;
-    this.#keyIndex = indexOf(names, keyColumn ?? 'key');
-    this.#valueIndex = keyColumn === undefined ? indexOf(names, 'value') : -1;
+    this.#targets = targetNames(names, options);
+    checkDistinct(this.#targets, header.line);
+    this.#options = options;
+    this.#keyIndexes = keyNames.map(indexOf);
+    this.#valueIndex = keyColumn === undefined ? indexOf('value') : -1;
     const standardExpiry = names.findIndex((name) => /^expires[ _-]?at$/i.test(name));
     const expiryName = names[standardExpiry] ?? '';
-    if (expiryColumn !== undefined) this.#expiryIndex = indexOf(names, expiryColumn);
+    if (expiryColumn !== undefined) this.#expiryIndex = indexOf(expiryColumn);
     else this.#expiryIndex = this.#valueIndex < 0 ? -1 : standardExpiry;
     if (this.#expiryIndex < 0 && standardExpiry >= 0)
       notify(
@@ -87,41 +152,27 @@ class Table {
         header.line,
         `the column "${expiryName}" is stored inside the value and does not make keys expire. Pass --expires ${shellQuote(expiryName)} if it should.`,
       );
-    this.#minCells = options.allowsShortRows ? 0 : names.findLastIndex((name) => name !== '') + 1;
-    this.#isHeaderQuoted = header.quoted.every(Boolean);
-    // A file from `quorate export` has no totals, and its values may be of any type.
-    const isExport = this.#valueIndex >= 0 && names.join() === 'key,value,expiresAt';
+    // The values of an export may be of any type.
+    const readerOptions = isExport ? { ...options, notify: () => undefined } : options;
     this.#readers = names.map((name, index) =>
-      createCellReader(
-        name,
-        index === this.#valueIndex,
-        isExport ? { ...options, notify: () => undefined } : options,
-      ),
+      createCellReader(name, index === this.#valueIndex, readerOptions),
     );
-    const totals = options.totals ?? (isExport ? 'keep' : undefined);
-    this.#filter = new RowFilter({
-      names,
-      totals,
-      notify,
-      parseNumber: (cell) => parseNumber(cell, options),
-    });
   }
 
-  /** Returns undefined for a row that holds no data. */
-  toRow(rawRecord: CsvRecord): Row | undefined {
-    if (!this.#filter.isData(rawRecord)) return undefined;
+  toRow(rawRecord: CsvRecord, hasLiterals: boolean): Row {
     const record = { ...rawRecord, cells: rawRecord.cells.map(unescapeInnerFormulas) };
     const { line, cells } = record;
-    if (cells.length < this.#minCells)
-      throw new FileError(
-        line,
-        `the row has ${cells.length} of the header's ${this.#minCells} cells, so the file may be truncated or a line break may be unquoted. Pass --short-rows if rows omit their empty last cells`,
-      );
-    const key = unescapeFormula(cells[this.#keyIndex] ?? '');
-    if (key === '')
-      throw new FileError(line, `the key column "${this.#names[this.#keyIndex]}" is empty`);
-    if (!record.quoted[this.#keyIndex]) warnAboutKey(key, line, this.#notify);
-    const value = this.#valueIndex < 0 ? this.#objectOf(record) : this.#valueOf(record);
+    const parts = this.#keyIndexes.map((index) => {
+      const part = unescapeFormula(cells[index] ?? '');
+      if (part === '') throw new FileError(line, `the key column "${this.#names[index]}" is empty`);
+      if (!record.quoted[index]) warnAboutKey(part, line, this.#options.notify);
+      return part;
+    });
+    const key = joinKey(parts, this.#options.keySeparator, line);
+    const value =
+      this.#valueIndex < 0
+        ? this.#objectOf(record, hasLiterals)
+        : this.#valueOf(record, hasLiterals);
     const expiry =
       this.#expiryIndex < 0
         ? { expiresAt: undefined }
@@ -129,11 +180,16 @@ class Table {
     return { line, key, versions: [value], ...expiry };
   }
 
-  #valueOf(record: CsvRecord): string {
+  #isIgnored(index: number): boolean {
+    return index < this.#targets.length && this.#targets[index] === undefined;
+  }
+
+  #valueOf(record: CsvRecord, hasLiterals: boolean): string {
     const { line, cells } = record;
-    const usedIndexes = [this.#keyIndex, this.#valueIndex, this.#expiryIndex];
+    const usedIndexes = [...this.#keyIndexes, this.#valueIndex, this.#expiryIndex];
     const other = cells.findIndex(
-      (cell, index) => cell.trim() !== '' && !usedIndexes.includes(index),
+      (cell, index) =>
+        cell.trim() !== '' && !usedIndexes.includes(index) && !this.#isIgnored(index),
     );
     if (other >= 0) {
       const column = this.#names[other] ? `column "${this.#names[other]}"` : `cell ${other + 1}`;
@@ -142,7 +198,7 @@ class Table {
         `${column} has ${excerpt(cells[other] ?? '')}, but only the column "value" is imported. Pass --key key to import the entire row`,
       );
     }
-    const json = this.#jsonAt(record, this.#valueIndex, this.#hasLiterals(record)) ?? '""';
+    const json = this.#jsonAt(record, this.#valueIndex, hasLiterals) ?? '""';
     if (json !== 'null') return json;
     throw new FileError(
       line,
@@ -150,10 +206,10 @@ class Table {
     );
   }
 
-  #objectOf(record: CsvRecord): string {
-    const hasLiterals = this.#hasLiterals(record);
+  #objectOf(record: CsvRecord, hasLiterals: boolean): string {
     const members = record.cells.flatMap((cell, index) => {
-      const name = this.#names[index] ?? '';
+      if (this.#isIgnored(index)) return [];
+      const name = this.#targets[index] ?? '';
       if (name === '' && cell.trim() !== '')
         throw new FileError(
           record.line,
@@ -163,11 +219,6 @@ class Table {
       return json === undefined ? [] : [`${JSON.stringify(name)}:${json}`];
     });
     return `{${members.join(',')}}`;
-  }
-
-  /** Postgres quotes "" and "null" to distinguish them from NULL. Quotes carry no meaning if every cell is quoted. */
-  #hasLiterals({ quoted }: CsvRecord): boolean {
-    return !this.#isHeaderQuoted || !quoted.every(Boolean);
   }
 
   #jsonAt(
@@ -180,48 +231,36 @@ class Table {
     try {
       return isLiteral ? JSON.stringify(cell) : this.#readers[index]?.(cell, line);
     } catch (error) {
-      if (!(error instanceof AmbiguousCellError)) throw error;
+      if (!(error instanceof CellError)) throw error;
       throw new FileError(line, `column "${this.#names[index]}": ${error.message}`);
     }
   }
 }
 
-/** Warns about an unquoted key that is probably not what the author meant. The key is stored as it is written. */
-function warnAboutKey(key: string, line: number, notify: Notify): void {
-  if (key !== key.trim())
-    notify(
-      'unusual keys',
-      line,
-      `the key ${excerpt(key)} has leading or trailing spaces, which are preserved.`,
-    );
-  else if (/^\d[.,]\d+E\+\d\d$/.test(key))
-    notify(
-      'unusual keys',
-      line,
-      `the key ${excerpt(key)} looks like a long number that a spreadsheet has rounded.`,
-    );
-}
-
-/** Prefers the exact name, because a file can have both `id` and `ID`. */
-function indexOf(names: readonly string[], name: string): number {
-  return names.includes(name)
-    ? names.indexOf(name)
-    : names.findIndex((candidate) => isNamed(candidate, name));
-}
-
 function checkNames(names: readonly string[], line: number, options: CsvOptions): void {
-  const seen = new Set<string>();
-  for (const name of names) {
-    if (name !== '' && seen.has(name)) throw new FileError(line, `two columns are named "${name}"`);
-    seen.add(name);
-  }
-  const named = {
+  checkDistinct(names, line);
+  checkExist(names, line, {
     text: options.textColumns,
     dates: [...options.dateColumns.keys()],
     expires: options.expiryColumn === undefined ? [] : [options.expiryColumn],
-  };
-  for (const [option, columns] of Object.entries(named)) {
-    const unknown = columns.find((column) => indexOf(names, column) < 0);
+  });
+}
+
+function checkDistinct(names: readonly (string | undefined)[], line: number): void {
+  const seen = new Set<string | undefined>();
+  for (const name of names) {
+    if (name && seen.has(name)) throw new FileError(line, `two columns are named "${name}"`);
+    seen.add(name);
+  }
+}
+
+function checkExist(
+  names: readonly string[],
+  line: number,
+  columnsByOption: Readonly<Record<string, readonly string[]>>,
+): void {
+  for (const [option, columns] of Object.entries(columnsByOption)) {
+    const unknown = columns.find((column) => indexOfColumn(names, column) < 0);
     if (unknown !== undefined)
       throw new FileError(line, `the --${option} column "${unknown}" does not exist`);
   }

@@ -1,11 +1,14 @@
 import { extname } from 'node:path';
+import type { RecordShape } from '../../../models/model.ts';
 import { UsageError, stringFlag, type Flags } from '../../args.ts';
 import { choiceFlag } from '../row-reader.ts';
+import { csvColumnsFormat, jsonColumnsFormat } from './columns.ts';
 import { csvFormat, jsonFormat, type Format } from './formats.ts';
 
 export interface ExportFormat {
   readonly name: 'json' | 'csv';
-  readonly format: Format;
+  /** Returns the format, which has a column for each field if it is given a model. */
+  readonly formatFor: (shape: RecordShape | undefined) => Format;
   readonly isGzip: boolean;
 }
 
@@ -30,8 +33,12 @@ export function chooseFormat(flags: Flags, file = ''): ExportFormat {
     );
   const delimiter = delimiterByExtension.get(extension);
   const name = chosen ?? (delimiter === undefined ? 'json' : 'csv');
-  const format = name === 'csv' ? csvFormat(parseDelimiter(flags, delimiter ?? ',')) : jsonFormat;
-  return { name, format, isGzip };
+  if (name === 'json')
+    return { name, isGzip, formatFor: (shape) => (shape ? jsonColumnsFormat(shape) : jsonFormat) };
+  const separator = parseDelimiter(flags, delimiter ?? ',');
+  const formatFor = (shape: RecordShape | undefined): Format =>
+    shape ? csvColumnsFormat(shape, separator) : csvFormat(separator);
+  return { name, isGzip, formatFor };
 }
 
 function parseDelimiter(flags: Flags, fallback: string): string {

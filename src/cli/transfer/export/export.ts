@@ -10,6 +10,7 @@ import {
 import type { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { gzipSync } from 'node:zlib';
+import type { RecordShape } from '../../../models/model.ts';
 import { UsageError, type Flags } from '../../args.ts';
 import type { CliContext } from '../../context.ts';
 import { parseBounds } from '../../data/bounds.ts';
@@ -18,6 +19,7 @@ import { scanPages } from '../../data/range.ts';
 import { exitCodes } from '../../exit-codes.ts';
 import { checkOutputFile } from '../../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../../output/progress.ts';
+import { fetchShape } from '../model-shape.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { chooseFormat } from './choose-format.ts';
 
@@ -28,10 +30,12 @@ export async function exportCommand(
 ): Promise<number> {
   const file = path === '-' ? undefined : path;
   if (file !== undefined) checkOutputFile(file);
-  const { name, format, isGzip } = chooseFormat(flags, file);
+  const { name, formatFor, isGzip } = chooseFormat(flags, file);
   // Each page is a complete gzip member (RFC 1952, 2.2), so --resume can append after any page.
   const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));
   const client = createRetryingClient(flags, ctx);
+  const shape = await fetchColumns(flags, client, keyspace);
+  const format = formatFor(shape);
   const isResumed = flags['resume'] === true;
   const descriptor = JSON.stringify({
     keyspace,
@@ -39,6 +43,7 @@ export async function exportCommand(
     name,
     delimiter: flags['delimiter'],
     ...(isGzip && { isGzip }),
+    ...(shape && { columns: shape.fields.map((field) => field.name) }),
   });
   const target =
     file === undefined ? streamTarget(flags, ctx) : fileTarget(file, descriptor, isResumed);
@@ -64,9 +69,21 @@ export async function exportCommand(
     );
   if (conflicts === 0 || !format.losesConflicts) return exitCodes.ok;
   ctx.printErr(
-    `Exported only the newest version of ${formatQuantity(conflicts, 'key')} in conflict. Use --format json to keep all versions.\n`,
+    `Exported only the newest version of ${formatQuantity(conflicts, 'key')} in conflict. Use --format json${shape ? ' without --columns' : ''} to keep all versions.\n`,
   );
   return exitCodes.conflict;
+}
+
+/** Returns the model whose fields become columns, or undefined without `--columns`. */
+async function fetchColumns(
+  flags: Flags,
+  client: DataClient,
+  keyspace: string,
+): Promise<RecordShape | undefined> {
+  if (flags['columns'] !== true) return undefined;
+  const shape = await fetchShape(client, keyspace);
+  if (shape) return shape;
+  throw new UsageError(`--columns applies only to a model, and none is named "${keyspace}".`);
 }
 
 /**

@@ -2,7 +2,7 @@ import { RawJson, stringifyResult } from '../../../json/raw.ts';
 import { jsonToCell, escapeFormula } from '../csv/cells.ts';
 import { escapeInnerFormulas } from '../csv/inner-formulas.ts';
 import { oneLine } from '../json/one-line.ts';
-import type { StoredKey, StoredVersion } from '../stored-keys.ts';
+import type { StoredKey, StoredState, StoredVersion } from '../stored-keys.ts';
 
 /** An export file format. Importing its output reproduces the entries. */
 export interface Format {
@@ -30,22 +30,37 @@ function versionMembers({ value, expiresAt }: StoredVersion): object {
 
 const lineEnd = '\r\n';
 
-/** Returns an RFC 4180 CSV format. The byte-order mark makes spreadsheets read the file as UTF-8. */
+/** Returns an RFC 4180 CSV format. */
 export function csvFormat(delimiter: string): Format {
   const cellFormat = { hasSemicolons: delimiter === ';' };
-  const line = (cells: readonly string[]): string =>
-    cells.map((cell) => quoteCell(escapeInnerFormulas(cell, delimiter))).join(delimiter) + lineEnd;
   return {
-    header: `\ufeff${line(['key', 'value', 'expiresAt'])}`,
+    header: csvHeader(['key', 'value', 'expiresAt'], delimiter),
     row({ key, current }) {
-      const { value, expiresAt } =
-        [current, ...current.siblings].find((version) => version.value !== null) ?? current;
-      return line([escapeFormula(key), jsonToCell(value?.text ?? '', cellFormat), expiresAt ?? '']);
+      const { value, expiresAt } = newestVersion(current);
+      const cells = [escapeFormula(key), jsonToCell(value?.text ?? '', cellFormat)];
+      return csvLine([...cells, expiresAt ?? undefined], delimiter);
     },
     losesConflicts: true,
   };
 }
 
+export function newestVersion(current: StoredState): StoredVersion {
+  return [current, ...current.siblings].find((version) => version.value !== null) ?? current;
+}
+
+/** The byte-order mark makes spreadsheets read the file as UTF-8. */
+export function csvHeader(names: readonly string[], delimiter: string): string {
+  return `\ufeff${csvLine(names, delimiter)}`;
+}
+
+/** As in Postgres, a missing value is an empty cell, and an empty string is quoted. */
+export function csvLine(cells: readonly (string | undefined)[], delimiter: string): string {
+  const texts = cells.map((cell) =>
+    cell === undefined ? '' : quoteCell(escapeInnerFormulas(cell, delimiter)),
+  );
+  return texts.join(delimiter) + lineEnd;
+}
+
 function quoteCell(cell: string): string {
-  return /[",;|\t\r\n]|^\s|\s$/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+  return /[",;|\t\r\n]|^\s|\s$|^$/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }

@@ -1,8 +1,8 @@
 import type { Row } from '../row.ts';
 
-/** Rows that fit in one `putMany` request, with at most one row per key. */
-export interface Batch {
-  readonly rows: ReadonlyMap<string, Row>;
+/** Rows that fit in one `putMany` request. */
+export interface Batch<T extends Row = Row> {
+  readonly rows: readonly T[];
   /** Zero-based index of the batch's first row. */
   readonly startRow: number;
   /** Index after the batch's last row. */
@@ -15,33 +15,28 @@ const maxBytes = 500_000;
 /** An estimate for the context, the idempotency key and the member names of one write. */
 const itemBytes = 200;
 
-/**
- * Groups rows into batches. If a batch has several rows with the same key, the last one wins and `onReplaced` is called
- * with each earlier one.
- */
-export async function* splitIntoBatches(
-  rows: AsyncIterable<Row>,
-  onReplaced: (earlier: Row, later: Row) => void,
-): AsyncGenerator<Batch, void, void> {
-  let batch = new Map<string, Row>();
+/** Groups rows into batches. A row for whose index `isLeftOut` returns true is counted, but not included. */
+export async function* splitIntoBatches<T extends Row>(
+  rows: AsyncIterable<T>,
+  isLeftOut: (index: number) => boolean = () => false,
+): AsyncGenerator<Batch<T>, void, void> {
+  let batch: T[] = [];
   let [writes, bytes, startRow, count] = [0, 0, 0, 0];
   for await (const row of rows) {
+    if (isLeftOut(count++)) continue;
     const size = row.versions.reduce(
       (sum, json) => sum + Buffer.byteLength(json) + itemBytes,
       Buffer.byteLength(row.key),
     );
     const isFull = writes + row.versions.length > maxWrites || bytes + size > maxBytes;
-    if (batch.size > 0 && isFull) {
-      yield { rows: batch, startRow, endRow: count };
-      batch = new Map();
-      [writes, bytes, startRow] = [0, 0, count];
+    if (batch.length > 0 && isFull) {
+      yield { rows: batch, startRow, endRow: count - 1 };
+      batch = [];
+      [writes, bytes, startRow] = [0, 0, count - 1];
     }
-    const earlier = batch.get(row.key);
-    if (earlier) onReplaced(earlier, row);
-    batch.set(row.key, row);
+    batch.push(row);
     writes += row.versions.length;
     bytes += size;
-    count += 1;
   }
-  if (batch.size > 0) yield { rows: batch, startRow, endRow: count };
+  if (batch.length > 0) yield { rows: batch, startRow, endRow: count };
 }

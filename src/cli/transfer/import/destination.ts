@@ -7,8 +7,8 @@ import {
   fetchWriteSettings,
   type WriteSettings,
 } from '../../data/write-settings.ts';
+import { fetchShape } from '../model-shape.ts';
 import type { ReadTarget } from '../stored-keys.ts';
-import { fetchShape } from './model-rows.ts';
 
 /**
  * The strategy that protects a concurrent write that the import has not read.
@@ -25,6 +25,8 @@ export interface Destination extends ReadTarget {
   readonly merges: boolean;
   /** Set if the keyspace stores a model. */
   readonly shape: RecordShape | undefined;
+  /** Whether the model records its author, and the credential is a USER's token. */
+  readonly isUser: boolean;
   readonly hasDefaultTtl: boolean;
   readonly maxValueBytes: number;
   readonly singleVersionReason: string | undefined;
@@ -42,6 +44,7 @@ export async function resolveDestination(
   const isStrict = isLinearizable && (await hasStrictContext(client, keyspace));
   const shape = await fetchShape(client, keyspace);
   const isRaised = shape !== undefined && isProtected(shape);
+  const recordsAuthor = shape?.fields.some(({ setTo }) => setTo === 'createdBy') === true;
   const raisedReason = `a put to model ${keyspace} replaces all other versions`;
   return {
     client,
@@ -49,6 +52,7 @@ export async function resolveDestination(
     mode: chooseWriteMode(settings, isStrict),
     merges,
     shape,
+    isUser: recordsAuthor && (await fetchRole(client)) === 'USER',
     hasDefaultTtl,
     maxValueBytes,
     singleVersionReason: singleVersionReason ?? (isRaised && !merges ? raisedReason : undefined),
@@ -56,6 +60,11 @@ export async function resolveDestination(
     readLevel: isLinearizable ? level : undefined,
     needsOneReplica: levels[level].writeNeed(3) === 1,
   };
+}
+
+async function fetchRole(client: DataClient): Promise<string> {
+  const { caller } = await client.request<{ caller: { role: string } }>('{ caller { role } }', {});
+  return caller.role;
 }
 
 function chooseWriteMode(

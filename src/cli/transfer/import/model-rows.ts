@@ -1,51 +1,77 @@
-/** Adapts an import to a keyspace that stores a model. */
+/** Predicts how the gateway treats a row that is written to a model. */
 import { StoreError } from '../../../errors.ts';
 import { sameJson } from '../../../json/equal.ts';
 import { memberTexts } from '../../../json/source.ts';
-import { objectText } from '../../../json/tree.ts';
+import { elementsOf, objectText } from '../../../json/tree.ts';
 import type { RecordShape } from '../../../models/model.ts';
 import { checkRecord } from '../../../models/validation/check-record.ts';
 import { fullMessageOf } from '../../../models/validation/field-errors.ts';
-import { completeRecord } from '../../../service/records/protected-write.ts';
-import { newField } from '../../client/graphql-client.ts';
-import type { DataClient } from '../../data/data-client.ts';
+import {
+  checkCreation,
+  checkReplacement,
+  completeRecord,
+} from '../../../service/records/protected-write.ts';
 import { FileError } from '../decode.ts';
 import type { Row } from '../row.ts';
+import { memberName } from '../typed/field-names.ts';
+import type { Destination } from './destination.ts';
 
-/** Returns undefined for a keyspace without a model, and on a gateway that has no models. */
-export async function fetchShape(
-  client: DataClient,
-  keyspace: string,
-): Promise<RecordShape | undefined> {
-  const { models: catalog } = await client.request<{
-    models?: { models: readonly { shape: RecordShape }[] };
-  }>(`{ __typename ${newField('models', 'models')} }`, {});
-  return catalog?.models.find(({ shape }) => shape.name === keyspace)?.shape;
+/** Returns whether `json` differs from the stored record only in its spelling, or in what the gateway sets itself. */
+export function leavesUnchanged(shape: RecordShape, json: string, stored: string): boolean {
+  if (json === stored) return true;
+  const before = normalize(shape, stored);
+  const after = completeRecord(shape, normalize(shape, json), { before, sub: undefined, nowMs: 0 });
+  return sameJson(after, before);
 }
 
-/** Removes an `id` that repeats the key, as it does with `--key id`. A record does not store its ID. */
-export function withoutId(json: string, key: string): string {
+/** Sorts each set, and drops the nulls that read the same as a missing member. */
+function normalize({ fields }: RecordShape, json: string): string {
   if (!json.startsWith('{')) return json;
   const members = new Map(memberTexts(json));
-  const id = members.get('id');
-  if (id === undefined || (id !== key && JSON.parse(id) !== key)) return json;
-  members.delete('id');
+  for (const field of fields) {
+    const name = memberName(field);
+    const text = members.get(name);
+    if (text === 'null' && field.defaultValue === undefined) members.delete(name);
+    else if (field.merge === 'set' && text?.startsWith('['))
+      members.set(name, `[${[...new Set(elementsOf(text))].sort().join(',')}]`);
+  }
   return objectText(members);
 }
 
-/** Returns whether `json` differs from the stored record only in what the gateway would keep or set itself. */
-export function leavesUnchanged(shape: RecordShape, json: string, stored: string): boolean {
-  const completed = completeRecord(shape, json, { before: stored, sub: undefined, nowMs: 0 });
-  return sameJson(completed, stored);
-}
-
 /** Returns the error that the gateway would give for a row, whatever its key holds. */
-export function findMisfit(shape: RecordShape, { line }: Row, json: string): FileError | undefined {
+export function findMisfit(shape: RecordShape, row: Row, json: string): FileError | undefined {
   try {
     checkRecord(shape, completeRecord(shape, json, { before: undefined, sub: 'any', nowMs: 0 }));
     return undefined;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    return new FileError(line, `${fullMessageOf(error)} (${error.code})`);
+    return toFileError(row, error);
   }
+}
+
+/** Returns whether `findRefusal` can refuse a row of this model. */
+export function dependsOnStored({ fields }: RecordShape): boolean {
+  return fields.some(({ isImmutable }) => isImmutable);
+}
+
+/** Returns the error for a row that would change an immutable field, or create a record without its author. */
+export function findRefusal(
+  { shape, isUser }: Destination,
+  { row, json, stored }: { row: Row; json: string; stored: readonly { readonly json: string }[] },
+): FileError | undefined {
+  const { key } = row;
+  const before = stored[0]?.json;
+  // The gateway decides for a user's new record and for a key in conflict.
+  if (!shape || stored.length > 1 || (isUser && before === undefined)) return undefined;
+  const value = completeRecord(shape, json, { before, sub: undefined, nowMs: 0 });
+  const error =
+    before === undefined
+      ? checkCreation(shape, { key, value, isKeyChosen: true }, { isUser, sub: undefined })
+      : checkReplacement(shape, { key, before, value });
+  return error && toFileError(row, error);
+}
+
+function toFileError({ line }: Row, error: StoreError): FileError {
+  const { field } = error.details as { readonly field?: string };
+  return new FileError(line, `${fullMessageOf(error)} (${error.code})`, field);
 }

@@ -28,11 +28,19 @@ export interface Failure {
   readonly isUncertain: boolean;
 }
 
+/** A failure that a retry cannot fix. `reason` is a `FileError` if the row is at fault. */
+interface Refusal {
+  readonly status: 'refused';
+  readonly reason: Error;
+  readonly isUncertain: boolean;
+}
+
 /** The result of one write. `metConcurrent` is true if the key also holds a version that the import had not read. */
 export type Outcome =
   | { readonly status: 'written'; readonly metConcurrent: boolean }
   | { readonly status: 'changed' }
-  | Failure;
+  | Failure
+  | Refusal;
 
 const putMany = (fields: string): string =>
   `mutation ($keyspace: String!, $items: [PutItem!]!, $timeoutMs: Int, $consistency: ConsistencyLevel, $session: SessionToken) {
@@ -63,7 +71,7 @@ const maxConcurrentRequests = 16;
 
 /**
  * Attempts each write once and returns the outcomes in order. The result is shorter than `writes` if a failure ended
- * the attempt early. Throws `FileError` for a row that the gateway will never accept.
+ * the attempt early.
  */
 export async function sendWrites(
   writes: readonly Write[],
@@ -129,10 +137,9 @@ async function putAll(
       return writes.map((write) => toFailure(error, write));
     // The body is too large or one item is invalid. Halving the request fixes the first and finds the second.
     const half = Math.ceil(writes.length / 2);
-    return [
-      ...(await putAll(writes.slice(0, half), destination)),
-      ...(await putAll(writes.slice(half), destination)),
-    ];
+    const first = await putAll(writes.slice(0, half), destination);
+    if (first.some(({ status }) => status === 'refused')) return first;
+    return [...first, ...(await putAll(writes.slice(half), destination))];
   }
   return writes.map((write, index) => toOutcome(write, results[index]));
 }
@@ -145,26 +152,32 @@ function toOutcome({ row, read }: Write, result: ItemResult | undefined): Outcom
       : siblings.length > Math.max(1, read.siblings.length);
     return { status: 'written', metConcurrent };
   }
-  if (!result?.error) throw new Error(`The gateway returned no result for line ${row.line}.`);
+  if (!result?.error)
+    return refusal(new Error(`The gateway returned no result for line ${row.line}.`), true);
   const { code, message, outcome } = result.error;
   if (code === 'CONFLICT') return { status: 'changed' };
-  if (code === 'UNIQUE_VIOLATION') throw duplicateError(row);
+  if (code === 'UNIQUE_VIOLATION') return refusal(duplicateError(row));
   const isUncertain = outcome === 'UNKNOWN';
   const canRetry = code !== 'BAD_USER_INPUT' && (isUncertain || isRetryable(code));
-  if (!canRetry) throw new FileError(row.line, `${message} (${code})`);
+  if (!canRetry) return refusal(new FileError(row.line, `${message} (${code})`), isUncertain);
   return { status: 'failed', reason: new Error(`${message} (${code})`), code, isUncertain };
 }
 
-/** Classifies the error of a whole request. Throws if a retry cannot help. */
-function toFailure(error: unknown, { row }: Write): Failure {
+/** Classifies the error of a whole request. */
+function toFailure(error: unknown, { row }: Write): Failure | Refusal {
   if (error instanceof ConnectionError)
     return { status: 'failed', reason: error, code: undefined, isUncertain: error.mayHaveApplied };
-  if (!(error instanceof RejectedError)) throw error;
-  if (isBadInput(error) || forbidsKey(error, row)) throw new FileError(row.line, error.message);
-  if (error.code === 'UNIQUE_VIOLATION') throw duplicateError(row, error.extensions);
+  if (!(error instanceof RejectedError)) return refusal(error as Error, true);
+  if (isBadInput(error) || forbidsKey(error, row))
+    return refusal(new FileError(row.line, error.message));
+  if (error.code === 'UNIQUE_VIOLATION') return refusal(duplicateError(row, error.extensions));
   const isUncertain = error.mayHaveApplied;
-  if (!isUncertain && !error.isRetryable) throw error;
+  if (!isUncertain && !error.isRetryable) return refusal(error);
   return { status: 'failed', reason: error, code: error.code, isUncertain };
+}
+
+function refusal(reason: Error, isUncertain = false): Refusal {
+  return { status: 'refused', reason, isUncertain };
 }
 
 /** Replaces the gateway's message, whose "Nothing was written" is true only of this row. */

@@ -6,7 +6,7 @@ import { readKeys, type StoredState } from '../stored-keys.ts';
 import { retryTimeoutMs, retryTransient, retryDelay } from '../transient-errors.ts';
 import type { Batch } from './batches.ts';
 import type { Destination } from './destination.ts';
-import { sendWrites, type Failure, type Write } from './send-writes.ts';
+import { sendWrites, type Failure, type Outcome, type Write } from './send-writes.ts';
 import { isStored, latestExpiry, liveVersions, storedVersions, type Version } from './versions.ts';
 
 export interface StoreContext extends Destination {
@@ -19,14 +19,24 @@ export interface StoreContext extends Destination {
   readonly onRejected: () => void;
 }
 
-/** The number of rows in a batch with each result. */
-export interface BatchCounts {
+/** The number of rows with each result. A row that certainly was not written has none of them. */
+export interface Counts {
   readonly written: number;
   /** Rows that matched the stored key, so nothing was written. */
   readonly kept: number;
   readonly expired: number;
   /** Rows that were not written because another client changed the key after the import had read it. */
   readonly conflicts: number;
+  /** Rows that may have been written, or of whose siblings only some were. */
+  readonly unknown: number;
+}
+
+export const noCounts: Counts = { written: 0, kept: 0, expired: 0, conflicts: 0, unknown: 0 };
+
+/** The latest result of each write, and the errors that stop the import. */
+interface Ledger {
+  readonly results: Map<Version, Exclude<keyof Counts, 'expired'>>;
+  readonly errors: Error[];
 }
 
 /** An unfinished write. `isUncertain` is true if an earlier attempt may have been applied. */
@@ -40,28 +50,45 @@ const minAttempts = 3;
 /**
  * Makes the keys of a batch match the file. Each key is read once and, if it differs, written with the context of that
  * read. A retry reuses the context and the idempotency key, so it is applied once and never replaces another client's
- * write.
+ * write. Never rejects: after an error, the counts cover what has happened so far.
  */
-export async function storeBatch(batch: Batch, context: StoreContext): Promise<BatchCounts> {
-  const nowMs = context.clock.nowMs();
-  const live = [...batch.rows.values()]
-    .map((row) => ({ row, versions: liveVersions(row, context, nowMs) }))
-    .filter(({ versions }) => versions.length > 0);
-  const stateOf = await read(
-    live.map(({ row }) => row.key),
-    context,
+export async function storeBatch(
+  batch: Batch,
+  context: StoreContext,
+): Promise<{ readonly counts: Counts; readonly errors: readonly Error[] }> {
+  const ledger: Ledger = { results: new Map(), errors: [] };
+  const counts = { ...noCounts };
+  let writesByRow: (readonly Pending[])[] = [];
+  try {
+    const nowMs = context.clock.nowMs();
+    const live = batch.rows
+      .map((row) => ({ row, versions: liveVersions(row, context, nowMs) }))
+      .filter(({ versions }) => versions.length > 0);
+    counts.expired = batch.rows.length - live.length;
+    const stateOf = await read(
+      live.map(({ row }) => row.key),
+      context,
+    );
+    writesByRow = live.map(({ row, versions }) =>
+      planWrites(row, versions, stateOf(row.key), context),
+    );
+    await writeAll(writesByRow.flat(), ledger, context);
+  } catch (error) {
+    ledger.errors.push(error as Error);
+  }
+  for (const writes of writesByRow) {
+    const result = resultOfRow(writes, ledger);
+    if (result) counts[result] += 1;
+  }
+  return { counts, errors: ledger.errors };
+}
+
+function resultOfRow(writes: readonly Write[], ledger: Ledger): keyof Counts | undefined {
+  const results = writes.map(({ version }) => ledger.results.get(version));
+  if (results.includes(undefined)) return results.some(Boolean) ? 'unknown' : undefined;
+  return (
+    (['unknown', 'conflicts', 'written'] as const).find((one) => results.includes(one)) ?? 'kept'
   );
-  const writes = live.flatMap(({ row, versions }) =>
-    planWrites(row, versions, stateOf(row.key), context),
-  );
-  const changed = new Set(writes.map(({ row }) => row)).size;
-  const { conflicts, matched } = await writeAll(writes, context);
-  return {
-    written: changed - conflicts - matched,
-    kept: live.length - changed + matched,
-    expired: batch.rows.size - live.length,
-    conflicts,
-  };
 }
 
 async function read(
@@ -126,37 +153,33 @@ function planWrites(
   }));
 }
 
-/** Rows not written because another client wrote a different value (`conflicts`) or the same one (`matched`). */
-interface Unwritten {
-  conflicts: number;
-  matched: number;
-}
-
 /** Retries until every write has an outcome. Throws after a minute without progress. */
-async function writeAll(writes: readonly Pending[], context: StoreContext): Promise<Unwritten> {
+async function writeAll(
+  writes: readonly Pending[],
+  ledger: Ledger,
+  context: StoreContext,
+): Promise<void> {
   const { clock } = context;
-  const unwritten = { conflicts: 0, matched: 0 };
   let pending = writes;
   let [deadlineMs, attempts] = [clock.monotonicMs() + retryTimeoutMs, 0];
   while (pending.length > 0) {
-    const { remaining, failure } = await attemptAll(pending, unwritten, context);
+    const { remaining, failure } = await attemptAll(pending, ledger, context);
     if (remaining.length < pending.length)
       [deadlineMs, attempts] = [clock.monotonicMs() + retryTimeoutMs, 0];
-    if (!failure) break;
+    if (!failure || remaining.length === 0) break;
     if (++attempts >= minAttempts && clock.monotonicMs() > deadlineMs) throw failure.reason;
     context.onRejected();
     await clock.sleep(retryDelay(failure.reason));
     pending =
       context.mode === 'last-write-wins'
-        ? await withoutChanged(remaining, unwritten, context)
+        ? await withoutChanged(remaining, ledger, context)
         : remaining;
   }
-  return unwritten;
 }
 
 async function attemptAll(
   pending: readonly Pending[],
-  unwritten: Unwritten,
+  ledger: Ledger,
   context: StoreContext,
 ): Promise<{ readonly remaining: readonly Pending[]; readonly failure: Failure | undefined }> {
   const nowMs = context.clock.nowMs();
@@ -169,11 +192,13 @@ async function attemptAll(
   let failure: Failure | undefined;
   for (const [index, write] of writes.entries()) {
     const outcome = outcomes[index];
-    if (outcome?.status === 'failed') {
+    if (!outcome) break;
+    record(write, outcome, ledger);
+    if (outcome.status === 'failed') {
       failure ??= outcome;
       remaining.push(prepareRetry(write, outcome, context));
-    } else if (outcome?.status === 'changed') rejected.push(write);
-    else if (outcome?.metConcurrent)
+    } else if (outcome.status === 'changed') rejected.push(write);
+    else if (outcome.status === 'written' && outcome.metConcurrent)
       context.notify(
         'keys in conflict',
         write.row.line,
@@ -184,8 +209,17 @@ async function attemptAll(
     rejected.map(({ row }) => row.key),
     context,
   );
-  for (const write of rejected) countChanged(write, stateOf(write.row.key), unwritten, context);
-  return { remaining, failure };
+  for (const write of rejected) countChanged(write, stateOf(write.row.key), ledger, context);
+  // After a refusal, a write is retried only to learn its outcome.
+  const isStopping = ledger.errors.length > 0;
+  return { remaining: remaining.filter((write) => write.isUncertain || !isStopping), failure };
+}
+
+/** An unknown outcome stays in the ledger until a later attempt settles it. */
+function record({ version }: Write, outcome: Outcome, { results, errors }: Ledger): void {
+  if (outcome.status === 'written') results.set(version, 'written');
+  else if (outcome.status !== 'changed' && outcome.isUncertain) results.set(version, 'unknown');
+  if (outcome.status === 'refused') errors.push(outcome.reason);
 }
 
 function prepareRetry(
@@ -206,7 +240,7 @@ function prepareRetry(
 /** Drops writes whose key another client has changed, because a retry's later LWW timestamp would replace it. */
 async function withoutChanged(
   writes: readonly Pending[],
-  unwritten: Unwritten,
+  ledger: Ledger,
   context: StoreContext,
 ): Promise<readonly Pending[]> {
   const stateOf = await read(
@@ -218,7 +252,7 @@ async function withoutChanged(
     const isOwn = write.isUncertain && current.value?.text === write.version.json;
     const isUnchanged =
       current.value?.text === write.read.value?.text && current.expiresAt === write.read.expiresAt;
-    if (!isOwn && !isUnchanged) countChanged(write, current, unwritten, context);
+    if (!isOwn && !isUnchanged) countChanged(write, current, ledger, context);
     return isOwn || isUnchanged;
   });
 }
@@ -226,14 +260,14 @@ async function withoutChanged(
 function countChanged(
   { row, version }: Write,
   current: StoredState,
-  unwritten: Unwritten,
+  ledger: Ledger,
   context: StoreContext,
 ): void {
   if (isStored([version], storedVersions(current), context)) {
-    unwritten.matched += 1;
+    ledger.results.set(version, 'kept');
     return;
   }
-  unwritten.conflicts += 1;
+  ledger.results.set(version, 'conflicts');
   context.notify(
     'keys that another client changed',
     row.line,

@@ -1,102 +1,73 @@
-import { excerpt, type Row } from '../row.ts';
-import { splitIntoBatches, type Batch } from './batches.ts';
+import { FileError } from '../decode.ts';
+import type { Batch } from './batches.ts';
 import { CongestionWindow } from './congestion-window.ts';
-import { storeBatch, type StoreContext, type BatchCounts } from './store-batch.ts';
+import { Problems } from './problems.ts';
+import { noCounts, storeBatch, type StoreContext, type Counts } from './store-batch.ts';
 
-export interface Progress extends BatchCounts {
-  /** Rows superseded by a later row with the same key. */
-  readonly replaced: number;
-  /** The number of leading rows that are all stored. `--skip` can resume from here. */
-  readonly storedRows: number;
+export interface Progress extends Counts {
+  /** The number of leading rows that are all finished. `--skip` can resume from here. */
+  readonly finishedRows: number;
 }
 
-const noProgress: Progress = {
-  written: 0,
-  kept: 0,
-  expired: 0,
-  conflicts: 0,
-  replaced: 0,
-  storedRows: 0,
-};
+/** The counts include the rows of a batch that failed. `error` is set if the import stopped because of one. */
+export interface StoreResult extends Progress {
+  readonly error: Error | undefined;
+}
 
 /**
- * Stores rows in concurrent batches, limited by a congestion window. Batches that share a key run in order, so the last
- * row wins. Only the batches in flight are held in memory.
+ * Stores batches concurrently, limited by a congestion window. No two rows may have the same key. Only the batches in
+ * flight are held in memory.
  */
 export async function storeRows(
-  rows: AsyncIterable<Row>,
+  batches: AsyncIterable<Batch>,
   target: Omit<StoreContext, 'onRejected'>,
   { isStopped, onProgress }: { isStopped: () => boolean; onProgress: (progress: Progress) => void },
-): Promise<Progress> {
+): Promise<StoreResult> {
   const congestion = new CongestionWindow();
   const destination = { ...target, onRejected: () => congestion.onRejected() };
-  const inFlight = new Map<Batch, Promise<void>>();
-  let failure: { readonly error: unknown } | undefined;
-  let progress = noProgress;
+  /** A batch that failed stays here, so that `finishedRows` cannot pass it. */
+  const unfinished = new Map<Batch, Promise<void>>();
+  const errors: Error[] = [];
+  let progress: Progress = { ...noCounts, finishedRows: 0 };
   let startedRows = 0;
 
-  const report = (stored: BatchCounts): void => {
-    const first = inFlight.keys().next().value;
+  const store = async (batch: Batch): Promise<void> => {
+    const startMs = target.clock.monotonicMs();
+    const { counts, errors: failures } = await storeBatch(batch, destination);
+    errors.push(...failures);
+    if (failures.length === 0) unfinished.delete(batch);
+    congestion.onSuccess(target.clock.monotonicMs() - startMs);
     progress = {
-      written: progress.written + stored.written,
-      kept: progress.kept + stored.kept,
-      expired: progress.expired + stored.expired,
-      conflicts: progress.conflicts + stored.conflicts,
-      replaced: progress.replaced,
-      storedRows: first?.startRow ?? startedRows,
+      written: progress.written + counts.written,
+      kept: progress.kept + counts.kept,
+      expired: progress.expired + counts.expired,
+      conflicts: progress.conflicts + counts.conflicts,
+      unknown: progress.unknown + counts.unknown,
+      finishedRows: unfinished.keys().next().value?.startRow ?? startedRows,
     };
     onProgress(progress);
   };
-  const start = (batch: Batch): void => {
-    const startMs = target.clock.monotonicMs();
-    const storing = storeBatch(batch, destination).then(
-      (stored) => {
-        inFlight.delete(batch);
-        congestion.onSuccess(target.clock.monotonicMs() - startMs);
-        report(stored);
-      },
-      (error: unknown) => {
-        failure ??= { error }; // The batch stays in flight, so `storedRows` cannot pass it.
-      },
-    );
-    inFlight.set(batch, storing);
-    startedRows = batch.endRow;
-  };
-  const onReplaced = (earlier: Row, { line, key }: Row): void => {
-    target.notify(
-      'duplicate keys',
-      line,
-      `key ${excerpt(key)} is also on line ${earlier.line}; the later row replaces it.`,
-    );
-    progress = { ...progress, replaced: progress.replaced + 1 };
-  };
 
   try {
-    for await (const batch of splitIntoBatches(takeUntil(isStopped, rows), onReplaced)) {
-      while (!failure && (inFlight.size >= congestion.size || sharesKey(batch, inFlight.keys())))
-        await Promise.race(inFlight.values());
-      if (failure) break;
-      start(batch);
+    for await (const batch of batches) {
+      while (errors.length === 0 && unfinished.size >= congestion.size)
+        await Promise.race(unfinished.values());
+      if (errors.length > 0 || isStopped()) break;
+      unfinished.set(batch, store(batch));
+      startedRows = batch.endRow;
     }
-  } finally {
-    // Wait even after a file error, so that the reported progress is final.
-    await Promise.all(inFlight.values());
+  } catch (error) {
+    errors.push(error as Error);
   }
-  if (failure) throw failure.error;
-  return progress;
+  await Promise.all(unfinished.values());
+  return { ...progress, error: combine(errors) };
 }
 
-async function* takeUntil(
-  isStopped: () => boolean,
-  rows: AsyncIterable<Row>,
-): AsyncGenerator<Row, void, void> {
-  for await (const row of rows) {
-    if (isStopped()) return;
-    yield row;
-  }
-}
-
-function sharesKey({ rows }: Batch, others: Iterable<Batch>): boolean {
-  for (const other of others) for (const key of rows.keys()) if (other.rows.has(key)) return true;
-  return false;
+/** Lists the rows that the gateway refused. Other errors follow from those, or are all alike. */
+function combine(errors: readonly Error[]): Error | undefined {
+  const refusals = errors.filter((error) => error instanceof FileError);
+  if (refusals.length === 0) return errors[0];
+  const problems = new Problems();
+  for (const refusal of refusals.toSorted((a, b) => a.line - b.line)) problems.add(refusal);
+  return problems.toError();
 }

@@ -5,7 +5,7 @@ import { oneLine } from '../json/one-line.ts';
 import type { Row } from '../row.ts';
 import type { StoredState } from '../stored-keys.ts';
 import type { Destination } from './destination.ts';
-import { leavesUnchanged, withoutId } from './model-rows.ts';
+import { leavesUnchanged } from './model-rows.ts';
 
 /** A value and its expiry. `expiresAtMs` is Infinity for a value that does not expire. */
 export interface Version {
@@ -24,13 +24,8 @@ export function liveVersions(
   destination: Destination,
   nowMs: number,
 ): readonly Version[] {
-  const { line, key, versions, expiresAt, siblingExpiries } = row;
-  const all = versions.map((json, index) =>
-    toVersion(
-      destination.shape ? withoutId(json, key) : json,
-      siblingExpiries?.[index] ?? expiresAt,
-    ),
-  );
+  const { line, versions, expiresAt, siblingExpiries } = row;
+  const all = versions.map((json, index) => toVersion(json, siblingExpiries?.[index] ?? expiresAt));
   const live = distinct(all.filter(({ expiresAtMs }) => expiresAtMs > nowMs));
   // The gateway checks these limits too, but only after the rows above have been written.
   for (const { json, expiresAtMs } of live) {
@@ -77,11 +72,8 @@ export function isStored(
 ): boolean {
   // A MERGE keyspace sorts members, and an export puts each value on one line.
   const normalize = merges ? canonicalText : oneLine;
-  const setsFields = shape?.fields.some(({ setTo }) => setTo) === true;
   const isSame = (json: string, other: string): boolean =>
-    shape && setsFields
-      ? leavesUnchanged(shape, json, other)
-      : normalize(json) === normalize(other);
+    shape ? leavesUnchanged(shape, json, other) : normalize(json) === normalize(other);
   return (
     wanted.length === stored.length &&
     wanted.every(({ json, expiresAtMs }) => {

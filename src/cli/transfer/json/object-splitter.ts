@@ -88,7 +88,7 @@ class ObjectSplitter {
   #tooLargeError(limit: string): FileError {
     return new FileError(
       this.#start?.line ?? this.#line,
-      `the object that starts here has more than ${limit}. Check for a missing quotation mark or bracket, and use a separate object for each key`,
+      `the object that starts here has more than ${limit}. Check for a missing quotation mark or bracket, and use a separate object for each key, or pass --table if the object holds tables`,
     );
   }
 

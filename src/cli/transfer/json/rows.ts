@@ -1,19 +1,24 @@
 import { namesIn } from '../../../json/pointer.ts';
-import { elementSpans, memberSpans, rootSource, type Span } from '../../../json/source.ts';
+import {
+  elementSpans,
+  memberSpans,
+  memberTexts,
+  rootSource,
+  type Span,
+} from '../../../json/source.ts';
+import { objectText } from '../../../json/tree.ts';
 import { truncate } from '../../output/printable.ts';
+import { joinKey, keyColumns, type ColumnOptions } from '../columns.ts';
 import { FileError } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
-import { checkDepth, type Row } from '../row.ts';
+import { checkDepth, shellQuote, type Row } from '../row.ts';
 import { jsonObjects, type SourceObject } from './object-splitter.ts';
 import { oneLine } from './one-line.ts';
 import { unwrap, type Wrapping } from './unwrap.ts';
 
-/** Options for reading a JSON file. Members are identified by name or by JSON Pointer. */
-export interface JsonOptions {
-  /** The member that holds the key. If it is set, the whole object becomes the value. */
-  readonly keyMember: string | undefined;
-  readonly expiryMember: string | undefined;
+/** Options for reading a JSON file. The key and the expiry are identified by name or by JSON Pointer. */
+export interface JsonOptions extends ColumnOptions {
   readonly wrapping: Wrapping | undefined;
   readonly notify: Notify;
 }
@@ -26,22 +31,27 @@ const standardMembers = new Set(
 /** Bounds the recursion of `unwrap`. Wrappers double the depth of a value. */
 const maxWrappedDepth = 1_000;
 
-/** Yields a row for each `{"key":…,"value":…}` object, or for each entire object if `keyMember` is set. */
+/** Yields a row for each `{"key":…,"value":…}` object, or for each entire object if `keyColumn` is set. */
 export async function* jsonRows(
-  chunks: AsyncIterable<string>,
+  objects: AsyncIterable<FileObject>,
   options: JsonOptions,
 ): AsyncGenerator<Row, void, void> {
-  const { keyMember, expiryMember, wrapping, notify } = options;
-  let [hasWarned, hasExpiry, firstLine] = [false, false, 0];
-  for await (const object of readObjects(chunks, options)) {
+  const { keyColumn: keyMember, expiryColumn: expiryMember, notify } = options;
+  const unused = new Set([...options.renames.keys(), ...options.ignored]);
+  let [hasWarned, firstLine] = [false, 0];
+  for await (const object of objects) {
     const { line, text } = object;
-    const key = keyOf(object, keyMember ?? 'key', wrapping);
-    const row =
+    const row: Row =
       keyMember === undefined
-        ? { line, key, ...readContent(object, expiryMember) }
-        : { line, key, versions: [text], ...expiryAt(object, expiryMember) };
+        ? exportedRow(object, options)
+        : {
+            line,
+            key: joinedKeyOf(object, keyMember, options),
+            versions: [reshape(object, options, unused)],
+            ...expiryAt(object, expiryMember),
+          };
     firstLine ||= line;
-    hasExpiry ||= row.expiresAt !== undefined || row.isPermanent === true;
+
     if (
       keyMember !== undefined &&
       expiryMember === undefined &&
@@ -55,16 +65,35 @@ export async function* jsonRows(
     }
     yield row;
   }
-  if (expiryMember !== undefined && !hasExpiry && firstLine > 0)
-    throw new FileError(firstLine, `no object has the --expires member "${expiryMember}"`);
+  const [missing] = unused;
+  if (missing !== undefined && firstLine > 0)
+    throw new FileError(
+      firstLine,
+      `no value has the member "${missing}" of --map or --ignore, which apply only with --key`,
+    );
+}
+
+/** Throws at the end of the rows if none had the member, which is then probably misspelled. */
+export async function* requireExpiry(
+  rows: AsyncIterable<Row>,
+  member: string,
+): AsyncGenerator<Row, void, void> {
+  let [firstLine, hasExpiry] = [0, false];
+  for await (const row of rows) {
+    firstLine ||= row.line;
+    hasExpiry ||= (row.expiresAt ?? row.isPermanent ?? row.problems) !== undefined;
+    yield row;
+  }
+  if (!hasExpiry && firstLine > 0)
+    throw new FileError(firstLine, `no object has the --expires member "${member}"`);
 }
 
 /** A valid JSON object on one line. `original` is its text before `--unwrap`. */
-interface FileObject extends SourceObject {
+export interface FileObject extends SourceObject {
   readonly original: string;
 }
 
-async function* readObjects(
+export async function* readObjects(
   chunks: AsyncIterable<string>,
   { wrapping, notify }: JsonOptions,
 ): AsyncGenerator<FileObject, void, void> {
@@ -82,14 +111,52 @@ async function* readObjects(
   }
 }
 
-function keyOf(
-  { text, original, line }: FileObject,
+/** Reads an object such as `{"key":…,"value":…}`. */
+export function exportedRow(object: FileObject, { wrapping, expiryColumn }: JsonOptions): Row {
+  const key = keyOf(object, 'key', wrapping);
+  return { line: object.line, key, ...readContent(object, expiryColumn) };
+}
+
+/** Applies `--map` and `--ignore` to an object, and removes the members that it has from `unused`. */
+function reshape(
+  { text, line }: SourceObject,
+  { renames, ignored }: JsonOptions,
+  unused: Set<string>,
+): string {
+  if (renames.size + ignored.length === 0) return text;
+  const members = new Map<string, string>();
+  for (const [name, json] of memberTexts(text)) {
+    unused.delete(name);
+    if (ignored.includes(name)) continue;
+    const target = renames.get(name) ?? name;
+    if (members.has(target)) throw new FileError(line, `two members are named "${target}"`);
+    members.set(target, json);
+  }
+  return objectText(members);
+}
+
+function joinedKeyOf(
+  object: FileObject,
+  option: string,
+  { wrapping, keySeparator }: JsonOptions,
+): string {
+  const members = keyColumns(option, (name) => jsonAt(object.text, name) !== undefined);
+  const parts = members.map((member) => keyOf(object, member, wrapping));
+  return joinKey(parts, keySeparator, object.line);
+}
+
+function keyOf(object: FileObject, member: string, wrapping: Wrapping | undefined): string {
+  const json = jsonAt(object.text, member) ?? jsonAt(object.original, member) ?? '';
+  if (/^["\d-]/.test(json)) return plainText(json);
+  throw missingKey(object, member, wrapping);
+}
+
+export function missingKey(
+  { text, line }: SourceObject,
   member: string,
   wrapping: Wrapping | undefined,
-): string {
-  const json = jsonAt(text, member) ?? jsonAt(original, member) ?? '';
-  if (/^["\d-]/.test(json)) return plainText(json);
-  throw new FileError(
+): FileError {
+  return new FileError(
     line,
     `the object has no string or number "${member}" to use as the key: ${truncate(text, 60)}. ${keyAdvice(text, wrapping)}`,
   );
@@ -102,7 +169,12 @@ function keyAdvice(text: string, wrapping: Wrapping | undefined): string {
     return "For a MongoDB export, pass --unwrap mongodb --key _id, or --key '/_id/$oid' to keep the type wrappers";
   if (!wrapping && /\{\s*"[SN]"\s*:\s*"/.test(text))
     return 'For a DynamoDB export, pass --unwrap dynamodb and name the key attribute with --key';
-  return 'Pass --key with the name of a member, or with a JSON Pointer such as /user/id';
+  const [table] = [...memberTexts(text)].find(([, json]) => /^\[\s*\{/.test(json)) ?? [];
+  const tableAdvice =
+    table === undefined
+      ? ''
+      : `. If the rows are inside a member, pass --table ${shellQuote(table)}`;
+  return `Pass --key with the name of a member, or with a JSON Pointer such as /user/id${tableAdvice}`;
 }
 
 /** Reads the value or the siblings of `{"key":…,"value":…}`. */
@@ -162,7 +234,7 @@ function expiryAt(
 }
 
 /** Returns the JSON of the member with this name, or else of the value at this JSON Pointer (RFC 6901). */
-function jsonAt(text: string, member: string): string | undefined {
+export function jsonAt(text: string, member: string): string | undefined {
   const root = rootSource(text).span;
   const direct = memberSpans(text, root).get(member);
   if (direct || !member.startsWith('/')) return slice(text, direct);

@@ -1,0 +1,137 @@
+/**
+ * Reads the text format of Postgres's `COPY`, which `pg_dump` and MySQL's `INTO OUTFILE` also write. It has backslash
+ * escapes instead of quotation marks, and `\N` is null.
+ *
+ * Source: the PostgreSQL manual, "COPY", section "Text Format".
+ */
+import { FileError, countLineBreaks } from '../decode.ts';
+import type { TableChoice } from '../tables.ts';
+import { maxRowChars, type CsvRecord } from './records.ts';
+
+interface Line {
+  readonly line: number;
+  readonly text: string;
+}
+
+const endOfData = '\\.';
+const copyStatement = /^COPY (.+?) \((.*)\) FROM stdin;$/;
+const escapes: Readonly<Record<string, string>> = {
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
+
+export function isDump(start: string): boolean {
+  return /^(?:--\r?\n-- PostgreSQL database dump|COPY .+ FROM stdin;)\r?\n/.test(start);
+}
+
+/** Returns true if tab-separated text has a null as `COPY` writes it, and no cell that is quoted as CSV would be. */
+export function looksLikeCopy(start: string): boolean {
+  return /(?:^|\t)\\N(?:\t|$)/m.test(start) && !/(?:^|\t)"[^\t\n]*""/m.test(start);
+}
+
+/** Returns true if a cell of a tab-separated file has one value as CSV and another in the text format. */
+export function differsInCopy(cell: string, isQuoted: boolean): boolean {
+  // A CSV writer would have had no reason to quote this cell.
+  return isQuoted ? /^[^",;\t\r\n]+$/.test(cell) : /\\[\\bfnrtv]/.test(cell);
+}
+
+/** Splits text into records. Every cell that is not null counts as quoted, and a null is an unquoted empty cell. */
+export async function* copyRecords(
+  chunks: AsyncIterable<string>,
+  delimiter: string,
+  firstLine: number,
+): AsyncGenerator<CsvRecord, void, void> {
+  for await (const line of linesOf(chunks, firstLine))
+    if (line.text !== endOfData) yield toRecord(line, delimiter);
+}
+
+/** Yields the column names and then the records of one table in the output of `pg_dump`. */
+export async function* dumpRecords(
+  chunks: AsyncIterable<string>,
+  choice: TableChoice,
+): AsyncGenerator<CsvRecord, void, void> {
+  let table: { readonly line: number; readonly isChosen: boolean } | undefined;
+  for await (const { line, text } of linesOf(chunks, 1)) {
+    if (text === endOfData) table = undefined;
+    else if (table?.isChosen) yield toRecord({ line, text }, '\t');
+    else if (!table) {
+      const [, name, columns = ''] = copyStatement.exec(text.replaceAll('"', '')) ?? [];
+      if (name === undefined) continue;
+      table = { line, isChosen: choice.isChosen(name, line) };
+      const cells = columns.split(', ');
+      if (table.isChosen) yield { line, cells, quoted: cells.map(() => false) };
+    }
+  }
+  if (table)
+    throw new FileError(table.line, 'the table that starts here has no end. The file is truncated');
+  choice.end();
+}
+
+/** Removes the escapes from a file of one column, such as the result of `json_agg`. */
+export async function* unescapeChunks(
+  chunks: AsyncIterable<string>,
+): AsyncGenerator<string, void, void> {
+  let rest = '';
+  for await (const chunk of chunks) {
+    const text = rest + chunk;
+    rest = endsInEscape(text) ? '\\' : '';
+    yield unescapeCell(text.slice(0, text.length - rest.length));
+  }
+}
+
+async function* linesOf(
+  chunks: AsyncIterable<string>,
+  firstLine: number,
+): AsyncGenerator<Line, void, void> {
+  let [line, rest] = [firstLine, ''];
+  for await (const chunk of chunks) {
+    const parts = chunk.split('\n');
+    for (const part of parts.slice(0, -1)) {
+      rest += `${part}\n`;
+      if (endsInEscape(rest.slice(0, -1))) continue; // MySQL escapes a line break this way.
+      yield { line, text: rest.replace(/\r?\n$/, '') };
+      line += countLineBreaks(rest);
+      rest = '';
+    }
+    rest += parts.at(-1) ?? '';
+    if (rest.length > maxRowChars)
+      throw new FileError(line, `no row ends within ${maxRowChars} characters from here`);
+  }
+  if (rest !== '') yield { line, text: rest };
+}
+
+function toRecord({ line, text }: Line, delimiter: string): CsvRecord {
+  const parts: string[] = [];
+  let open = '';
+  for (const part of text.split(delimiter)) {
+    if (endsInEscape(part)) open += part + delimiter;
+    else {
+      parts.push(open + part);
+      open = '';
+    }
+  }
+  if (open !== '') throw new FileError(line, 'the row ends in a backslash. The file is truncated');
+  return {
+    line,
+    cells: parts.map((part) => (part === '\\N' ? '' : unescapeCell(part))),
+    quoted: parts.map((part) => part !== '\\N'),
+  };
+}
+
+function endsInEscape(text: string): boolean {
+  let start = text.length;
+  while (text[start - 1] === '\\') start--;
+  return (text.length - start) % 2 === 1;
+}
+
+/** Octal and hexadecimal escapes stand for bytes. `COPY TO` never writes them, and MySQL only `\0`. */
+function unescapeCell(text: string): string {
+  if (!text.includes('\\')) return text;
+  return text.replace(/\\(.)/gs, (_, char: string) =>
+    char === '0' ? '\0' : (escapes[char] ?? char),
+  );
+}

@@ -1,0 +1,109 @@
+import { exportedExpiry, indexOfColumn } from '../columns.ts';
+import { fromTextCell } from '../csv/cells.ts';
+import { differsInCopy } from '../csv/copy.ts';
+import { unescapeInnerFormulas } from '../csv/inner-formulas.ts';
+import type { CsvRecord } from '../csv/records.ts';
+import { FileError } from '../decode.ts';
+import { excerpt, shellQuote, type Row } from '../row.ts';
+import { ModelTable, findKeyColumns, type Input, type ModelOptions } from './model-table.ts';
+
+/** How cells are escaped. `csv or copy` is a tab-separated file that has shown no sign of either. */
+export type Syntax = 'csv' | 'copy' | 'csv or copy';
+
+/** Returns true if the columns are those of a model's table, and not the `key` and `value` of an export. */
+export function isModelTable(names: readonly string[], options: ModelOptions): boolean {
+  return (
+    options.keyColumn !== undefined ||
+    indexOfColumn(names, 'value') < 0 ||
+    idColumn(names, options) >= 0
+  );
+}
+
+function idColumn(names: readonly string[], options: ModelOptions): number {
+  return findKeyColumns(names, options)[0] ?? -1;
+}
+
+/** Returns a converter for the records below a header. Throws if the header does not fit the model. */
+export function createModelRowReader(
+  header: CsvRecord,
+  syntax: Syntax,
+  modelOptions: ModelOptions,
+): (record: CsvRecord, hasLiterals: boolean) => Row {
+  // An unnamed column goes by its position, so that options can refer to it.
+  const names = header.cells.map((cell, index) => cell.trim() || `#${index + 1}`);
+  const isExport = names.includes(exportedExpiry);
+  const ownDecimal = modelOptions.hasSemicolons ? 'comma' : 'point';
+  const options: ModelOptions = isExport
+    ? { ...modelOptions, decimal: modelOptions.decimal ?? ownDecimal }
+    : modelOptions;
+  const table = new ModelTable(names, keyIndexesOf(names, header.line, options), options);
+  checkStrays(table, header);
+  const checkCell = createCellCheck(names, syntax === 'csv or copy' && !isExport, options);
+  return ({ line, cells, quoted }, hasLiterals) => {
+    const extra = cells.findLastIndex((cell, index) => index >= names.length && cell.trim() !== '');
+    if (extra >= 0)
+      throw new FileError(
+        line,
+        `cell ${extra + 1} has ${excerpt(cells[extra] ?? '')}, but the header has only ${names.length} columns. Quote cells that contain the delimiter`,
+      );
+    const inputs = cells.map((cell, index): Input => {
+      const isQuoted = quoted[index] === true;
+      if (syntax === 'copy')
+        return isQuoted ? { text: cell, isLiteral: options.nullTexts.length === 0 } : undefined;
+      const isLiteral = isQuoted && hasLiterals;
+      if (!isExport) {
+        checkCell({ line, index, cell, isLiteral });
+        return { text: cell, isLiteral };
+      }
+      const text = fromTextCell(unescapeInnerFormulas(cell));
+      return { text, isLiteral: isLiteral || cell !== '' };
+    });
+    return table.toRow(inputs, line);
+  };
+}
+
+function keyIndexesOf(
+  names: readonly string[],
+  line: number,
+  options: ModelOptions,
+): readonly number[] {
+  const { keyColumn } = options;
+  const indexes = findKeyColumns(names, options);
+  if (!indexes.includes(-1)) return indexes;
+  if (keyColumn === undefined) return [indexOfColumn(names, 'key')];
+  const missing = keyColumn.split(',')[indexes.indexOf(-1)];
+  throw new FileError(line, `the --key column "${missing}" does not exist`);
+}
+
+/** Reports all named columns that do not fit. An unnamed one is a problem only where it has a value. */
+function checkStrays({ strays }: ModelTable, { line, cells }: CsvRecord): void {
+  const [first, ...others] = strays.filter(({ index, isId }) => !isId && cells[index]?.trim());
+  if (!first) return;
+  const all = shellQuote([first, ...others].map(({ name }) => name).join(','));
+  const more =
+    others.length > 0 ? `. To leave out all columns that do not fit, pass --ignore ${all}` : '';
+  throw new FileError(line, first.problem + more);
+}
+
+/** Returns a check for cells that another program may have escaped in a way that CSV does not define. */
+function createCellCheck(
+  names: readonly string[],
+  mayBeCopy: boolean,
+  { notify }: ModelOptions,
+): (cell: { line: number; index: number; cell: string; isLiteral: boolean }) => void {
+  let hasWarned = false;
+  return ({ line, index, cell, isLiteral }) => {
+    if (mayBeCopy && differsInCopy(cell, isLiteral))
+      throw new FileError(
+        line,
+        `column "${names[index]}": ${excerpt(cell)} has ${isLiteral ? 'quotation marks' : 'a backslash'}, which CSV and the text format of Postgres read differently. Pass --format csv or --format copy`,
+      );
+    if (hasWarned || !/^'[=+\-@]/.test(cell)) return;
+    hasWarned = true;
+    notify(
+      'unusual values',
+      line,
+      `in column "${names[index]}", ${excerpt(cell)} keeps its apostrophe. Remove it if it only escapes a formula.`,
+    );
+  };
+}

@@ -1,0 +1,83 @@
+import { CellError } from '../csv/dates.ts';
+import { excerpt } from '../row.ts';
+
+type DecimalSign = 'comma' | 'point';
+
+export interface NumberFormat {
+  readonly decimal?: DecimalSign | undefined;
+  /** Spreadsheets use semicolons as the delimiter in locales where `1.234` is an integer. */
+  readonly hasSemicolons?: boolean;
+}
+
+/** Numbers by decimal sign. Thousands may be separated by the other sign, a space or an apostrophe. */
+const patterns = {
+  comma: /^([+-]?)([1-9]\d{0,2}(?:[. \u00a0\u202f'’]\d{3})+|\d*)(?:,(\d*))?(e[+-]?\d+)?$/i,
+  point: /^([+-]?)([1-9]\d{0,2}(?:[, \u00a0\u202f'’]\d{3})+|\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i,
+} as const;
+
+const currency = /^(-?)(\p{Sc})\s?(.+)$|^(.+?)\s?(\p{Sc})$/u;
+const advice = 'Pass --decimal comma or --decimal point';
+
+/** Reads the numbers of one column, which must all have the same decimal sign and currency symbol. */
+export class NumberReader {
+  readonly #format: NumberFormat;
+  #first: { readonly sign: DecimalSign; readonly text: string } | undefined;
+  #symbol: string | undefined;
+
+  constructor(format: NumberFormat) {
+    this.#format = format;
+  }
+
+  /**
+   * Returns the digits with a decimal point and without separators, or undefined if the text is not a number. Throws
+   * `CellError` if the locale decides the value.
+   */
+  read(input: string, isInteger: boolean): string | undefined {
+    if (/^-?\d+$/.test(input)) return input;
+    const text = this.#withoutCurrency(input.replace('\u2212', '-'));
+    const { decimal, hasSemicolons } = this.#format;
+    const [comma, point] = [readAs('comma', text), readAs('point', text)];
+    if (comma === point) return point;
+    if (decimal !== undefined) {
+      const number = { comma, point }[decimal];
+      if (number !== undefined) return number;
+      throw new CellError(`${excerpt(input)} is not a number with --decimal ${decimal}`);
+    }
+    // Databases write fractions such as 1.234 with a point, whatever the locale.
+    const isFraction = point?.includes('.') && !isInteger && !hasSemicolons;
+    if (comma !== undefined && point !== undefined && !isFraction)
+      throw new CellError(`${excerpt(input)} may be ${comma} or ${point}. ${advice}`);
+    const sign = point === undefined ? 'comma' : 'point';
+    this.#first ??= { sign, text: input };
+    if (this.#first.sign === sign) return point ?? comma;
+    throw new CellError(
+      `${excerpt(input)} has another decimal sign than ${excerpt(this.#first.text)} above it. ${advice}`,
+    );
+  }
+
+  #withoutCurrency(text: string): string {
+    const match = currency.exec(text);
+    if (!match) return text;
+    const [, minus = '', before, amountAfter, amountBefore = '', after = ''] = match;
+    const symbol = before ?? after;
+    this.#symbol ??= symbol;
+    if (symbol === this.#symbol) return minus + (amountAfter ?? amountBefore);
+    throw new CellError(`${excerpt(text)} is not in ${this.#symbol}, unlike the amounts above it`);
+  }
+}
+
+/** Returns the likely value of a cell. It serves only to recognize a row of totals, so it may guess. */
+export function estimateNumber(cell: string, format: NumberFormat): number | undefined {
+  const text = cell.replace(/\p{Sc}/u, '').trim();
+  const isComma = format.decimal ? format.decimal === 'comma' : format.hasSemicolons;
+  const number =
+    readAs(isComma ? 'comma' : 'point', text) ?? readAs(isComma ? 'point' : 'comma', text);
+  return number === undefined ? undefined : Number(number);
+}
+
+function readAs(decimal: DecimalSign, text: string): string | undefined {
+  const [, sign = '', whole = '', fraction = '', exponent = ''] =
+    patterns[decimal].exec(text) ?? [];
+  if (whole + fraction === '') return undefined;
+  return `${sign.replace('+', '')}${whole.replace(/\D/g, '') || '0'}${fraction && `.${fraction}`}${exponent}`;
+}

@@ -1,0 +1,370 @@
+import { describe, expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { csvColumnsFormat, jsonColumnsFormat } from '../../../src/cli/transfer/export/columns.ts';
+import { csvFormat, jsonFormat } from '../../../src/cli/transfer/export/formats.ts';
+import { DuplicateFinder } from '../../../src/cli/transfer/import/duplicates.ts';
+import { Spool } from '../../../src/cli/transfer/import/spool.ts';
+import { createRowReader } from '../../../src/cli/transfer/row-reader.ts';
+import { RawJson } from '../../../src/json/raw.ts';
+import { pushedSchema } from '../../gateway/models/models-edge.ts';
+import { runSeed } from '../../support/seed.ts';
+
+const [{ shape: thing }, { shape: order }] = pushedSchema(`
+  type Thing @model {
+    id: ID!  text: String  ref: ID  int: Int  float: Float  bool: Boolean  day: Date  time: DateTime
+    price: Decimal  big: BigInt  json: JSON  size: Size  tags: [String]  amounts: [Decimal!]  place: Place
+  }
+  type Order @model {
+    id: ID!  buyerName: String!  zip: String  total: Decimal  placedOn: Date  isPaid: Boolean
+    plan: String! @default(value: "free")  rank: Int @default(value: 5)
+  }
+  enum Size { SMALL EXTRA_LARGE A }
+  type Place { city: String!  zipCode: String }
+`).compiled.models.toSorted((a, b) => b.name.localeCompare(a.name));
+
+async function* chunksOf(content) {
+  const bytes = Buffer.from(content);
+  for (let at = 0; at < bytes.length; at += 11) yield bytes.subarray(at, at + 11);
+}
+
+/** Returns the records by key, or the first message. */
+async function read(shape, content, flags = {}) {
+  try {
+    const rows = await Array.fromAsync(createRowReader(flags)(chunksOf(content), undefined, shape));
+    const [problem] = rows.flatMap(({ problems = [] }) => problems);
+    if (problem) return problem.message;
+    return Object.fromEntries(rows.map(({ key, versions }) => [key, JSON.parse(versions[0])]));
+  } catch (error) {
+    return error.message;
+  }
+}
+
+const orMessage = (expected, wrap) =>
+  expected instanceof RegExp ? expect.stringMatching(expected) : wrap(expected);
+const noon = '2026-01-31T12:00:00.000Z';
+const berlin = { 'time-zone': 'Europe/Berlin' };
+
+describe("the field's type decides how a value is read", () => {
+  test.each([
+    ['text', '81234', '81234'],
+    ['text', ' true ', ' true '],
+    ['text', "'=1", "'=1"],
+    ['text', '', undefined],
+    ['text', '""', ''],
+    ['text', '\\N', undefined],
+    ['text', '"NULL"', 'NULL'],
+    ['text', 'NULL', /^Line 2: column "text".*--null NULL/],
+    ['text', 'NULL', undefined, { null: ['NULL'] }],
+    ['text', 'NULL', 'NULL', { null: [''] }],
+    ['ref', '007', '007'],
+    ['int', 'NULL', undefined],
+    ['int', '7.0', 7],
+    ['int', '1 234', 1234],
+    ['int', '1.000', /--decimal/],
+    ['int', '"1,234"', /may be 1\.234 or 1234.*--decimal/],
+    ['int', '"1,234"', 1234, { decimal: 'point' }],
+    ['int', '1.5', /an integer/],
+    ['int', '2147483648', /an integer/],
+    ['float', '-.5e1', -5],
+    ['float', '00.5', 0.5],
+    ['float', 'NaN', /--null 'NaN'/],
+    ['price', '12345678901234567890.10', '12345678901234567890.10'],
+    ['price', '1.234', '1.234'],
+    ['price', '"1.234,50 €"', '1234.50'],
+    ['price', '"-$1,234.50"', '-1234.50'],
+    ['price', '1.50', /--decimal comma/, { decimal: 'comma' }],
+    ['big', '9007199254740993', '9007199254740993'],
+    ['big', '4.00638E+12', /rounded/],
+    ...['t', 'TRUE', '1', 'Yes'].map((cell) => ['bool', cell, true]),
+    ...['f', 'False', '0'].map((cell) => ['bool', cell, false]),
+    ['bool', '2', /true or false/],
+    ['size', 'Extra large', 'EXTRA_LARGE'],
+    ['size', 'A-', /one of SMALL/],
+    ...[
+      '2026/1/31',
+      '20260131',
+      '31.01.2026',
+      '1/31/2026',
+      '31 Jan 2026',
+      '"January 31, 2026"',
+      '2026-01-31 00:00:00',
+    ].map((cell) => ['day', cell, '2026-01-31']),
+    ['day', '01/02/2026', /2026-02-01 or 2026-01-02.*--dates/],
+    ['day', '01/02/2026', '2026-02-01', { dates: 'day=dmy' }],
+    ['day', '1/31/2026', /--dates dmy/, { dates: 'dmy' }],
+    ['day', '31-JAN-26', /--first-year/],
+    ['day', '31-JAN-26', '2026-01-31', { dates: 'dmy', 'first-year': '1970' }],
+    ['day', '2026-02-30', /a date/],
+    ['day', '2026-01-31 12:00', /time of day/],
+    ['day', '46053', /Format the column/],
+    ...[
+      '2026-01-31T12:00:00Z',
+      '2026-01-31 17:30:00.0004+05:30',
+      '2026-01-31 07:00:00-05',
+      '1769860800',
+      '"Sat, 31 Jan 2026 12:00:00 GMT"',
+      '2026-01-31 12:53:28+00:53:28',
+    ].map((cell) => ['time', cell, noon]),
+    ['time', '2026-01-31 13:00', /--time-zone/],
+    ['time', '2026-01-31', /--time-zone/],
+    ['time', '2026-01-31 12:00 CST', /expected a time/, berlin],
+    ['time', '1/31/2026 1:00 PM', noon, berlin],
+    ['time', '2026-01-31 07:00', noon, { 'time-zone': '-05:00' }],
+    ['time', '2026-03-29 03:00', '2026-03-29T01:00:00.000Z', berlin],
+    ['time', '2026-03-29 02:30', /does not exist.*--dst/, berlin],
+    ['time', '2026-03-29 02:30', '2026-03-29T01:30:00.000Z', { ...berlin, dst: 'later' }],
+    ['time', '2026-10-25 02:30', /occurs twice.*--dst/, berlin],
+    ['time', '2026-10-25 02:30', '2026-10-25T00:30:00.000Z', { ...berlin, dst: 'earlier' }],
+    ['tags', '{}', []],
+    ['tags', '"{a,""b, \\""c"",NULL,""NULL"",7}"', ['a', 'b, "c', null, 'NULL', '7']],
+    ['tags', '"[""a"",7]"', ['a', '7']],
+    ['tags', '"{a,,b}"', /a list/],
+    ['tags', '"{{a},{b}}"', /got a list/],
+    ['tags', 'a/b', /--list-separator/],
+    ['tags', 'a/ b', ['a', 'b'], { 'list-separator': '/' }],
+    ['amounts', '"{1.230,2}"', ['1.230', '2'], { decimal: 'comma' }],
+    ['json', '"{""a"": [1]}"', { a: [1] }],
+    ['json', '{a', /valid JSON/],
+    ['place', '"{""City"":""Ulm"",""zip_code"":89073}"', { city: 'Ulm', zipCode: '89073' }],
+    ['place', '"{""town"":""Ulm""}"', /"town" does not match/],
+  ])('CSV: %s from %s', async (field, cell, expected, flags = {}) => {
+    expect(await read(thing, `id,${field}\na,${cell}\n`, flags)).toEqual(
+      orMessage(expected, (value) => ({ a: { [field]: value } })),
+    );
+  });
+
+  test.each([
+    ['ref', '9007199254740993', '9007199254740993'],
+    ['ref', '7.0', '7'],
+    ['text', '1.50', '1.50'],
+    ['text', '"NULL"', 'NULL'],
+    ['text', '{}', /a string/],
+    ['price', '0.10000000000000000001', '0.10000000000000000001'],
+    ['big', '9007199254740993', '9007199254740993'],
+    ['int', '"7"', 7],
+    ['bool', '1', true],
+    ['day', '1769817600000', '2026-01-31'],
+    ['time', '"2026-01-31T13:00:00+01:00"', noon],
+    ['tags', '"[\\"a\\"]"', ['a']],
+    ['json', '"7"', '7'],
+  ])('JSON: %s from %s', async (field, json, expected) => {
+    const row = `{"id":1,"${field}":${json}}`;
+    for (const content of [row, `{"key":"1","value":${row}}`])
+      expect(await read(thing, content)).toEqual(
+        orMessage(expected, (value) => ({ 1: { [field]: value } })),
+      );
+  });
+
+  test.each([
+    ['1.234\nb,"2,5"', /^Line 3: .*another decimal sign/],
+    ['$1\nb,€1', /^Line 3: .*not in \$/],
+  ])('a column cannot mix conventions: %j', async (cells, message) => {
+    expect(await read(thing, `id,price\na,${cells}\n`)).toMatch(message);
+  });
+
+  test('columns fill an embedded object, which is missing if they are all empty', async () => {
+    const content = 'id,place_city,plz\na,Ulm,089\nb,,\n';
+    expect(await read(thing, content, { map: ['plz=place.zipCode'] })).toEqual({
+      a: { place: { city: 'Ulm', zipCode: '089' } },
+      b: {},
+    });
+  });
+
+  test('a missing column gives the default, and an empty cell only if the field is required', async () => {
+    expect(await read(order, 'id,buyerName,plan,rank\na,Ada,,\n')).toEqual({
+      a: { buyerName: 'Ada', plan: 'free', rank: null },
+    });
+  });
+});
+
+describe('variants of one table', () => {
+  const defaults = { plan: 'free', rank: 5 };
+  const records = {
+    1: {
+      buyerName: 'Zoë\\n',
+      zip: '01234',
+      total: '1234.50',
+      placedOn: '2026-01-31',
+      isPaid: true,
+      ...defaults,
+    },
+    2: { buyerName: 'Bo', total: '7.00', placedOn: '2026-02-01', isPaid: false, ...defaults },
+  };
+  const header = 'id,buyerName,zip,total,placedOn,isPaid';
+  const body = '1,Zoë\\n,01234,1234.50,2026-01-31,t\n2,Bo,,7.00,2026-02-01,f\n';
+  const csv = `${header}\n${body}`;
+  const copy = body.replace(',,', ',\\N,').replace('\\n', '\\\\n').replaceAll(',', '\t');
+  const sheet = `\ufeffOrders 2026;;\r\n\r\n${header.replaceAll(',', ';')}\r\n1;Zoë\\n;01234;1.234,50;31.01.2026;WAHR\r\n2;Bo;;7,00;01.02.2026;FALSCH\r\nTotal;;;1.241,50;;\r\n`;
+  const objects = [
+    '{"order_id":1,"buyer_name":"Zoë\\\\n","zip":"01234","total":1234.50,"placed_on":"2026-01-31","is_paid":true}',
+    '{"order_id":2,"buyer_name":"Bo","zip":null,"total":7.00,"placed_on":"2026-02-01","is_paid":false}',
+  ];
+  const tables = (name) => `{"users":[{"a":"]}\\""}],\n"none":null, "${name}": [${objects}],"n":2}`;
+  const dump = `--\n-- PostgreSQL database dump\n--\nCOPY public.a (id) FROM stdin;\n1\n\\.\nCOPY public."Orders" (${header.replaceAll(',', ', ')}) FROM stdin;\n${copy}\\.\n`;
+  const extra = csv.replaceAll('\n', ',note\n');
+
+  test.each([
+    ['Postgres CSV', csv],
+    ['capital headers', `${header.toUpperCase()}\n${body}`],
+    ['headers with spaces', `Order ID,Buyer name,ZIP,Total,Placed on,Is paid?\n${body}`],
+    ['vertical bars', csv.replaceAll(',', '|')],
+    ['quoted cells', csv.replace(/[^,\n]+|(?<=,)(?=,)/g, '"$&"')],
+    ['UTF-16', Buffer.from(`\ufeff${csv}`, 'utf16le')],
+    ['no header', body, { header }, /--header/],
+    ['COPY text', `${header.replaceAll(',', '\t')}\n${copy}`],
+    ['COPY text without a header', copy, { header }, /--header/],
+    ['tabs and a backslash', csv.replaceAll(',', '\t'), { format: 'csv' }, /--format csv/],
+    ['pg_dump', dump],
+    ['a spreadsheet', sheet, { dates: 'dmy' }, /^Line 5: column "placedOn".*--dates/],
+    ['an extra column', extra, { ignore: ['note'] }, /^Line 1: .*--ignore note/],
+    [
+      'an unnamed column',
+      `,${csv.replace(/\n(?=.)/g, '\n0,')}`,
+      { ignore: ['#1'] },
+      /--ignore '#1'/,
+    ],
+    ['another name', csv.replace('zip', 'plz'), { map: ['plz=zip'] }, /--map plz=FIELD/],
+    ['another key', csv.replace('id', 'no'), { key: 'no' }, /--key/],
+    ['JSON Lines', objects.join('\n')],
+    ['json_agg', `[${objects.join(', \n ')}]`],
+    [
+      'json_agg through COPY',
+      `[${objects.join(', \n ')}]`.replaceAll('\\', '\\\\').replace('\n', '\\n'),
+    ],
+    ['an object of tables', tables('orders')],
+    [
+      'a table of another name',
+      tables('sales'),
+      { table: 'sales' },
+      /"users", "none", "sales".*--table/,
+    ],
+  ])('%s', async (_name, content, flags = undefined, message = undefined) => {
+    expect(await read(order, content, flags)).toEqual(records);
+    if (flags) expect(await read(order, content)).toMatch(message);
+  });
+
+  test.each([
+    ['a truncated object of tables', tables('orders').slice(0, -1), /truncated/],
+    ['a truncated dump', dump.slice(0, -3), /truncated/],
+    ['two columns for a field', 'id,zip,ZIP\n', /both fill field "zip"/],
+    ['a bad value in a table', tables('orders').replace('true', '5'), /^Line 2: column "is_paid"/],
+    ['an empty required cell', csv.replace('Bo', ''), /^Line 3: column "buyerName".*required/],
+  ])('%s is reported', async (_name, content, message) => {
+    expect(await read(order, content)).toMatch(message);
+  });
+
+  test.each([
+    [order, { buyerName: 'x', ...defaults }],
+    [undefined, { a: 1, b: 2, buyerName: 'x' }],
+  ])('a key can have several columns, with and without a model: %#', async (shape, record) => {
+    const flags = { key: 'a,b', map: ['n=buyerName'], ignore: ['c'] };
+    for (const content of ['a,b,c,n\n1,2,3,x\n', '{"a":1,"b":2,"c":3,"n":"x"}'])
+      expect(await read(shape, content, flags)).toEqual({ '1/2': record });
+    expect(await read(shape, 'a,b,c,n\n1/2,3,3,x\n', flags)).toMatch(/--key-separator/);
+  });
+});
+
+describe('an export imports again unchanged', () => {
+  const pieces = [
+    '',
+    ' ',
+    '"',
+    "'",
+    '=1+1',
+    '-',
+    '@',
+    ',',
+    ';',
+    '|',
+    '\t',
+    '\r',
+    '\n',
+    '\\',
+    '\\N',
+    'NULL',
+    'id',
+    'Total',
+    '7',
+    '\0',
+    '\ud800',
+    'é',
+    '\ufeff',
+    '{',
+    '[',
+  ];
+  const text = fc.array(fc.constantFrom(...pieces), { maxLength: 4 }).map((all) => all.join(''));
+  const big = fc.bigInt().map(String);
+  const decimal = fc
+    .tuple(fc.oneof(big, fc.constant('1')), fc.constantFrom('', '.50', '.234'))
+    .map((all) => all.join(''));
+  const record = fc.record(
+    {
+      text,
+      ref: text,
+      int: fc.integer(),
+      float: fc.double({ noNaN: true, noDefaultInfinity: true }).map((number) => number + 0),
+      bool: fc.boolean(),
+      day: fc.constant('0987-01-02'),
+      time: fc.date({ noInvalidDate: true }).map((date) => date.toJSON()),
+      price: decimal,
+      big,
+      json: fc.oneof(text, fc.integer(), fc.array(text), fc.record({ a: text })),
+      size: fc.constantFrom('SMALL', 'A'),
+      tags: fc.array(fc.option(text), { maxLength: 3 }),
+      amounts: fc.array(decimal, { maxLength: 2 }),
+      place: fc.record({ city: text, zipCode: fc.option(text) }),
+    },
+    { requiredKeys: [] },
+  );
+  const key = text.filter((one) => one !== '' && one.isWellFormed() && !one.includes('\0'));
+  const recordsByKey = fc.dictionary(key, record, { minKeys: 1, maxKeys: 4 });
+
+  async function roundTrip(format, records) {
+    const rows = Object.entries(records).map(([id, value]) =>
+      format.row({ key: id, current: { value: new RawJson(JSON.stringify(value)), siblings: [] } }),
+    );
+    expect(await read(thing, format.header + rows.join(''))).toEqual(records);
+  }
+  const check = (format) =>
+    fc.assert(
+      fc.asyncProperty(recordsByKey, (records) => roundTrip(format, records)),
+      { seed: runSeed, numRuns: 60, endOnFailure: true },
+    );
+
+  test.each([
+    ['JSON', jsonFormat],
+    ['CSV', csvFormat(',')],
+    ['JSON with --columns', jsonColumnsFormat(thing)],
+    ...[',', ';', '\t'].map((sign) => [
+      `CSV with --columns and ${JSON.stringify(sign)}`,
+      csvColumnsFormat(thing, sign),
+    ]),
+  ])('%s', (_name, format) => check(format));
+
+  test('control: a format that writes an empty string like null is noticed', async () => {
+    const format = csvColumnsFormat(thing, ',');
+    const lossy = { ...format, row: (entry) => format.row(entry).replaceAll(',"",', ',,') };
+    await expect(roundTrip(lossy, { a: { text: '' } })).rejects.toThrow();
+  });
+
+  test('text that looks like a formula is escaped, and a negative number is not', () => {
+    const value = new RawJson('{"text":"=1+1","int":-5}');
+    const row = csvColumnsFormat(thing, ',').row({ key: '@a', current: { value, siblings: [] } });
+    expect(row).toMatch(/^'@a,'=1\+1,,-5,/);
+  });
+});
+
+test('duplicate keys are found through a temporary file', () => {
+  const spool = new Spool(0);
+  const finder = new DuplicateFinder(spool);
+  for (let index = 0; index < 12_000; index++)
+    finder.add({ key: `${'é'.repeat(450)}${index % 11_000}`, line: index + 2 });
+  const { count, first, isSuperseded } = finder.finish();
+  spool.close();
+  expect([count, first[0], isSuperseded(999), isSuperseded(1_000)]).toMatchObject([
+    1_000,
+    { line: 11_002, earlierLine: 2 },
+    true,
+    false,
+  ]);
+});
