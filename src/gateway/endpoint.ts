@@ -1,5 +1,5 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import { createEngine, type Engine } from '../graphql/engine.ts';
+import { createEngine, type Api, type Engine } from '../graphql/engine.ts';
 import { tracedEngine } from '../graphql/traced-engine.ts';
 import { createCredentialWatch } from './credential-watch.ts';
 import type { GatewayDeps } from './gateway-deps.ts';
@@ -11,13 +11,13 @@ import { OpenRequests } from './yoga/open-requests.ts';
 import { createTenantSchemas } from './yoga/tenant-schemas.ts';
 import { createQuorateYoga, type QuorateYoga } from './yoga/yoga.ts';
 
-/** The GraphQL endpoint with all its transports. The caller provides the HTTP server. */
+/** The GraphQL endpoints, `/graphql` and `/app/graphql`, with all transports. The caller provides the HTTP server. */
 export interface Endpoint {
   readonly yoga: QuorateYoga;
   readonly publicError: Engine['publicError'];
-  /** Serves a POST to the endpoint, through the shortcut if possible. */
-  servePost(request: IncomingMessage, response: ServerResponse): Promise<void>;
-  /** Serves WebSocket upgrades at the endpoint's path. Other paths are left to the server's other listeners. */
+  /** Serves a POST to an endpoint, through the shortcut if possible. */
+  servePost(request: IncomingMessage, response: ServerResponse, api: Api): Promise<void>;
+  /** Serves WebSocket upgrades at the two paths. Other paths are left to the server's other listeners. */
   attach(server: Server): void;
   /** Closes WebSockets and event streams so that their clients reconnect elsewhere. Other requests are still served. */
   endStreams(): Promise<void>;

@@ -1,4 +1,55 @@
-/** GraphiQL's example tabs. Lines are short enough to fit the editor pane. */
+const emptyTab = `# This endpoint serves your models. To see examples
+# for them here, push a schema, put your key in the
+# Headers tab if the gateway needs one, and reload.
+{
+  _models { version }
+}
+`;
+
+/**
+ * Opens GraphiQL at `/app/graphql` with a tab for each model. The page itself is public, so the script asks for the
+ * examples with the credential in the Headers tab. A push replaces the examples, and keeps the tabs that were edited.
+ */
+export const modelTabsScript = `
+// Both endpoints have the same origin, and each keeps its own tabs.
+const prefix = 'app:';
+const storage = {
+  length: 0,
+  getItem: (key) => localStorage.getItem(prefix + key),
+  setItem: (key, value) => localStorage.setItem(prefix + key, value),
+  removeItem: (key) => localStorage.removeItem(prefix + key),
+  clear: () => Object.keys(localStorage).filter((key) => key.startsWith(prefix)).forEach((key) => localStorage.removeItem(key)),
+};
+const stored = (key) => {
+  try {
+    return JSON.parse(storage.getItem(key));
+  } catch {
+    return null;
+  }
+};
+async function fetchExamples(headers) {
+  const response = await plainFetch(options.endpoint, {
+    method: 'POST',
+    headers: { ...headers, 'content-type': 'application/json' },
+    body: JSON.stringify({ query: '{ _models { examples } }' }),
+    signal: AbortSignal.timeout(5000),
+  });
+  return (await response.json()).data._models.examples;
+}
+const savedHeaders = stored('graphiql:headers');
+fetchExamples(savedHeaders).catch(() => null).then((fetched) => {
+  const previous = stored('examples');
+  const examples = fetched?.length ? fetched : (previous ?? [${JSON.stringify(emptyTab)}]);
+  const headers = savedHeaders ? JSON.stringify(savedHeaders) : options.headers;
+  const edited = (stored('graphiql:tabState')?.tabs ?? []).filter(({ query }) => query && !previous?.includes(query));
+  if (JSON.stringify(examples) !== JSON.stringify(previous)) {
+    for (const key of ['tabState', 'query', 'variables']) storage.removeItem('graphiql:' + key);
+    storage.setItem('examples', JSON.stringify(examples));
+  }
+  render({ storage, defaultTabs: [...examples.map((query) => ({ query, headers })), ...edited] });
+});`;
+
+/** The example tabs at `/graphql`. Lines are short enough to fit the editor pane. */
 export const defaultTabs: readonly { readonly query: string }[] = [
   {
     query: `# Writes a value and reads it back. The receipt

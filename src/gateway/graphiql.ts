@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { defaultTabs } from './graphiql-tabs.ts';
+import type { Api } from '../graphql/engine.ts';
+import { defaultTabs, modelTabsScript } from './graphiql-tabs.ts';
 
 /** Serves the GraphiQL page or one of its assets. Returns undefined for other requests. */
-export type Graphiql = (request: Request) => Promise<GraphiqlFile> | undefined;
+export type Graphiql = (request: Request, api: Api) => Promise<GraphiqlFile> | undefined;
 
 interface GraphiqlFile {
   readonly status: number;
@@ -15,8 +16,10 @@ interface Asset {
   readonly type: string;
 }
 
-interface Page {
-  readonly html: string;
+type Paths = Readonly<Record<Api, () => string>>;
+
+interface Pages {
+  readonly html: Readonly<Record<Api, string>>;
   readonly assets: ReadonlyMap<string, Asset>;
 }
 
@@ -28,16 +31,16 @@ const javascript = 'text/javascript; charset=utf-8';
  * Splits Yoga's GraphiQL bundle into content-hashed assets that browsers can cache; inlined, it would be 9 MB of HTML
  * per load. The assets are built on first use, not at startup.
  */
-export function createGraphiql(mode: 'dev' | 'serve', endpoint: () => string): Graphiql {
-  let page: Promise<Page> | undefined;
-  const getPage = (): Promise<Page> => (page ??= buildPage(mode, endpoint()));
-  return ({ method, url, headers }) => {
+export function createGraphiql(mode: 'dev' | 'serve', paths: Paths): Graphiql {
+  let pages: Promise<Pages> | undefined;
+  const getPages = (): Promise<Pages> => (pages ??= buildPages(mode, paths));
+  return ({ method, url, headers }, api) => {
     if (method !== 'GET') return undefined;
     const [, name] = url.split(assetPrefix, 2);
-    if (name !== undefined) return getPage().then(({ assets }) => assetFile(assets.get(name)));
+    if (name !== undefined) return getPages().then(({ assets }) => assetFile(assets.get(name)));
     if (!headers.get('accept')?.includes('text/html')) return undefined;
     const htmlHeaders = { ...pageHeaders, 'content-type': 'text/html; charset=utf-8' };
-    return getPage().then(({ html }) => ({ status: 200, headers: htmlHeaders, body: html }));
+    return getPages().then(({ html }) => ({ status: 200, headers: htmlHeaders, body: html[api] }));
   };
 }
 
@@ -68,7 +71,7 @@ const pageHeaders = {
   ].join('; '),
 };
 
-async function buildPage(mode: 'dev' | 'serve', endpoint: string): Promise<Page> {
+async function buildPages(mode: 'dev' | 'serve', paths: Paths): Promise<Pages> {
   const bundle = await import('@graphql-yoga/render-graphiql/graphiql');
   const assets = new Map<string, Asset>();
   const addAsset = (
@@ -80,7 +83,7 @@ async function buildPage(mode: 'dev' | 'serve', endpoint: string): Promise<Page>
     const hash = createHash('sha256').update(body).digest('hex').slice(0, 16);
     const file = `${name}-${hash}.${extension}`;
     assets.set(file, { body, type });
-    return `${endpoint}${assetPrefix}${file}`;
+    return assetPrefix + file;
   };
   const addScript = (name: string, text: string): string =>
     addAsset(name, 'js', { text, type: javascript });
@@ -95,15 +98,20 @@ async function buildPage(mode: 'dev' | 'serve', endpoint: string): Promise<Page>
     json: addScript('json-worker', bundle.jsonWorker),
     graphql: addScript('graphql-worker', bundle.graphqlWorker),
   };
-  const start = addScript('start', startScript(workers, mode, endpoint));
-  return { html: pageHtml({ style, icon, scripts: [library, start] }), assets };
+  const htmlOf = (api: Api): string => {
+    const endpoint = paths[api]();
+    const start = addScript('start', startScript(workers, mode, { api, endpoint }));
+    const scripts = [endpoint + library, endpoint + start];
+    return pageHtml({ style: endpoint + style, icon: endpoint + icon, scripts });
+  };
+  return { html: { main: htmlOf('main'), app: htmlOf('app') }, assets };
 }
 
 /** The script copies `authorization` from the headers tab into the WebSocket connection parameters. */
 function startScript(
   workers: Readonly<Record<string, string>>,
   mode: 'dev' | 'serve',
-  endpoint: string,
+  { api, endpoint }: { readonly api: Api; readonly endpoint: string },
 ): string {
   const options = {
     endpoint,
@@ -111,22 +119,25 @@ function startScript(
     subscriptionsProtocol: 'WS',
     title: 'Quorate',
     logo,
-    defaultTabs,
     ...(mode === 'serve' && { headers: '{ "authorization": "Bearer <api key>" }\n' }),
   };
   return `'use strict';
+const options = ${JSON.stringify(options)};
 const workers = ${JSON.stringify(workers)};
-self.MonacoEnvironment = { globalAPI: false, getWorkerUrl: (_module, label) => workers[label] ?? workers.editorWorkerService };
+self.MonacoEnvironment = { globalAPI: false, getWorkerUrl: (_module, label) => options.endpoint + (workers[label] ?? workers.editorWorkerService) };
 let authorization;
 const plainFetch = globalThis.fetch;
 globalThis.fetch = (input, init) => {
   authorization = new Headers(init?.headers).get('authorization') ?? undefined;
   return plainFetch(input, init);
 };
-YogaGraphiQL.renderYogaGraphiQL(document.getElementById('root'), {
-  ...${JSON.stringify(options)},
-  connectionParams: () => (authorization === undefined ? {} : { authorization }),
-});
+const render = (tabOptions) =>
+  YogaGraphiQL.renderYogaGraphiQL(document.getElementById('root'), {
+    ...options,
+    ...tabOptions,
+    connectionParams: () => (authorization === undefined ? {} : { authorization }),
+  });
+${api === 'app' ? modelTabsScript : `render(${JSON.stringify({ defaultTabs })});`}
 `;
 }
 

@@ -5,7 +5,9 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { StoreError } from '../errors.ts';
+import type { Api } from '../graphql/engine.ts';
 import { AcceptDelay } from './accept-delay.ts';
+import { appPathOf, pathOf } from './api-paths.ts';
 import { createConsoleServer } from './console.ts';
 import { createEndpoint, type Endpoint } from './endpoint.ts';
 import type { GatewayDeps } from './gateway-deps.ts';
@@ -109,6 +111,11 @@ function serverTimeouts(requestTimeoutMs: number): ServerOptions {
   };
 }
 
+const apisByPath = new Map<string, Api>([
+  ['/graphql', 'main'],
+  [appPathOf('/graphql'), 'app'],
+]);
+
 interface Routes {
   readonly endpoint: Endpoint;
   readonly health: ReturnType<typeof createHealthHandler>;
@@ -120,10 +127,9 @@ function createRouter({ endpoint, health, hasPlugins }: Routes) {
   const console = createConsoleServer();
 
   return (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const { url = '/' } = request;
-    const path = url.includes('?') ? url.slice(0, url.indexOf('?')) : url;
-    const isPost = path === '/graphql' && request.method === 'POST';
-    return isPost ? endpoint.servePost(request, response) : serveOther(path, request, response);
+    const path = pathOf(request.url);
+    const api = request.method === 'POST' ? apisByPath.get(path) : undefined;
+    return api ? endpoint.servePost(request, response, api) : serveOther(path, request, response);
   };
 
   async function serveOther(
@@ -137,7 +143,7 @@ function createRouter({ endpoint, health, hasPlugins }: Routes) {
     }
     if (await health(path, request, response)) return;
     if (await console.serve(path, request, response)) return;
-    if (path === '/graphql' || hasPlugins) await endpoint.yoga(request, response);
+    if (apisByPath.has(path) || hasPlugins) await endpoint.yoga(request, response);
     else sendNotFound(response);
   }
 }

@@ -22,7 +22,7 @@ type Started = ExecutionResult | AsyncIterator<ExecutionResult>;
 /** Runs each operation against its schema: the base schema or the tenant's. */
 export function createDispatch(baseRunner: Runner, selector: SchemaSelector) {
   const subscriberFor = (models: Selection): Executor =>
-    models ? (args) => subscribeToModels(args, models, selector) : subscribe;
+    models?.pushed.version ? (args) => subscribeToModels(args, models, selector) : subscribe;
 
   async function startOnce(operation: Operation): Promise<Started> {
     const { models, host } = operation;

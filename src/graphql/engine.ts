@@ -26,6 +26,7 @@ import {
 import { heapLimitBytes } from '../runtime/heap.ts';
 import { tenantNameOf, type Principal } from '../tenancy/principal.ts';
 import { publicError } from './mask-errors.ts';
+import type { Api } from './models/endpoints/served-api.ts';
 import { createScanWarner, withPlan } from './models/queries/plan-report.ts';
 import type { Services } from './request-context.ts';
 import {
@@ -48,7 +49,7 @@ import { SchemaSelector, type Selection } from './tenant-schemas/schema-selector
 import type { TenantSchema } from './tenant-schemas/tenant-schema.ts';
 import { createVisibleSchemas, type VisibleSchemas } from './visible-schema.ts';
 
-export type { Executor, Operation, Selection };
+export type { Api, Executor, Operation, Selection };
 
 export interface ValidationScope {
   readonly models?: Selection;
@@ -78,7 +79,7 @@ export interface Engine extends DocumentAdmission {
   selectSchema(
     document: DocumentNode,
     principal: Principal,
-    base?: GraphQLSchema,
+    scope?: { readonly api?: Api; readonly base?: GraphQLSchema },
   ): Selection | Promise<Selection>;
   /** Returns the same tenant's schema as an extension of `base`. */
   rebase(models: TenantSchema, base: GraphQLSchema): TenantSchema;
@@ -141,8 +142,8 @@ export function createEngine(
     checkBeforeBody: (principal) => quotaGate.checkBeforeBody(principal),
     reserveIncoming: (principal) => quotaGate.reserveIncoming(principal),
     parse: (source) => documents.parse(source),
-    selectSchema: (document, { tenant }, base = fullSchema) =>
-      selector.select(document, tenant, base),
+    selectSchema: (document, { tenant }, { api = 'main', base = fullSchema } = {}) =>
+      selector.select(document, { tenant, api, base }),
     rebase: (models, base) => selector.rebase(models, base),
     subscriberFor,
     validate: createValidator(documents, visible, { fullSchema, toPublic }),

@@ -121,12 +121,13 @@ export function ruleOf(type: string, field: string): FieldRule | undefined {
 
 export type Field = GraphQLField<unknown, unknown>;
 
-/** The key of a custom field's rule in its `extensions`, which survive when a plugin copies the schema. */
+/** The key of a field's rule in its `extensions`, which survive when a plugin copies the schema. Null means no rule. */
 export const ruleExtension = 'quorateAccess';
 
-/** Returns the rule of a built-in or custom field. */
+/** Returns a field's rule. Its own comes first, because a tenant's field can have the name of a built-in one. */
 export function ruleOfField(type: string, field: Field): FieldRule | undefined {
-  return ruleOf(type, field.name) ?? (field.extensions[ruleExtension] as FieldRule | undefined);
+  const own = field.extensions[ruleExtension] as FieldRule | null | undefined;
+  return own === undefined ? ruleOf(type, field.name) : (own ?? undefined);
 }
 
 export const rootTypeNames: readonly string[] = ['Query', 'Mutation', 'Subscription'];

@@ -168,8 +168,9 @@ async function runInSlot<T extends object>(
  * Returns true if the operation selects only OPERATOR fields. Such operations bypass quotas, so that operators can undo
  * a quota that locks out their own tenant.
  */
-function isOperatorOnly({ document, operationName, context }: Operation): boolean {
-  if (!hasRole(context.principal.role, 'OPERATOR')) return false;
+function isOperatorOnly({ document, operationName, context, models }: Operation): boolean {
+  // A model's field can have the name of an operator's.
+  if (models || !hasRole(context.principal.role, 'OPERATOR')) return false;
   const operation = getOperationAST(document, operationName);
   if (!operation) return false;
   const root = operation.operation === OperationTypeNode.QUERY ? 'Query' : 'Mutation';

@@ -1,12 +1,13 @@
-import { readFileSync } from 'node:fs';
-import { parse, type GraphQLSchema } from 'graphql';
+import type { GraphQLSchema } from 'graphql';
 import { createSchema } from 'graphql-yoga';
 import { auditResolvers } from './audit.ts';
+import { readBuiltInTypeDefs } from './built-in-names.ts';
 import { entryResolvers } from './resolvers/entries.ts';
 import { createExtendedSchema } from './extensions/extended-schema.ts';
 import type { LoadedExtensions } from './extensions/extensions.ts';
 import { acceptHostContext } from './extensions/host-context.ts';
 import { guardFields } from './guard.ts';
+import { catalogQuery } from './models/endpoints/catalog-query.ts';
 import { pushMutations } from './models/push/push-resolver.ts';
 import { indexResolvers } from './resolvers/indexes.ts';
 import { keyspaceResolvers } from './resolvers/keyspaces.ts';
@@ -49,9 +50,10 @@ const resolvers: Resolvers = {
 export function createExecutableSchema({
   extensions,
 }: { readonly extensions?: LoadedExtensions | undefined } = {}): GraphQLSchema {
-  const typeDefs = parse(readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'));
+  const typeDefs = readBuiltInTypeDefs();
+  const Query = { ...resolvers.Query, ...catalogQuery(() => schema) };
   const Mutation = { ...resolvers.Mutation, ...pushMutations(() => schema) };
-  const definition = { typeDefs, resolvers: { ...resolvers, Mutation } };
+  const definition = { typeDefs, resolvers: { ...resolvers, Query, Mutation } };
   const schema: GraphQLSchema = extensions
     ? acceptHostContext(guardFields(createExtendedSchema(definition, extensions)))
     : guardFields(createSchema<RequestContext>(definition));

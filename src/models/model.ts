@@ -121,12 +121,16 @@ export type Relation =
       readonly index: string;
     };
 
-/** The names of a model's root fields. The examples are for `Task`. */
+/** The names of a model in one API. The examples are for `Task`. Read them with the functions in `names.ts`. */
 export interface ModelNames {
+  /** The name of the GraphQL type, if it differs from the keyspace's. */
+  readonly type?: string;
   /** `task`, which is also the field of payloads and events that holds the record. */
   readonly one: string;
   /** `tasks`. The index `byBoard` adds `tasksByBoard` and `tasksByBoardChanged`. */
   readonly many: string;
+  /** The generated and built-in types whose names the schema file declares, with the names that they have instead. */
+  readonly yielded?: Readonly<Record<string, string>>;
 }
 
 /** The arguments of `@model`, with the values of the keyspace settings of the same names. */
@@ -134,8 +138,9 @@ export type ModelSettings = Readonly<Record<string, string | number | boolean>> 
   readonly regions?: readonly RegionCopies[];
 };
 
-/** A type with `@model`. Its records are stored in the keyspace of the same name. */
+/** A type with `@model`. */
 export interface Model {
+  /** The name of its keyspace, by which relations and pushes know it too. The API uses `names`. */
   readonly name: string;
   readonly names: ModelNames;
   readonly shape: RecordShape;
@@ -148,8 +153,10 @@ export interface Model {
 /** The result of compiling a tenant's schema file. It is plain JSON. */
 export interface CompiledSchema {
   readonly models: readonly Model[];
-  /** The generated types and root fields, as SDL that extends `schema.graphql`. */
+  /** The generated types and root fields, as SDL with the names of `/app/graphql`. */
   readonly typeDefs: string;
+  /** Set if the file takes a built-in or generated name, which earlier releases refuse. */
+  readonly takesReservedNames?: true;
 }
 
 export interface SchemaProblem {

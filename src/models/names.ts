@@ -2,33 +2,74 @@ import type { Model, ModelNames } from './model.ts';
 
 type Named = Pick<Model, 'name' | 'names'>;
 
-/** Returns the names of the types that are generated for a model. */
-export function typeNames(model: string) {
+/** Returns the name of a model's GraphQL type. `model.name` is its keyspace, and identifies it everywhere else. */
+export const typeNameOf = ({ name, names }: Named): string => names.type ?? name;
+
+/** Returns the name of a generated or built-in type, which gives way if the schema file declares that name. */
+export function generatedName({ names }: Pick<Model, 'names'>, preferred: string): string {
+  return names.yielded?.[preferred] ?? preferred;
+}
+
+/** Returns the names of the types that are generated for a model's type. `named` maps each preferred name. */
+export function typeNames(type: string, named = (preferred: string): string => preferred) {
   return {
-    meta: `${model}Meta`,
-    version: `${model}Version`,
-    connection: `${model}Connection`,
-    edge: `${model}Edge`,
-    payload: `${model}Payload`,
-    event: `${model}Event`,
-    changed: `${model}Changed`,
-    left: `${model}Left`,
-    createInput: `Create${model}Input`,
-    updateInput: `Update${model}Input`,
+    meta: named(`${type}Meta`),
+    version: named(`${type}Version`),
+    connection: named(`${type}Connection`),
+    edge: named(`${type}Edge`),
+    payload: named(`${type}Payload`),
+    event: named(`${type}Event`),
+    changed: named(`${type}Changed`),
+    left: named(`${type}Left`),
+    // These never give way, because a client that starts offline must derive them.
+    createInput: `Create${type}Input`,
+    updateInput: `Update${type}Input`,
   } as const;
 }
 
+/** Returns the names that a model's generated types have in its API. */
+export function typesOf(model: Named) {
+  return typeNames(typeNameOf(model), (preferred) => generatedName(model, preferred));
+}
+
+/** The fields beside the record in a payload, and in the event of a change. */
+export const payloadFields: readonly string[] = ['id', 'revision', 'writeId', 'receipt', 'session'];
+export const changedFields: readonly string[] = ['cursor', 'transactionId', 'session'];
+
+/** Returns the name of one of those fields, which gives way to the record of a model such as `Session`. */
+export function besideRecord({ names }: Pick<Model, 'names'>, field: string): string {
+  return freeName(field, (name) => name === names.one);
+}
+
 /** Returns the names of a model's root fields, except those of its indexes. */
-export function rootFields({ name, names }: Named) {
+export function rootFields(model: Named) {
+  const { names } = model;
+  const type = typeNameOf(model);
   return {
     get: names.one,
     list: names.many,
-    create: `create${name}`,
-    update: `update${name}`,
-    delete: `delete${name}`,
+    create: `create${type}`,
+    update: `update${type}`,
+    delete: `delete${type}`,
     changed: `${names.one}Changed`,
     listChanged: `${names.many}Changed`,
   } as const;
+}
+
+/** Returns a model's root fields with those of its indexes, as `Query.task`. */
+export function rootFieldPaths(model: Model): readonly string[] {
+  const fields = rootFields(model);
+  const byIndex = model.indexes.map(({ name }) => indexFields(model, name));
+  const under = (root: string, names: readonly string[]) => names.map((name) => `${root}.${name}`);
+  return [
+    ...under('Query', [fields.get, fields.list, ...byIndex.map(({ find }) => find)]),
+    ...under('Mutation', [fields.create, fields.update, fields.delete]),
+    ...under('Subscription', [fields.changed, fields.listChanged]),
+    ...under(
+      'Subscription',
+      byIndex.map(({ changed }) => changed),
+    ),
+  ];
 }
 
 /** Returns the names of an index's query and subscription. */
@@ -41,7 +82,7 @@ export function indexFields({ names }: Pick<Model, 'names'>, index: string) {
 export const lookupName = ({ names }: Pick<Model, 'names'>, index: string): string =>
   names.one + upperFirst(index);
 
-/** Appends underscores until the name is free. The names of the query API give way to all others in this manner. */
+/** Appends underscores until the name is free. Generated names give way to declared ones in this manner. */
 export function freeName(preferred: string, isTaken: (name: string) => boolean): string {
   let name = preferred;
   while (isTaken(name)) name += '_';
@@ -69,7 +110,7 @@ export function modelNames(model: string, plural?: string): ModelNames {
   return { one, many: plural === undefined ? pluralize(one) : lowerFirstWord(plural) };
 }
 
-function upperFirst(name: string): string {
+export function upperFirst(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
 }
 

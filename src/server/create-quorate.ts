@@ -16,7 +16,7 @@ import { StoreGate } from './store-gate.ts';
 export interface Quorate {
   /** The GraphQL Yoga instance, which is both a Node.js request listener and a Fetch handler. */
   readonly yoga: Endpoint['yoga'];
-  /** Serves WebSocket connections to `/graphql` on `server`. Upgrades of other paths are left alone. */
+  /** Serves WebSocket connections to `/graphql` and `/app/graphql` on `server`. Upgrades of other paths are left alone. */
   readonly attach: (server: Server) => void;
   /** Acts as the `tenant` option, or else the only configured tenant. Reading it throws if there is neither. */
   readonly store: QuorateStore;

@@ -144,6 +144,20 @@ test('a body that express.json() has read is refused, and nothing is written', a
   expect(entry.exists).toBe(false);
 });
 
+test('Express serves /app/graphql beside /graphql', async () => {
+  const { yoga } = await connect(shop);
+  const server = express().use(['/graphql', '/app/graphql'], yoga).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const dataAt = async (path) => {
+    const url = `http://127.0.0.1:${server.address().port}${path}?query={_models{version}}`;
+    return (await (await fetch(url)).json()).data;
+  };
+  const results = [await dataAt('/graphql'), await dataAt('/app/graphql')];
+  server.close();
+  server.closeAllConnections();
+  expect(results).toEqual([undefined, { _models: { version: 0 } }]);
+});
+
 describe('a second instance', () => {
   const secretHash = createHash('sha256').update('secret').digest('hex');
   const apiKeys = [{ tenant: 'demo', role: 'READER', secretHash }];

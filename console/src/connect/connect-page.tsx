@@ -32,6 +32,8 @@ export function ConnectPage(props: PageProps) {
         <h2>GraphQL endpoint</h2>
         <p>This URL serves queries, mutations and subscriptions, over HTTP and WebSocket.</p>
         <Copyable label="the endpoint" text={`${location.origin}/graphql`} />
+        <p>This one serves only your models and extensions. Use it for a typed application.</p>
+        <Copyable label="the application's URL" text={`${location.origin}/app/graphql`} />
       </section>
       {error && <ErrorMessage error={error} onRetry={refetch} />}
       {data && <FirstRequest {...props} {...data} />}

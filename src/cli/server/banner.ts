@@ -29,6 +29,7 @@ export function formatBanner(options: BannerOptions): string {
     '',
     `Console:   ${style.bold(`${url}/console`)}`,
     `GraphiQL:  ${url}/graphql`,
+    `App API:   ${url}/app/graphql (your models, with their own GraphiQL)`,
     '',
     ...formatTenants(config),
     `Data:      ${dataDirectory}`,

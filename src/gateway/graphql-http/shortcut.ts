@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { getOperationAST, OperationTypeNode } from 'graphql';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
-import type { Engine } from '../../graphql/engine.ts';
+import type { Api, Engine } from '../../graphql/engine.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
 import { parsePreferences } from '../../graphql/preferences.ts';
 import { createRequestContext, type Services } from '../../graphql/request-context.ts';
@@ -34,7 +34,7 @@ interface Deps extends AdmissionDeps {
  * operations. Batches, subscriptions and custom fields are handed over. Use it only if there are no plugins.
  */
 export function createShortcut(deps: Deps) {
-  return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+  return async (request: IncomingMessage, response: ServerResponse, api: Api): Promise<void> => {
     const incoming = new NodeRequest(request, response);
     const { origin } = request.headers;
     if (origin !== undefined)
@@ -47,7 +47,7 @@ export function createShortcut(deps: Deps) {
       if (error !== request.errored) sendReply(response, rejectionReply(error));
     }
     if (!admitted) return;
-    const outcome = await run(incoming, admitted, deps);
+    const outcome = await run(incoming, admitted, api, deps);
     if ('admitted' in outcome) deps.handOver(incoming, outcome);
     else sendReply(response, outcome);
   };
@@ -56,6 +56,7 @@ export function createShortcut(deps: Deps) {
 async function run(
   incoming: NodeRequest,
   admitted: AdmittedRequest,
+  api: Api,
   { engine, services }: Deps,
 ): Promise<Reply | Handover> {
   const { principal, body = '', reservation, mediaType, arrival } = admitted;
@@ -66,7 +67,7 @@ async function run(
     const source = engine.admit(operationRequest, principal);
     if (source === undefined) throw missingQueryError();
     const document = engine.parse(source);
-    const selection = engine.selectSchema(document, principal);
+    const selection = engine.selectSchema(document, principal, { api });
     const models = selection instanceof Promise ? await selection : selection;
     const errors = engine.validate(document, principal, { models });
     const schemaVersion = models?.pushed.version;

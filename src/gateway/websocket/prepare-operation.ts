@@ -8,7 +8,7 @@ import {
 import type { SubscribePayload } from 'graphql-ws';
 import { badInput, StoreError } from '../../errors.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
-import type { Engine, Selection } from '../../graphql/engine.ts';
+import type { Api, Engine, Selection } from '../../graphql/engine.ts';
 import { memberAt, rootSource } from '../../json/source.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
 import { createResultStream } from '../../graphql/execution/result-stream.ts';
@@ -22,7 +22,8 @@ import {
 } from '../../graphql/request-context.ts';
 import { responseSession } from '../../graphql/resolvers/sessions.ts';
 import { estimateParseOverhead } from '../../quotas/parse-overhead.ts';
-import { hostedOperationOf, hostOperation } from '../yoga/hosted-operation.ts';
+import { apiAt, pathOf } from '../api-paths.ts';
+import { hostedOperationOf, hostOperation, withApiVariable } from '../yoga/hosted-operation.ts';
 import { withLateErrors } from '../yoga/late-errors.ts';
 import type { TenantSchemas } from '../yoga/tenant-schemas.ts';
 import type { QuorateYoga } from '../yoga/yoga.ts';
@@ -50,6 +51,7 @@ interface Message {
   readonly source: AdmittedSource;
   readonly payload: SubscribePayload;
   readonly options: RequestOptions;
+  readonly api: Api;
 }
 
 /**
@@ -80,9 +82,10 @@ export function prepareOperation(
     preferences: parsePreferences(header, payload.extensions),
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),
   };
+  const api = apiAt(pathOf(request.url), deps.yoga.graphqlEndpoint);
   const prepared = deps.extensions
-    ? prepareInYoga({ source, payload, options }, { connectionParams, req: request }, deps)
-    : prepareInEngine({ source, payload, options }, deps);
+    ? prepareInYoga({ source, payload, options, api }, { connectionParams, req: request }, deps)
+    : prepareInEngine({ source, payload, options, api }, deps);
   return prepared instanceof Promise
     ? prepared.then((loaded) => checkOperationName(loaded, payload))
     : checkOperationName(prepared, payload);
@@ -97,7 +100,7 @@ function checkOperationName(prepared: Prepared, payload: SubscribePayload): Prep
 }
 
 function prepareInEngine(
-  { source, payload, options }: Message,
+  { source, payload, options, api }: Message,
   { engine, services }: OperationDeps,
 ): Prepared | Promise<Prepared> {
   const document = engine.parse(source);
@@ -115,25 +118,25 @@ function prepareInEngine(
       subscribe: () => engine.subscribe(operation).finally(() => (operation.models = undefined)),
     };
   };
-  const selection = engine.selectSchema(document, options.principal);
+  const selection = engine.selectSchema(document, options.principal, { api });
   return selection instanceof Promise ? selection.then(prepare) : prepare(selection);
 }
 
 /** The context has the same members as in Yoga's own recipe for graphql-ws, which plugins expect. */
 function prepareInYoga(
-  { source, payload, options }: Message,
+  { source, payload, options, api }: Message,
   connection: object,
   deps: OperationDeps,
 ): Prepared | Promise<Prepared> {
   const context = { ...connection, params: { ...payload, query: source } };
-  hostOperation(context, options, deps);
-  const prepare = () => prepareWithHooks(context, { source, payload }, deps);
+  hostOperation(context, { ...options, api }, deps);
+  const prepare = () => prepareWithHooks(context, { source, payload, api }, deps);
   return deps.tenantSchemas.select(context, source)?.then(prepare) ?? prepare();
 }
 
 function prepareWithHooks(
   context: object,
-  { source, payload }: Omit<Message, 'options'>,
+  { source, payload, api }: Omit<Message, 'options'>,
   deps: OperationDeps,
 ): Prepared {
   const { end } = hostedOperationOf(context);
@@ -143,7 +146,7 @@ function prepareWithHooks(
   if (errors.length > 0) return { errors };
   const toErrorResult = (error: unknown) => ({ errors: [deps.engine.publicError(error)] });
   const run = async (step: 'execute' | 'subscribe') => {
-    const { operationName, variables: variableValues } = payload;
+    const { operationName, variables: variableValues } = withApiVariable(payload, api);
     const contextValue = await hooks.contextFactory();
     return hooks[step]({ schema, document, operationName, variableValues, contextValue });
   };

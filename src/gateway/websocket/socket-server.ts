@@ -2,6 +2,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../runtime/clock.ts';
+import { appPathOf, pathOf } from '../api-paths.ts';
 import type { SocketLimits } from '../gateway-deps.ts';
 import { startInterval } from '../interval.ts';
 import { canOpenSocket, type OriginRule } from '../origins.ts';
@@ -43,7 +44,8 @@ export function createSocketServer(deps: Deps): SocketServer {
   let isDraining = false;
 
   function onUpgrade(this: Server, request: IncomingMessage, stream: Duplex, head: Buffer): void {
-    const isOwnPath = pathOf(request) === deps.yoga.graphqlEndpoint;
+    const { graphqlEndpoint: mainPath } = deps.yoga;
+    const isOwnPath = [mainPath, appPathOf(mainPath)].includes(pathOf(request.url));
     if (!isOwnPath && this.listenerCount('upgrade') > 1) return;
     stream.on('error', () => stream.destroy());
     if (!isOwnPath) return rejectUpgrade(stream, '404 Not Found');
@@ -92,10 +94,6 @@ const connections = new WeakMap<WebSocket, Connection>();
 
 function rejectUpgrade(stream: Duplex, status: string): void {
   stream.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
-}
-
-function pathOf(request: IncomingMessage): string | undefined {
-  return request.url?.split('?')[0];
 }
 
 /** Returns a task that pings every socket and terminates those that missed the previous ping. */

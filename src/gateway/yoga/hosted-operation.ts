@@ -1,5 +1,5 @@
 import type { DocumentNode } from 'graphql';
-import type { Selection } from '../../graphql/engine.ts';
+import type { Api, Selection } from '../../graphql/engine.ts';
 import type { ResultStream } from '../../graphql/execution/result-stream.ts';
 import { createQuorateContext } from '../../graphql/extensions/context.ts';
 import { linkContexts, type HostContext } from '../../graphql/extensions/host-context.ts';
@@ -12,6 +12,7 @@ import { currentSource, type Variables } from './edited-variables.ts';
 
 /** An operation that runs through Yoga's hooks, over HTTP or WebSocket. */
 export interface HostedOperation {
+  readonly api: Api;
   /** The variables after all plugins have run. Set just before execution. */
   variables: Variables | undefined;
   /** The document for which the schema was selected. It saves parsing a text that is too long to be cached again. */
@@ -31,11 +32,12 @@ const operationKey = Symbol('quorate.operation');
 /** Adds Quorate's members to Yoga's context of one operation. */
 export function hostOperation(
   context: object,
-  options: RequestOptions,
+  { api, ...options }: RequestOptions & { readonly api: Api },
   { services, extensions }: { readonly services: Services; readonly extensions?: unknown },
 ): HostedOperation {
   const controller = extensions ? new AbortController() : undefined;
   const operation: HostedOperation = {
+    api,
     variables: undefined,
     end() {
       controller?.abort();
@@ -50,6 +52,25 @@ export function hostOperation(
   linkContexts(context as HostContext, request);
   if (controller) Object.assign(context, createQuorateContext(request, controller.signal));
   return operation;
+}
+
+/** It is not a GraphQL name, so no operation can declare it. */
+const apiVariable = 'quorate:api';
+
+/**
+ * Adds the endpoint to the variables that plugins see. A response cache identifies an operation by its text and
+ * variables, and would otherwise return the result of `/graphql` at `/app/graphql`.
+ */
+export function withApiVariable<
+  Params extends { readonly variables?: Variables | null | undefined },
+>(params: Params, api: Api): Params {
+  if (api === 'main') return params;
+  return { ...params, variables: { ...params.variables, [apiVariable]: api } };
+}
+
+export function withoutApiVariable(variables: Variables): Variables {
+  if (!(apiVariable in variables)) return variables;
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => name !== apiVariable));
 }
 
 export function hostedOperationOf(context: unknown): HostedOperation {

@@ -28,7 +28,7 @@ export function createTenantSchemas(engine: Engine) {
     const keep = (models: Selection): void => {
       operation.models = models;
     };
-    const selection = engine.selectSchema(document, principal, base);
+    const selection = engine.selectSchema(document, principal, { api: operation.api, base });
     if (selection instanceof Promise) return selection.then(keep);
     keep(selection);
     return undefined;

@@ -77,8 +77,8 @@ function tagsOf(args: ExecutionArgs): readonly object[] {
     const keyspaces = values ? namedKeyspaces(rule.keyspace, values) : [];
     return keyspaces.map((keyspace) => (isWrite ? tag(keyspace) : genericTag(keyspace)));
   });
-  const pushed = isWrite ? undefined : hostedOperationOf(contextValue).models?.pushed;
-  const models = pushed ? selectedModels(args, pushed.compiled.models) : [];
+  const served = isWrite ? undefined : hostedOperationOf(contextValue).models?.served;
+  const models = served ? selectedModels(args, served.compiled.models) : [];
   return models.length > 0 ? [...tags, tag('__Tenant'), ...models.map((name) => tag(name))] : tags;
 }
 

@@ -1,6 +1,7 @@
 import type { GraphQLParams, Plugin } from 'graphql-yoga';
 import type { DocumentRequest } from '../../graphql/documents/document-admission.ts';
 import { parsePreferences } from '../../graphql/preferences.ts';
+import { apiAt, pathOf } from '../api-paths.ts';
 import {
   missingQueryError,
   parseBatch,
@@ -10,7 +11,7 @@ import {
 } from '../graphql-http/operation-request.ts';
 import type { YogaDeps } from './deps.ts';
 import { exchangeOf, handoverKey, type Exchange, type HttpContext } from './exchange.ts';
-import { hostOperation } from './hosted-operation.ts';
+import { hostOperation, withApiVariable } from './hosted-operation.ts';
 
 /** The part of a parsed operation that Yoga's parameters cannot hold. */
 type Details = Pick<OperationRequest, 'variablesSource'> | { readonly error: unknown };
@@ -23,7 +24,7 @@ const admittedSources = new WeakMap<object, string>();
  * Parses the parameters, and resolves document ids before other plugins see them. It replaces Yoga's parsers, which
  * discard the text of JSON variables.
  */
-export function useParams(deps: YogaDeps): Plugin {
+export function useParams(deps: YogaDeps, mainPath: () => string): Plugin {
   const { limits, documents: policy } = deps;
   // Otherwise a plugin may resolve them.
   const resolvesIds = policy && (policy.trusted !== 'off' || policy.automatic || policy.tenants);
@@ -43,7 +44,7 @@ export function useParams(deps: YogaDeps): Plugin {
         return exchange.isBatch ? params : (params[0] ?? {});
       });
     },
-    onParams({ params, setParams, context }) {
+    onParams({ params, setParams, request, context }) {
       const exchange = exchangeOf(context);
       exchange.contexts.push(context);
       const parsed = details.get(exchange)?.[exchange.contexts.length - 1] ?? {
@@ -53,13 +54,13 @@ export function useParams(deps: YogaDeps): Plugin {
       const query =
         (context as HttpContext)[handoverKey]?.source ??
         (params.query || resolvesIds ? admit(params, exchange, deps) : undefined);
-      if (query !== undefined) {
-        admittedSources.set(context, query);
-        setParams({ ...params, query });
-      }
+      const api = apiAt(pathOf(request.url), mainPath());
+      if (query !== undefined) admittedSources.set(context, query);
+      setParams(withApiVariable(query === undefined ? params : { ...params, query }, api));
       const { incoming, admitted, isBatch } = exchange;
       const preferences = parsePreferences((name) => incoming.header(name), params.extensions);
       const options = {
+        api,
         principal: admitted.principal,
         reservation: admitted.reservation,
         arrival: admitted.arrival,

@@ -1,5 +1,6 @@
-import { createYoga, type YogaServerInstance } from 'graphql-yoga';
+import { createYoga, type Plugin, type YogaServerInstance } from 'graphql-yoga';
 import type { QuorateContext } from '../../graphql/extensions/context.ts';
+import { appPathOf } from '../api-paths.ts';
 import { publicHttpError } from '../graphql-http/response.ts';
 import type { YogaDeps } from './deps.ts';
 import type { TenantSchemas } from './tenant-schemas.ts';
@@ -22,15 +23,17 @@ export function createQuorateYoga(
 ): QuorateYoga {
   const { engine, limits, extensions, tenantSchemas } = deps;
   const operatorPlugins = extensions?.plugins ?? [];
+  const mainPath = (): string => yoga.graphqlEndpoint;
   const yoga: QuorateYoga = createYoga<object, QuorateContext>({
     schema: engine.schema,
     plugins: [
       ...(operatorPlugins.length > 0 ? [useLastResort(engine)] : []),
       useAdmission(deps),
-      useParams(deps),
+      useParams(deps, mainPath),
       useDocuments(engine),
       ...operatorPlugins,
-      useBrowserSupport(deps, () => yoga.graphqlEndpoint),
+      { onYogaInit: (init) => acceptAppPath(init.yoga) } satisfies Plugin,
+      useBrowserSupport(deps, mainPath),
       useFinalParams(deps),
       tenantSchemas.plugin,
       useExecution(deps),
@@ -51,4 +54,17 @@ export function createQuorateYoga(
     healthCheckEndpoint: ' ',
   });
   return yoga;
+}
+
+/** Yoga has no option for a second path. It responds with 404 unless `test` of this private method's result passes. */
+interface Routing {
+  getUrlPatternForGraphQLEndpoint(): { test(url: URL): boolean };
+}
+
+function acceptAppPath(yoga: Pick<QuorateYoga, 'graphqlEndpoint'>): void {
+  const routing = yoga as unknown as Routing;
+  const mainPattern = routing.getUrlPatternForGraphQLEndpoint.bind(yoga);
+  const test = (url: URL): boolean =>
+    url.pathname === appPathOf(yoga.graphqlEndpoint) || mainPattern().test(url);
+  routing.getUrlPatternForGraphQLEndpoint = () => ({ test });
 }

@@ -18,7 +18,7 @@ import { rangeScalars } from '../../models/index-arguments.ts';
 import { memoize } from '../../runtime/memoize.ts';
 import { measureDocument, type DocumentMetrics } from './document-metrics.ts';
 import { minimumSizing } from './field-sizes.ts';
-import { mayBeTyped, schemaIndependentRules } from './typed-documents.ts';
+import { hasGeneratedShape, mayBeTyped, schemaIndependentRules } from './typed-documents.ts';
 
 declare const admitted: unique symbol;
 /** Document text that has passed `DocumentAdmission`, which is the only source of this type. */
@@ -98,7 +98,7 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
       target === schema ? validateBuiltIn(document) : validatorFor(target)(document),
     isValid: (document, base) => isValidIn(base)(document),
     validateForAnyTenant: (document) =>
-      mayBeTyped(document, schema)
+      mayBeTyped(document, schema) || hasGeneratedShape(document)
         ? validateDocument(schema, document, schemaIndependentRules)
         : validateBuiltIn(document),
     measure(document, variables, models) {

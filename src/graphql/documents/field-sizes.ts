@@ -7,7 +7,7 @@ import {
   type ValueNode,
 } from 'graphql';
 import type { CompiledSchema } from '../../models/model.ts';
-import { nameBeside, typeNames } from '../../models/names.ts';
+import { nameBeside, typeNameOf, typesOf } from '../../models/names.ts';
 import { transactionLimits } from '../../service/transactions/transaction-api.ts';
 import {
   checkFilterSize,
@@ -77,9 +77,7 @@ export function typedSizing(
 ): Sizing {
   const lists = new Set(unpagedListsOf(compiled).map(({ type, name }) => `${type}.${name}`));
   const models = new Map(compiled.models.map((model) => [model.name, model]));
-  const connections = new Set<string>(
-    compiled.models.map(({ name }) => typeNames(name).connection),
-  );
+  const connections = new Set<string>(compiled.models.map((model) => typesOf(model).connection));
   const filtered = filteredFields(compiled.models);
   const relationsIn = (field: FieldNode, list: Filtered, valueOf: ValueOf): RelationCount => {
     const argument = nameBeside(list.indexed, 'where');
@@ -116,10 +114,10 @@ function partOf(name: string): FieldSize['part'] {
 /** Returns the lists whose length depends on stored data: `groups`, and `@belongsTo` through a list of IDs. */
 export function unpagedListsOf({ models }: CompiledSchema): { type: string; name: string }[] {
   return models.flatMap((model) => [
-    { type: typeNames(model.name).connection, name: 'groups' },
+    { type: typesOf(model).connection, name: 'groups' },
     ...model.relations
       .filter((relation) => relation.kind === 'belongsTo' && isToMany(model, relation))
-      .map(({ name }) => ({ type: model.name, name })),
+      .map(({ name }) => ({ type: typeNameOf(model), name })),
   ]);
 }
 

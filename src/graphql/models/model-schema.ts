@@ -1,5 +1,6 @@
 import {
   assertObjectType,
+  assertUnionType,
   assertScalarType,
   isObjectType,
   isTypeDefinitionNode,
@@ -11,24 +12,31 @@ import {
 import { StoreError } from '../../errors.ts';
 import { exactScalarsIn } from '../../models/exact-scalars.ts';
 import type { CompiledSchema, Model } from '../../models/model.ts';
-import { typeNames } from '../../models/names.ts';
+import { typeNameOf, typesOf } from '../../models/names.ts';
 import { attachExactScalar } from '../exact-scalars.ts';
 import { markPrintable } from '../execution/printer.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
-import { ruleExtension, type FieldRule } from '../field-rules.ts';
+import { ruleExtension, ruleOf, type FieldRule } from '../field-rules.ts';
 import { guardModelResolver } from '../guard.ts';
 import { tracedField, type Resolver } from '../traced-field.ts';
 import { extendSharing } from './extend-sharing.ts';
+import type { ModelRecord } from './record.ts';
 import { connectionResolvers, edgeResolvers } from './reads/connection.ts';
 import { entitiesField } from './reads/entities.ts';
 import { lookupField, queryFields } from './reads/queries.ts';
 import { metaResolvers, storedFieldResolvers, type FieldResolvers } from './reads/record-fields.ts';
 import { relationResolvers } from './reads/relations.ts';
 import { printSubgraph } from './reads/subgraph-sdl.ts';
-import { changedResolvers, leftResolvers, subscriptionFields } from './reads/subscriptions.ts';
+import {
+  changedResolvers,
+  eventTypeResolver,
+  leftResolvers,
+  subscriptionFields,
+} from './reads/subscriptions.ts';
 import type { RootField } from './root-field.ts';
 import { typedApi } from './typed-api.ts';
 import { mutationResolvers } from './writes/mutation-resolvers.ts';
+import { payloadResolvers } from './writes/payload.ts';
 
 /**
  * Returns a tenant's schema: `base` plus the typed API, with resolvers and guards. Its built-in types, except the
@@ -46,7 +54,10 @@ export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema)
     attachExactScalar(assertScalarType(schema.getType(name)), name);
   for (const model of compiled.models) attachTypes(schema, model, models);
   for (const type of Object.values(schema.getTypeMap()))
-    if (isObjectType(type) && !base.getType(type.name)) markPrintable(type);
+    if (isObjectType(type) && !base.getType(type.name)) prepareOwnType(type);
+  const typesByKeyspace = new Map(compiled.models.map((model) => [model.name, typeNameOf(model)]));
+  assertUnionType(schema.getType('_Entity')).resolveType = (record: ModelRecord) =>
+    typesByKeyspace.get(record.__typename);
   const federation = [entitiesField(models), serviceField(base, compiled)];
   const queries = [
     ...compiled.models.flatMap((model) => queryFields(model, models)),
@@ -88,13 +99,25 @@ function attachTypes(
     for (const [name, { resolve }] of Object.entries(resolvers))
       fieldOf(object, name).resolve = resolve as Resolver;
   };
-  const names = typeNames(model.name);
-  attach(model.name, { ...storedFieldResolvers(model), ...relationResolvers(model, models) });
+  const names = typesOf(model);
+  attach(typeNameOf(model), {
+    ...storedFieldResolvers(model),
+    ...relationResolvers(model, models),
+  });
   attach(names.meta, metaResolvers(model));
   attach(names.connection, connectionResolvers(model));
   attach(names.edge, edgeResolvers);
   attach(names.changed, changedResolvers(model));
   attach(names.left, leftResolvers);
+  attach(names.payload, payloadResolvers(model));
+  assertUnionType(schema.getType(names.event)).resolveType = eventTypeResolver(model);
+}
+
+function prepareOwnType(type: GraphQLObjectType): void {
+  markPrintable(type);
+  // A model named `Tenant` must not inherit the rules of the built-in type's fields.
+  for (const field of Object.values(type.getFields()))
+    if (ruleOf(type.name, field.name)) field.extensions = { [ruleExtension]: null };
 }
 
 const resolveEvent: Resolver = (event) => event;

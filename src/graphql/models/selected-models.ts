@@ -7,10 +7,10 @@ import {
   type ExecutionArgs,
 } from 'graphql';
 import type { Model } from '../../models/model.ts';
-import { nameBeside, typeNames } from '../../models/names.ts';
+import { nameBeside, typeNameOf, typesOf } from '../../models/names.ts';
 import { filteredFields } from './typed-api.ts';
 
-/** Returns the names of the models whose records or lists a document selects, or that its filters may read. */
+/** Returns the keyspaces of the models whose records or lists a document selects, or that its filters may read. */
 export function selectedModels(
   { schema, document }: Pick<ExecutionArgs, 'schema' | 'document'>,
   models: readonly Model[],
@@ -29,9 +29,7 @@ export function selectedModels(
   for (const name of reached)
     for (const { model } of models.find((one) => one.name === name)?.relations ?? [])
       reached.add(model);
-  return models
-    .map(({ name }) => name)
-    .filter(
-      (name) => reached.has(name) || types.has(name) || types.has(typeNames(name).connection),
-    );
+  const isSelected = (model: Model): boolean =>
+    reached.has(model.name) || types.has(typeNameOf(model)) || types.has(typesOf(model).connection);
+  return models.filter(isSelected).map(({ name }) => name);
 }

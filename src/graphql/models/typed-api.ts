@@ -10,9 +10,9 @@ import {
 import { hasStalenessField, indexArguments } from '../../models/index-arguments.ts';
 import type { CompiledSchema, Model, ModelIndex } from '../../models/model.ts';
 import { freeName, indexFields, lookupName, nameBeside } from '../../models/names.ts';
-import { rootFields, typeNames } from '../../models/names.ts';
+import { generatedName, rootFields, typeNameOf, typesOf } from '../../models/names.ts';
 import { maxStaleness, readArguments } from './compile/api/arguments.ts';
-import { member, type Member } from './compile/api/sdl.ts';
+import { member, resolveNames, type Member } from './compile/api/sdl.ts';
 import { QueryTypes } from './queries/query-types.ts';
 import { fieldNode, inputValueNode } from './queries/syntax-nodes.ts';
 
@@ -49,14 +49,14 @@ export function typedApi({ models, typeDefs }: CompiledSchema, base?: GraphQLSch
     stored.definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value),
   );
   const types = new QueryTypes(
-    new Map(models.map((model) => [model.name, model])),
+    new Map(models.map((model) => [model.name, asType(model)])),
     (name) => declared.has(name) || base?.getType(name) !== undefined,
   );
   const filtered = filteredFields(models);
   const lookups = lookupsOf(models, base);
   const added = new Map([
     ['Query', lookups.map(lookupField)],
-    ...models.map((one) => [typeNames(one.name).connection, types.summaryFields(one)] as const),
+    ...models.map((one) => [typesOf(one).connection, types.summaryFields(asType(one))] as const),
   ]);
   const extend = (node: DefinitionNode): DefinitionNode => {
     if (node.kind !== Kind.OBJECT_TYPE_DEFINITION && node.kind !== Kind.OBJECT_TYPE_EXTENSION)
@@ -72,6 +72,11 @@ export function typedApi({ models, typeDefs }: CompiledSchema, base?: GraphQLSch
   };
   const definitions = stored.definitions.map(extend).concat(types.definitions);
   return { document: { ...stored, definitions }, common: types.common, lookups };
+}
+
+/** The query API's types deal in no keyspaces, so they know a model by the name of its type. */
+function asType(model: Model): Model {
+  return { ...model, name: typeNameOf(model) };
 }
 
 /** Returns the fields that take a filter, by names such as `Query.tasks`. */
@@ -92,7 +97,7 @@ export function filteredFields(models: readonly Model[]): ReadonlyMap<string, Fi
       const index = target?.indexes.find(({ name }) => name === relation.index);
       if (!target || !index) throw new Error(`the relation ${relation.name} has no index`);
       const indexed = indexArguments(target, index).slice(1);
-      fields.set(`${model.name}.${relation.name}`, { model: target, indexed });
+      fields.set(`${typeNameOf(model)}.${relation.name}`, { model: target, indexed });
     }
   }
   return fields;
@@ -105,11 +110,19 @@ function queryArguments(
 ): readonly Member[] {
   const argument = (name: string, type: string, description: string): Member =>
     member(nameBeside(indexed, name), type, description);
-  const where = argument('where', types.filter(model), 'Includes only the records that match.');
+  const where = argument(
+    'where',
+    types.filter(asType(model)),
+    'Includes only the records that match.',
+  );
   if (isSubscription) return [where];
   return [
     where,
-    argument('orderBy', `[${types.order(model)}!]`, 'The fields to sort by. Ties sort by ID.'),
+    argument(
+      'orderBy',
+      `[${types.order(asType(model))}!]`,
+      'The fields to sort by. Ties sort by ID.',
+    ),
     argument('offset', 'Int', 'The number of matches to skip. A cursor is cheaper.'),
   ];
 }
@@ -138,10 +151,14 @@ function lookupField({ name, model, index }: Lookup): Member {
   const values = indexArguments(model, index).map((field) =>
     member(field.name, `${field.type.name}!`, 'The value to look up.'),
   );
+  const options = readArguments.map((argument) => ({
+    ...argument,
+    type: resolveNames(argument.type ?? '', (type) => generatedName(model, type)),
+  }));
   return {
     name,
-    type: model.name,
-    description: `Reads the ${model.name} record with these unique values. Returns null if there is none.`,
-    args: [...values, ...(hasStalenessField(model, index) ? [] : [maxStaleness]), ...readArguments],
+    type: typeNameOf(model),
+    description: `Reads the ${typeNameOf(model)} record with these unique values. Returns null if there is none.`,
+    args: [...values, ...(hasStalenessField(model, index) ? [] : [maxStaleness]), ...options],
   };
 }

@@ -1,13 +1,14 @@
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
+import type { Api } from '../models/endpoints/served-api.ts';
 import { TenantSchema, type TenantSchemaOptions } from './tenant-schema.ts';
 
 export const defaultSchemaCacheBytes = 256 * 1_048_576;
 const maxEvictedTenants = 20_000;
 
 /**
- * Keeps the built schemas of the most recently active tenants, by stored tenant name. Building is synchronous, so
+ * Keeps the built schemas of the most recently active tenants, for each endpoint. Building is synchronous, so
  * concurrent requests of a cold tenant share one build.
  */
 export class SchemaCache {
@@ -21,8 +22,8 @@ export class SchemaCache {
       maxSize: maxBytes,
       // A schema that is larger than the cache displaces all others, instead of being rebuilt for every request.
       sizeCalculation: ({ built }) => Math.min(maxBytes, Math.ceil(built.bytes)),
-      dispose: ({ built }, tenant, reason) => {
-        if (reason === 'evict') this.#evicted.set(tenant, new WeakRef(built));
+      dispose: ({ built }, key, reason) => {
+        if (reason === 'evict') this.#evicted.set(key, new WeakRef(built));
       },
     });
     this.#options = { ...options, onResize: (resized) => this.#resize(resized) };
@@ -34,35 +35,44 @@ export class SchemaCache {
   }
 
   /** Returns the executable form of `pushed`, and builds it if necessary. */
-  get(tenant: string, pushed: PushedSchema, base: GraphQLSchema): TenantSchema {
-    const entry = this.#entries.get(tenant);
+  get(tenant: string, pushed: PushedSchema, base: GraphQLSchema, api: Api = 'main'): TenantSchema {
+    const key = keyOf({ tenant, api });
+    const entry = this.#entries.get(key);
     if (entry?.built.base === base && isSameSchema(entry.pushed, pushed)) {
       entry.pushed = pushed; // makes the next comparison one of identity
       return entry.built;
     }
-    const held = this.#evicted.get(tenant)?.deref();
+    const held = this.#evicted.get(key)?.deref();
     const built =
       held?.base === base && isSameSchema(held.pushed, pushed)
         ? held
-        : new TenantSchema({ tenant, base, pushed }, this.#options);
-    this.#entries.set(tenant, { built, pushed });
+        : new TenantSchema({ tenant, api, base, pushed }, this.#options);
+    this.#entries.set(key, { built, pushed });
     return built;
   }
 
-  /** Returns the record of the tenant's cached schema, however old. */
+  /** Returns the record of a cached schema of the tenant, however old. */
   lastPushed(tenant: string): PushedSchema | undefined {
-    return this.#entries.peek(tenant)?.pushed;
+    const cached = apis.flatMap((api) => this.#entries.peek(keyOf({ tenant, api }))?.pushed ?? []);
+    return cached.sort((a, b) => b.version - a.version)[0];
   }
 
   delete(tenant: string): void {
-    this.#entries.delete(tenant);
+    for (const api of apis) this.#entries.delete(keyOf({ tenant, api }));
   }
 
   #resize(resized: TenantSchema): void {
-    const entry = this.#entries.peek(resized.tenant);
+    const entry = this.#entries.peek(keyOf(resized));
     // The cache recomputes the size only for a new value.
-    if (entry?.built === resized) this.#entries.set(resized.tenant, { ...entry });
+    if (entry?.built === resized) this.#entries.set(keyOf(resized), { ...entry });
   }
+}
+
+const apis = ['main', 'app'] as const;
+
+/** No stored name of a tenant has a space. */
+function keyOf({ tenant, api }: Pick<TenantSchema, 'tenant' | 'api'>): string {
+  return api === 'main' ? tenant : `${api} ${tenant}`;
 }
 
 /** Compares the text too, because version numbers can repeat after a backup is restored. */

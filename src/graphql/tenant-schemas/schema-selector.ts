@@ -1,16 +1,21 @@
-import type { DocumentNode, GraphQLSchema } from 'graphql';
+import { GraphQLError, type DocumentNode, type GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
+import { noModels } from '../../models/empty-schema.ts';
 import { TokenBucket } from '../../runtime/token-bucket.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
+import { isBuiltInName } from '../built-in-names.ts';
 import type { Documents } from '../documents/documents.ts';
 import { mayBeTyped } from '../documents/typed-documents.ts';
+import { servedApi } from '../models/endpoints/served-api.ts';
 import type { Services } from '../request-context.ts';
 import { isIntrospective } from '../visible-schema.ts';
 import type { SchemaCache } from './schema-cache.ts';
 import type { TenantSchema } from './tenant-schema.ts';
 
-/** Undefined selects the base schema. */
+/** Undefined selects the base schema, which `/app/graphql` never serves. */
 export type Selection = TenantSchema | undefined;
+
+export type Target = Pick<TenantSchema, 'tenant' | 'api' | 'base'>;
 
 interface Deps extends Pick<Services, 'schemas' | 'clock'> {
   readonly documents: Documents;
@@ -26,6 +31,9 @@ interface Reloads {
 const reloadRate = { perSecond: 2, burst: 10 };
 const maxReloadingTenants = 10_000;
 
+/** Stands for the record of a tenant that has pushed nothing. */
+const neverPushed: PushedSchema = { version: 0, sdl: '', compiled: noModels };
+
 /** Decides which schema a document runs against. */
 export class SchemaSelector {
   readonly #deps: Deps;
@@ -36,57 +44,58 @@ export class SchemaSelector {
   }
 
   /**
-   * Returns a promise only if the schema record must be read. A document that is valid without the tenant's types never
-   * looks at that record, so it neither waits for it nor fails with it.
+   * Returns a promise only if the schema record must be read. At `/graphql`, a document that is valid without the
+   * tenant's types never looks at that record, so it neither waits for it nor fails with it.
    */
-  select(
-    document: DocumentNode,
-    tenant: string,
-    base: GraphQLSchema,
-  ): Selection | Promise<Selection> {
-    const { documents, schemas, cache } = this.#deps;
-    const introspects = isIntrospective(document);
-    if (!introspects && documents.isValid(document, base)) return undefined;
+  select(document: DocumentNode, target: Target): Selection | Promise<Selection> {
+    const { documents, schemas } = this.#deps;
+    const { tenant, api, base } = target;
+    if (isIntrospective(document)) return this.#load(document, target);
+    if (api === 'main' && documents.isValid(document, base)) return undefined;
     const pushed = schemas.getFresh(tenant);
-    const fresh = pushed && !introspects ? cache.get(tenant, pushed, base) : undefined;
-    if (fresh?.validate(document).length === 0) return fresh;
-    return this.#load(document, tenant, base);
+    const fresh = pushed === undefined ? undefined : this.#build(target, pushed);
+    return fresh?.validate(document).length === 0 ? fresh : this.#load(document, target);
   }
 
   /** Returns the tenant's current schema. Rejects if it is not cached and cannot be read. */
-  async current(tenant: string, base: GraphQLSchema): Promise<Selection> {
-    return this.#build(tenant, await this.#find(tenant), base);
+  async current(target: Target): Promise<Selection> {
+    return this.#build(target, await this.#find(target.tenant));
   }
 
   /** Returns a schema that another gateway has pushed since `known`, if the rate limit allows a reload. */
   async newerThan(known: TenantSchema): Promise<Selection> {
     const pushed = await this.#reload(known.tenant);
     if (!pushed || pushed.version === known.pushed.version) return undefined;
-    return this.#build(known.tenant, pushed, known.base);
+    return this.#build(known, pushed);
   }
 
   /** Builds the same schema on another base. */
   rebase(selected: TenantSchema, base: GraphQLSchema): TenantSchema {
     if (selected.base === base) return selected;
-    return this.#deps.cache.get(selected.tenant, selected.pushed, base);
+    return this.#deps.cache.get(selected.tenant, selected.pushed, base, selected.api);
   }
 
-  async #load(document: DocumentNode, tenant: string, base: GraphQLSchema): Promise<Selection> {
+  async #load(document: DocumentNode, target: Target): Promise<Selection> {
+    const { tenant, api, base } = target;
     const introspects = isIntrospective(document);
+    const isTyped = () => mayBeTyped(document, servedApi(api, base, noModels).base);
     let pushed: PushedSchema | null;
     try {
       pushed = await this.#find(tenant);
     } catch (error) {
       // Without its types, introspection would mislead a code generator, and a typed document would seem invalid.
-      if (introspects || mayBeTyped(document, base)) throw error;
-      return undefined;
+      if (introspects || isTyped()) throw error;
+      return this.#withoutModels(target);
     }
-    if (pushed && !introspects) {
-      const known = this.#deps.cache.get(tenant, pushed, base);
-      if (known.validate(document).length === 0) return known;
+    if (!introspects) {
+      const known = this.#build(target, pushed);
+      if (known?.validate(document).length === 0) return known;
     }
     const latest = await this.#reload(tenant);
-    return this.#build(tenant, latest === undefined ? pushed : latest, base);
+    const selected = this.#build(target, latest === undefined ? pushed : latest);
+    const isEmpty = api === 'app' && selected?.pushed.compiled.models.length === 0;
+    if (isEmpty && (isTyped() || (introspects && !hasCustomFields(base)))) throw noSchemaError();
+    return selected;
   }
 
   /** Falls back to the cached schema. A stale one is safe, because the store checks records and access rules. */
@@ -98,7 +107,8 @@ export class SchemaSelector {
       return await schemas.find(tenant);
     } catch (error) {
       const last = cache.lastPushed(tenant);
-      if (last) return last;
+      // Unlike an old schema, an old lack of one would make a client give up a valid write.
+      if (last && last.version > 0) return last;
       throw error;
     }
   }
@@ -118,9 +128,29 @@ export class SchemaSelector {
     return reloads.inFlight;
   }
 
-  #build(tenant: string, pushed: PushedSchema | null, base: GraphQLSchema): Selection {
-    if (pushed) return this.#deps.cache.get(tenant, pushed, base);
-    this.#deps.cache.delete(tenant);
-    return undefined;
+  #build(target: Target, pushed: PushedSchema | null): Selection {
+    const { cache } = this.#deps;
+    const { tenant, api, base } = target;
+    if (pushed) return cache.get(tenant, pushed, base, api);
+    if (cache.lastPushed(tenant)?.version) cache.delete(tenant);
+    return this.#withoutModels(target);
   }
+
+  #withoutModels({ tenant, api, base }: Target): Selection {
+    return api === 'app' ? this.#deps.cache.get(tenant, neverPushed, base, api) : undefined;
+  }
+}
+
+function hasCustomFields(base: GraphQLSchema): boolean {
+  return [base.getQueryType(), base.getMutationType(), base.getSubscriptionType()].some(
+    (root) =>
+      root && Object.keys(root.getFields()).some((name) => !isBuiltInName(`${root.name}.${name}`)),
+  );
+}
+
+function noSchemaError(): GraphQLError {
+  return new GraphQLError(
+    'This tenant has no models yet, and /app/graphql serves only models. Declare one in schema.graphql, such as "type Task @model { id: ID! title: String! }", and run "quorate push schema.graphql". Keys, values and administration are at /graphql.',
+    { extensions: { code: 'GRAPHQL_VALIDATION_FAILED' } },
+  );
 }

@@ -5,6 +5,7 @@ import { validateDocument } from '../documents/documents.ts';
 import { typedSizing, type Sizing } from '../documents/field-sizes.ts';
 import { createRunner, type Runner } from '../execution/runner.ts';
 import { acceptHostContext } from '../extensions/host-context.ts';
+import { servedApi, type Api, type ServedApi } from '../models/endpoints/served-api.ts';
 import { createModelSchema } from '../models/model-schema.ts';
 import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts';
 import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
@@ -37,16 +38,19 @@ interface Derived {
 const maxDocumentBytes = 4 * 1_048_576;
 
 /**
- * One version of one tenant's executable schema, with everything that is derived from it.
+ * One version of one tenant's executable schema at one endpoint, with everything that is derived from it.
  *
  * Parsed documents are shared between tenants. Results about them are therefore kept in this object's weak maps and
  * never with `memoize`, which would store them on the document and outlive the schema.
  */
 export class TenantSchema {
   readonly tenant: string;
-  /** The schema that this one extends: the gateway's, or a plugin's replacement for it. */
+  readonly api: Api;
+  /** The gateway's schema, or a plugin's replacement for it. */
   readonly base: GraphQLSchema;
   readonly pushed: PushedSchema;
+  /** `base` and the pushed models, with the names that they have in `schema`. */
+  readonly served: ServedApi;
   readonly schema: GraphQLSchema;
   readonly #options: TenantSchemaOptions;
   readonly #sizing: Sizing;
@@ -54,16 +58,20 @@ export class TenantSchema {
   #derived: Derived;
 
   constructor(
-    { tenant, base, pushed }: Pick<TenantSchema, 'tenant' | 'base' | 'pushed'>,
+    source: Pick<TenantSchema, 'tenant' | 'api' | 'base' | 'pushed'>,
     options: TenantSchemaOptions,
   ) {
-    this.tenant = tenant;
-    this.base = base;
+    const { pushed } = source;
+    this.tenant = source.tenant;
+    this.api = source.api;
+    this.base = source.base;
     this.pushed = pushed;
     this.#options = options;
-    this.schema = createModelSchema(base, pushed.compiled);
-    this.#sizing = typedSizing(this.schema, base, pushed.compiled);
-    meterListRelations(this.schema, pushed.compiled, {
+    this.served = servedApi(this.api, this.base, pushed.compiled);
+    const { base, compiled } = this.served;
+    this.schema = createModelSchema(base, compiled);
+    this.#sizing = typedSizing(this.schema, base, compiled);
+    meterListRelations(this.schema, compiled, {
       sizing: this.#sizing,
       maxCost: options.maxCost,
     });

@@ -27,11 +27,11 @@ export async function subscribeToModels(
 
 function createEventResolver(
   args: Omit<ExecutionArgs, 'schema'>,
-  { tenant, base }: TenantSchema,
+  { tenant, api, base }: TenantSchema,
   selector: SchemaSelector,
 ): (event: unknown) => Promise<ExecutionResult> {
   return async (rootValue) => {
-    const current = await selector.current(tenant, base);
+    const current = await selector.current({ tenant, api, base });
     if (!current) throw schemaChangedError('The tenant has no schema.');
     const [problem] = current.validate(args.document);
     // The problem itself is left out, because its suggestions are not filtered by role.

@@ -43,6 +43,7 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
   return (
     indexes.some(({ decimalFields, defaults }) => decimalFields ?? defaults) ||
     model?.impliesDefaults === true ||
+    compiled?.takesReservedNames === true ||
     shapes.some(({ cascades }) => cascades) ||
     exactScalarsIn(shapes).length > 0
   );

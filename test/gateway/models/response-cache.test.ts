@@ -105,3 +105,40 @@ test.each([
   const varying = { date: '', 'content-length': '' };
   expect({ ...supplied, ...varying }).toMatchObject({ ...executed, ...varying });
 });
+
+test('each endpoint has its own responses, and a write at one invalidates those of the other', async () => {
+  const { counter, plugins } = countingCache();
+  const { edge, ask } = await start(plugins);
+  const app = { url: `${edge.origin}/app/graphql` };
+  const askApp = async (query) => (await send(app, query, { headers: bearer('a') })).data;
+  const type = '{ __type(name: "Keyspace") { name } }';
+  const generic = '{ get(keyspace: "Task", key: "t1") { entry { key } } }';
+  for (const query of [type, generic])
+    expect(await askApp(query)).not.toEqual((await ask('a', query)).data);
+  expect([await askApp(type), await askApp(generic)]).toEqual([{ __type: null }, undefined]);
+  await askApp(list);
+  const { executed } = counter;
+  await askApp(list);
+  expect(counter.executed).toBe(executed);
+  await ask('a', `mutation { ${update} }`);
+  expect((await askApp(list)).tasks.nodes).toEqual([{ title: 'new' }]);
+});
+
+test('/app/graphql serves custom fields with and without models, also at the paths below it', async () => {
+  const extensions = {
+    typeDefs: 'type Query { echo(value: JSON): JSON @access(role: READER) }',
+    resolvers: { Query: { echo: (_root, { value }) => value } },
+    plugins: [useResponseCache({ session })],
+  };
+  const { edge } = await startModels({ a: sdl }, { extensions });
+  const ask = (path, tenant, query, variables) =>
+    send({ url: edge.origin + path }, query, { variables, headers: bearer(tenant) });
+  for (const tenant of ['a', 'b']) {
+    const { data } = await ask('/app/graphql', tenant, 'query ($v: JSON) { echo(value: $v) }', {
+      v: [1],
+    });
+    expect(data).toEqual({ echo: [1] });
+    const below = await ask('/app/graphql/x/graphql', tenant, '{ caller { role } }');
+    expect(below.code).toBe('GRAPHQL_VALIDATION_FAILED');
+  }
+});

@@ -12,6 +12,7 @@ import { startRealEdge } from '../../support/real-edge.ts';
 
 const top = fileURLToPath(new URL('../../../', import.meta.url));
 const sdl = 'type Task @model { id: ID! title: String! status: Status } enum Status { OPEN DONE }';
+const note = ' type Note @model { id: ID! text: String }';
 
 let edge;
 async function push(text) {
@@ -47,7 +48,34 @@ browserTest("GraphiQL documents the tenant's types and subscribes to them", asyn
   }
 });
 
-test("graphql-codegen generates types from the tenant's endpoint", async () => {
+browserTest(
+  "GraphiQL at /app/graphql opens the models' tabs, and /graphql keeps its own",
+  async () => {
+    const browser = await launchBrowser();
+    try {
+      const { page, blocked, problems } = await openPage(browser, edge);
+      const tab = (name) => page.getByRole('tab', { name });
+      await page.goto(`${edge.origin}/app/graphql`);
+      await tab('Tasks').waitFor();
+      await runText(
+        page,
+        'mutation Mine { createTask(input: { title: "mine" }) { task { title } } }',
+      );
+      await waitForResult(page, '"title": "mine"');
+      await page.waitForFunction(() => localStorage['app:graphiql:tabState']?.includes('Mine'));
+      await push(sdl + note);
+      await page.goto(`${edge.origin}/app/graphql`);
+      for (const name of ['Tasks', 'Notes', 'Mine']) await tab(name).waitFor();
+      await page.goto(edge.url);
+      await tab('PutThenGet').waitFor();
+      expect({ blocked, problems }).toEqual({ blocked: [], problems: [] });
+    } finally {
+      await browser.close();
+    }
+  },
+);
+
+test.each(['/graphql', '/app/graphql'])('graphql-codegen generates types from %s', async (path) => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-codegen-'));
   const [config, documents, output] = ['codegen.json', 'tasks.graphql', 'types.ts'].map((name) =>
     join(folder, name),
@@ -59,7 +87,7 @@ test("graphql-codegen generates types from the tenant's endpoint", async () => {
   };
   try {
     const generates = { [output]: { plugins: ['typescript-operations'] } };
-    writeFileSync(config, JSON.stringify({ schema: edge.url, documents, generates }));
+    writeFileSync(config, JSON.stringify({ schema: edge.origin + path, documents, generates }));
     await generate('title status');
     const types = readFileSync(output, 'utf8');
     expect(types).toContain('export type TasksQuery');
@@ -74,6 +102,6 @@ test('another gateway serves a new field immediately after the push', async () =
   const other = await edge.another();
   const query = '{ task(id: "none") { note } }';
   expect((await send(other, query)).code).toBe('GRAPHQL_VALIDATION_FAILED');
-  await push(sdl.replace('title', 'note: String title'));
+  await push(sdl.replace('title', 'note: String title') + note);
   expect((await send(other, query)).data).toEqual({ task: null });
 });

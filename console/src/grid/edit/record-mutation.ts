@@ -2,7 +2,7 @@ import { memberTexts } from '../../../../src/json/source.ts';
 import { differenceOf, isCountable } from '../../../../src/merging/decimal.ts';
 import { elementsOf, objectText } from '../../../../src/json/tree.ts';
 import type { Field } from '../../../../src/models/model.ts';
-import { rootFields, typeNames } from '../../../../src/models/names.ts';
+import { rootFields, typesOf } from '../../../../src/models/names.ts';
 import { RequestError } from '../../api/client.ts';
 import { TypedDocumentString, type StateFragment } from '../../api/operations.generated.ts';
 import type { RecordMutation } from '../../data/key-writer.ts';
@@ -28,7 +28,7 @@ export interface RecordEdit {
  */
 export function recordMutation(model: Model, isLww: boolean, edit: RecordEdit): RecordMutation {
   const { key, base, changes } = edit;
-  const [fields, types] = [rootFields(model), typeNames(model.name)];
+  const [fields, types] = [rootFields(model), typesOf(model)];
   if (!base) {
     const id = key === '' ? [] : [['/id', JSON.stringify(key)] as const];
     const input = applyChanges('{}', new Map([...id, ...(changes ?? [])]));

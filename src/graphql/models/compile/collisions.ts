@@ -1,4 +1,4 @@
-import type { ASTNode, GraphQLSchema } from 'graphql';
+import { isObjectType, type ASTNode, type GraphQLSchema } from 'graphql';
 import { rangeScalars } from '../../../models/index-arguments.ts';
 import { baseScalarNames, type Model } from '../../../models/model.ts';
 import {
@@ -8,8 +8,10 @@ import {
   rangeName,
   rootFields,
   setInputName,
+  typeNameOf,
   typeNames,
 } from '../../../models/names.ts';
+import { isBuiltInName } from '../../built-in-names.ts';
 import type { Declarations, DeclaredModel } from './declarations.ts';
 import type { DeclaredIndex } from './indexes.ts';
 import type { Problems } from './problems.ts';
@@ -29,27 +31,24 @@ interface Owner {
   readonly hint: string;
 }
 
-/** These are reserved even if unused, so that a new index or set never invalidates another part of the schema. */
+/** The types that belong to no model. They are reserved even if unused, but give way to a declared type. */
 const sharedTypes = new Set([
   ...rangeScalars.map(rangeName),
   ...['Int', 'Float'].map(counterInputName),
   ...baseScalarNames.map(setInputName),
 ]);
 
-/** The fields beside the record in payloads and events. */
-const envelopeFields = [
-  'id',
-  'revision',
-  'writeId',
-  'receipt',
-  'session',
-  'cursor',
-  'transactionId',
-];
+/** Reports whether a schema has a type, or a field such as `Query.get`. */
+export function hasName(schema: GraphQLSchema, name: string): boolean {
+  const [typeName = '', field] = name.split('.');
+  const type = schema.getType(typeName);
+  return field === undefined ? Boolean(type) : isObjectType(type) && field in type.getFields();
+}
 
-const builtIn = "part of this server's API";
-
-/** Reports declared and generated names that are already taken. */
+/**
+ * Reports the names that are taken and cannot give way: those of scalars, of the operator's extensions, and of anything
+ * that two declarations both generate.
+ */
 export function checkCollisions(models: readonly DeclaredModel[], deps: Deps): void {
   const names = new NameTable(deps);
   checkFederationNames(deps);
@@ -59,16 +58,20 @@ export function checkCollisions(models: readonly DeclaredModel[], deps: Deps): v
     node,
     hint: `Rename ${name}.`,
   });
+  const needed = (generated: readonly string[]) =>
+    generated.filter((name) => !objects.has(name) && !enums.has(name));
   // Generated names come first, so that a type that takes one is the one to be reported.
   for (const { model, declaration } of models) {
-    const owner = ownerOf(model.name, declaration.node.name);
-    if (!names.claim(owner, [model.name, ...Object.values(typeNames(model.name))])) continue;
-    claimFields({ model, declaration }, names, deps);
+    const type = typeNameOf(model);
+    const { createInput, updateInput, ...others } = typeNames(type);
+    const types = [type, createInput, updateInput, ...needed(Object.values(others))];
+    if (names.claim(ownerOf(type, declaration.node.name), types))
+      claimFields({ model, declaration }, names, deps);
   }
   for (const { name, node, model } of objects.values())
-    if (!model) names.claim(ownerOf(name, node.name), [name, inputName(name)]);
+    if (!model) names.claim(ownerOf(name, node.name), [name, ...needed([inputName(name)])]);
   for (const { name, node } of enums.values())
-    names.claim(ownerOf(name, node.name), [name, setInputName(name)]);
+    names.claim(ownerOf(name, node.name), [name, ...needed([setInputName(name)])]);
 }
 
 function checkFederationNames({ baseSchema, problems }: Deps): void {
@@ -86,7 +89,7 @@ function checkFederationNames({ baseSchema, problems }: Deps): void {
 function claimFields({ model, declaration }: DeclaredModel, names: NameTable, deps: Deps): void {
   const fields = rootFields(model);
   const owner = { label: model.name, node: declaration.node.name, hint: `Rename ${model.name}.` };
-  if (envelopeFields.includes(fields.get) || isInheritedName(fields.get)) {
+  if (isInheritedName(fields.get)) {
     const message = `${model.name} needs the field "${fields.get}" in payloads and events, where it is reserved.`;
     deps.problems.add(owner.node, message, owner.hint);
     return;
@@ -114,27 +117,23 @@ function claimIndexes(model: Model, names: NameTable, { indexes }: Deps): void {
 /** Tracks who has each type name, and each root field as `Query.name`. */
 class NameTable {
   readonly #holders = new Map<string, string>();
+  readonly #baseSchema: GraphQLSchema;
   readonly #problems: Problems;
 
-  constructor({ baseSchema, problems }: Deps) {
+  constructor({ baseSchema, declarations, problems }: Deps) {
+    this.#baseSchema = baseSchema;
     this.#problems = problems;
-    for (const name of sharedTypes) this.#holders.set(name, 'reserved for a generated type');
-    for (const name of [...Object.keys(baseSchema.getTypeMap()), ...baseScalarNames])
-      this.#holders.set(name, builtIn);
-    const roots = [
-      baseSchema.getQueryType(),
-      baseSchema.getMutationType(),
-      baseSchema.getSubscriptionType(),
-    ];
-    for (const root of roots)
-      for (const name of Object.keys(root?.getFields() ?? {}))
-        this.#holders.set(`${root?.name ?? ''}.${name}`, builtIn);
+    for (const name of sharedTypes)
+      if (!declarations.objects.has(name) && !declarations.enums.has(name))
+        this.#holders.set(name, 'reserved for a generated type');
+    for (const name of baseScalarNames) this.#holders.set(name, 'the name of a scalar');
   }
 
   /** Takes all of the names, or reports the first one that is taken and returns false. */
   claim({ label, node, hint }: Owner, names: readonly string[]): boolean {
     for (const name of names) {
-      const holder = this.#holders.get(name);
+      const isOperators = hasName(this.#baseSchema, name) && !isBuiltInName(name);
+      const holder = isOperators ? "part of this server's API" : this.#holders.get(name);
       if (holder === undefined) continue;
       const subject =
         name === label ? `The name ${name}` : `${label} needs the name ${name}, which`;

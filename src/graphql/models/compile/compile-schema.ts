@@ -23,6 +23,7 @@ import { readSettings } from './settings.ts';
 import { checkNesting, shapeOf } from './shapes.ts';
 import { checkCompiledSize, checkSize } from './size.ts';
 import { readStoredFields } from './stored-fields.ts';
+import { reportTakenNames, withTakenNames } from './taken-names.ts';
 
 export type CompileResult =
   | { readonly compiled: CompiledSchema; readonly warnings: readonly SchemaProblem[] }
@@ -49,9 +50,10 @@ export function compileSchema(
       checkForgottenModels(declared, declarations, problems);
       if (problems.count === 0) {
         const models = withQueriedDefaults(declared.map(({ model }) => model));
-        const compiled = { models, typeDefs: printApi(declared, declarations) };
-        if (checkCompiledSize(compiled, problems)) {
-          const warnings = new Problems(source);
+        const compiled = withTakenNames(models, printApi(declared, declarations));
+        const warnings = new Problems(source);
+        reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
+        if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
           warnOfRules(declared, warnings);
           warnOfPatterns(declarations, warnings);
           return { compiled, warnings: warnings.list() };

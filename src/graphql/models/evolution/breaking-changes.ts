@@ -10,6 +10,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import type { CompiledSchema, RecordShape } from '../../../models/model.ts';
+import { prefixesOf } from '../endpoints/prefixes.ts';
 import { typedApi } from '../typed-api.ts';
 
 /** Returns the changes between two generated APIs that can break a client. */
@@ -19,7 +20,18 @@ export function findApiBreaks(before: CompiledSchema, after: CompiledSchema): re
     before.typeDefs === after.typeDefs ? [] : compareApis(storedApi(before), storedApi(after));
   // The query API would repeat each of these for several types. Alone, it breaks if it loses a lookup or a name.
   if (breaks.length > 0 || before.models.length === 0) return breaks;
-  return compareApis(typedApi(before).document, typedApi(after).document);
+  const queryBreaks = compareApis(typedApi(before).document, typedApi(after).document);
+  return [...queryBreaks, ...findPrefixChanges(before, after)];
+}
+
+/** A new type can take the prefixed name of another one, which then gets a longer prefix. */
+function findPrefixChanges(before: CompiledSchema, after: CompiledSchema): readonly string[] {
+  const next = prefixesOf(after).byType;
+  return [...prefixesOf(before).byType]
+    .filter(([type, prefix]) => next.get(type) !== prefix)
+    .map(
+      ([type, prefix]) => `${prefix}${type} becomes ${next.get(type) ?? ''}${type} at /graphql.`,
+    );
 }
 
 function compareApis(before: DocumentNode, after: DocumentNode): readonly string[] {

@@ -16,15 +16,13 @@ type ByModel = ReadonlyMap<string, QueryNames>;
 const namesByBase = memoize((base: GraphQLSchema) =>
   memoize((compiled: CompiledSchema) => findNames(compiled, base)),
 );
-const namesWithoutBase = memoize((compiled: CompiledSchema) => findNames(compiled));
 
-/** `schema` is that of the operation. If it includes the models, the operator's names are not taken into account. */
-export function queryNamesOf(compiled: CompiledSchema, schema: GraphQLSchema): ByModel {
-  const isBase = compiled.models.every(({ name }) => !schema.getType(name));
-  return isBase ? namesByBase(schema)(compiled) : namesWithoutBase(compiled);
+/** `base` is the schema that the models extend. */
+export function queryNamesOf(compiled: CompiledSchema, base: GraphQLSchema): ByModel {
+  return namesByBase(base)(compiled);
 }
 
-function findNames(compiled: CompiledSchema, base?: GraphQLSchema): ByModel {
+function findNames(compiled: CompiledSchema, base: GraphQLSchema): ByModel {
   if (compiled.models.length === 0) return new Map();
   const { document, lookups } = typedApi(compiled, base);
   const roots = document.definitions.flatMap((node) =>

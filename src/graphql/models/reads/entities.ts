@@ -1,5 +1,6 @@
 import { badInput } from '../../../errors.ts';
 import type { Model } from '../../../models/model.ts';
+import { typeNameOf } from '../../../models/names.ts';
 import { checkCount } from '../../../service/request/validation.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { RootField } from '../root-field.ts';
@@ -8,9 +9,10 @@ import { loadRecords, type RelatedRead } from './relations.ts';
 
 /** Returns Federation's `_entities`, which takes one `getMany` for each model. An error affects only its own item. */
 export function entitiesField(models: ReadonlyMap<string, Model>): RootField {
+  const byType = new Map([...models.values()].map((model) => [typeNameOf(model), model]));
   const load = async (representation: unknown, read: RelatedRead) => {
     const { __typename: type, id } = (representation ?? {}) as Arguments;
-    const model = typeof type === 'string' ? models.get(type) : undefined;
+    const model = typeof type === 'string' ? byType.get(type) : undefined;
     if (!model || (typeof id !== 'string' && !Number.isSafeInteger(id)))
       throw badInput(
         'A representation needs the name of a model in "__typename" and an ID in "id", such as { "__typename": "Task", "id": "t1" }.',

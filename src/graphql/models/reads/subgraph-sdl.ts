@@ -16,6 +16,7 @@ import {
   type GraphQLType,
 } from 'graphql';
 import type { CompiledSchema } from '../../../models/model.ts';
+import { typeNameOf } from '../../../models/names.ts';
 import { typedApi } from '../typed-api.ts';
 
 const link =
@@ -46,7 +47,7 @@ const key: ConstDirectiveNode = {
  * fields, which would put administration into the supergraph, and `@transaction`, which a router does not keep atomic.
  */
 export function printSubgraph(base: GraphQLSchema, compiled: CompiledSchema): string {
-  const modelNames = new Set(compiled.models.map(({ name }) => name));
+  const modelNames = new Set(compiled.models.map(typeNameOf));
   const builtIn = new Set<GraphQLNamedType>();
   const drop = ({ name }: { name: { value: string } }) =>
     federationNames.has(name.value) ? null : undefined;

@@ -4,7 +4,14 @@ import type { LiveFilter } from '../../../feed/filtered/contract.ts';
 import { subscribeFiltered } from '../../../feed/filtered/filtered-subscription.ts';
 import { indexArguments } from '../../../models/index-arguments.ts';
 import type { Model } from '../../../models/model.ts';
-import { indexFields, nameBeside, rootFields, typeNames } from '../../../models/names.ts';
+import {
+  besideRecord,
+  generatedName,
+  indexFields,
+  nameBeside,
+  rootFields,
+  typesOf,
+} from '../../../models/names.ts';
 import { everything, type Filter } from '../../../queries/query.ts';
 import { checkLevel } from '../../../quotas/allowed-levels.ts';
 import type { Reservation } from '../../../quotas/gateway-budget.ts';
@@ -87,7 +94,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
         events = await context.changes.subscribe(principal, request);
       }
       return mapEvents(events, context, (event, responseSize) =>
-        toModelEvent(model, event, { level, responseSize }),
+        toModelEvent(event, { level, responseSize }),
       );
     },
   };
@@ -162,14 +169,24 @@ function mapEvents(
   return mapped;
 }
 
-function toModelEvent(model: Model, event: ChangeEvent, options: ConsistencyOptions): object {
+function toModelEvent(event: ChangeEvent, options: ConsistencyOptions): object {
   if (event.__typename !== 'EntryChanged' && event.__typename !== 'EntryLeft') return event;
-  const { changed, left } = typeNames(model.name);
-  if (event.__typename === 'EntryLeft') return { __typename: left, event, id: event.key };
+  if (event.__typename === 'EntryLeft') return { __typename: 'EntryLeft', event, id: event.key };
   const { entry } = event;
-  if (entry.live.length > 0) return { __typename: changed, event, options };
+  if (entry.live.length > 0) return { __typename: 'EntryChanged', event, options };
   const revision = pastOf(entry.cell).size > 0 ? revisionOf(entry.cell) : null;
-  return { __typename: left, event, id: entry.key, revision };
+  return { __typename: 'EntryLeft', event, id: entry.key, revision };
+}
+
+/** Names an event's type when it is sent, because a push may have changed that name since the subscription started. */
+export function eventTypeResolver(
+  model: Model,
+): (event: Pick<ChangeEvent, '__typename'>) => string {
+  const { changed, left } = typesOf(model);
+  return ({ __typename: type }) => {
+    if (type === 'EntryChanged') return changed;
+    return type === 'EntryLeft' ? left : generatedName(model, type);
+  };
 }
 
 interface ModelEvent {
@@ -186,7 +203,8 @@ export const leftResolvers = {
 const session = sourceOnly(({ event }: ModelEvent) => event.session);
 
 /** Decodes the record here, because a push may have changed the model since the subscription started. */
-export function changedResolvers({ names, shape }: Model): FieldResolvers {
+export function changedResolvers(model: Model): FieldResolvers {
+  const { names, shape } = model;
   const record = sourceOnly(({ event, options }: ModelEvent) =>
     toRecord(shape, event.entry, {
       ...options,
@@ -195,5 +213,8 @@ export function changedResolvers({ names, shape }: Model): FieldResolvers {
       },
     }),
   );
-  return { ...leftResolvers, session, [names.one]: record };
+  const others = Object.entries({ ...leftResolvers, session }).map(
+    ([field, resolver]) => [besideRecord(model, field), resolver] as const,
+  );
+  return { ...Object.fromEntries(others), [names.one]: record };
 }

@@ -1,6 +1,9 @@
 import type { Model } from '../../../models/model.ts';
+import { besideRecord, payloadFields } from '../../../models/names.ts';
 import { revisionOf } from '../../../service/entry.ts';
 import type { ConsistencyOptions, EntryResult } from '../../../service/store.ts';
+import { sourceOnly } from '../../execution/resolver-inputs.ts';
+import type { FieldResolvers } from '../reads/record-fields.ts';
 import { toRecord } from '../record.ts';
 
 export interface WriteResult extends EntryResult {
@@ -19,6 +22,18 @@ export function toPayload(model: Model, result: WriteResult, options: Consistenc
     get writeId() {
       return result.writeId;
     },
-    [model.names.one]: toRecord(model.shape, entry, options),
+    record: toRecord(model.shape, entry, options),
   };
+}
+
+const memberResolver = (name: string) =>
+  sourceOnly((payload: Readonly<Record<string, unknown>>) => payload[name]);
+
+const record = memberResolver('record');
+
+/** Returns the resolvers of the fields whose names differ from those of the source's members. */
+export function payloadResolvers(model: Model): FieldResolvers {
+  const { one } = model.names;
+  if (!payloadFields.includes(one)) return { [one]: record };
+  return { [one]: record, [besideRecord(model, one)]: memberResolver(one) };
 }

@@ -1,13 +1,17 @@
 import { indexArguments } from '../../../../models/index-arguments.ts';
 import type { Model, ModelIndex } from '../../../../models/model.ts';
 import { rangeName } from '../../../../models/names.ts';
-import { member, type Member } from './sdl.ts';
+import { generated, member, type Member } from './sdl.ts';
 
 const consistency = (description: string): Member =>
-  member('consistency', 'ConsistencyLevel', description);
+  member('consistency', generated('ConsistencyLevel'), description);
 
 const level = consistency("The consistency level. Default: the request's, then the model's.");
-const session = member('session', 'SessionToken', 'A session token from an earlier response.');
+const session = member(
+  'session',
+  generated('SessionToken'),
+  'A session token from an earlier response.',
+);
 const timeout = member('timeoutMs', 'Int', 'How long to wait for replicas, in milliseconds.');
 
 export const maxStaleness = member(
@@ -27,13 +31,17 @@ export const writeArguments = [
 
 export const pageArguments = [
   member('first', 'Int', 'The page size when paging forward.'),
-  member('after', 'Cursor', 'Starts after this cursor.'),
+  member('after', generated('Cursor'), 'Starts after this cursor.'),
   member('last', 'Int', 'The page size when paging backward.'),
-  member('before', 'Cursor', 'Ends before this cursor.'),
+  member('before', generated('Cursor'), 'Ends before this cursor.'),
 ];
 
 export const feedArguments = [
-  member('after', 'Cursor', 'Resumes after the event with this cursor. Default: starts from now.'),
+  member(
+    'after',
+    generated('Cursor'),
+    'Resumes after the event with this cursor. Default: starts from now.',
+  ),
   member('snapshot', 'Boolean', 'Whether to send the existing records first. Default: false.'),
   consistency(
     'How many replicas must have a change before it is sent: ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM or ALL.',
@@ -54,6 +62,6 @@ export function filterArguments(model: Model, index: ModelIndex): readonly Membe
     const subject = isList ? `an element of \`${name}\`` : `\`${name}\``;
     const needs = position === 0 ? '' : ' Requires the index fields before it.';
     const description = `Matches records in which ${subject} ${isRange ? 'is in this range' : 'has this value'}.${needs}`;
-    return member(name, isRange ? rangeName(type.name) : type.name, description);
+    return member(name, isRange ? generated(rangeName(type.name)) : type.name, description);
   });
 }

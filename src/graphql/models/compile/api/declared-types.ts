@@ -5,7 +5,7 @@ import { inputName } from '../../../../models/names.ts';
 import { characters } from '../../../../models/validation/field-checker.ts';
 import type { EnumDeclaration, ObjectDeclaration, StoredField } from '../declarations.ts';
 import { findDirective, stringArgument, type Directive } from '../directives.ts';
-import { printType, type Member } from './sdl.ts';
+import { generated, printType, type Member } from './sdl.ts';
 
 /** Returns the description from the file, or `fallback` if there is none. */
 export function describe(
@@ -69,7 +69,7 @@ function describeRange<Limit extends number | string>(
 
 export function inputType({ type }: Field, isRequired: boolean): string {
   return printFieldType({ type, isRequired }, ({ kind, name }) =>
-    kind === 'object' ? inputName(name) : name,
+    kind === 'object' ? generated(inputName(name)) : name,
   );
 }
 
@@ -97,7 +97,11 @@ export function printEmbedded({ name, node, stored }: ObjectDeclaration): readon
   const description = describe(node, 'A value that is stored inside a record.');
   return [
     printType(`type ${name}`, description, fields.map(outputField)),
-    printType(`input ${inputName(name)}`, `A complete ${name} value.`, fields.map(inputField)),
+    printType(
+      `input ${generated(inputName(name))}`,
+      `A complete ${name} value.`,
+      fields.map(inputField),
+    ),
   ];
 }
 

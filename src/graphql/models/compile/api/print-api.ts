@@ -1,16 +1,23 @@
+import { freeName, typeNameOf } from '../../../../models/names.ts';
 import type { Declarations, DeclaredModel } from '../declarations.ts';
 import { printEmbedded, printEnum } from './declared-types.ts';
 import { printRecordTypes } from './record-types.ts';
 import { printResultTypes } from './result-types.ts';
 import { mutationFields, queryFields, subscriptionFields } from './root-fields.ts';
-import { printBlock } from './sdl.ts';
+import { printBlock, resolveNames } from './sdl.ts';
 import { federationFields, printSharedTypes } from './shared-types.ts';
 
-/** Prints the API of valid models, as SDL that extends `schema.graphql`. Types that no model uses are left out. */
+export interface PrintedApi {
+  readonly typeDefs: string;
+  /** The generated and built-in types whose names the file declares, with the names that they have instead. */
+  readonly yielded: Readonly<Record<string, string>>;
+}
+
+/** Prints the API of valid models, as SDL that extends the built-in types. Types that no model uses are left out. */
 export function printApi(
   declared: readonly DeclaredModel[],
   { objects, enums }: Declarations,
-): string {
+): PrintedApi {
   const models = declared.map(({ model }) => model);
   const byName = new Map(models.map((model) => [model.name, model]));
   const used = new Set(
@@ -29,5 +36,10 @@ export function printApi(
     printBlock('extend type Mutation', models.flatMap(mutationFields)),
     printBlock('extend type Subscription', models.flatMap(subscriptionFields)),
   ];
-  return `${definitions.join('\n\n')}\n`;
+  const taken = new Set([...used, ...models.map(typeNameOf)]);
+  const yielded: Record<string, string> = {};
+  const typeDefs = resolveNames(`${definitions.join('\n\n')}\n`, (name) =>
+    taken.has(name) ? (yielded[name] = freeName(name, (one) => taken.has(one))) : name,
+  );
+  return { typeDefs, yielded };
 }

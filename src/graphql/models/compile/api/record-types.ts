@@ -1,28 +1,28 @@
 import { namedTypeOf } from '../../../../models/field-types.ts';
 import type { Field, Model, Relation } from '../../../../models/model.ts';
-import { counterInputName, setInputName, typeNames } from '../../../../models/names.ts';
+import { counterInputName, setInputName, typeNameOf, typeNames } from '../../../../models/names.ts';
 import type { DeclaredModel, StoredField } from '../declarations.ts';
 import { filterArguments, pageArguments, relationLevel } from './arguments.ts';
 import { deprecationOf, describe, inputField, inputType, outputField } from './declared-types.ts';
-import { member, printType, type Member } from './sdl.ts';
+import { generated, member, printType, type Member } from './sdl.ts';
 
 /** Prints a model's own type, the type of its concurrent versions, and its inputs. */
 export function printRecordTypes(
   { model, declaration }: DeclaredModel,
   models: ReadonlyMap<string, Model>,
 ): readonly string[] {
-  const { name } = model;
-  const types = typeNames(name);
+  const name = typeNameOf(model);
+  const types = typeNames(name, generated);
   const stored = [...declaration.stored.values()];
   const fields = [...declaration.fields].map(([fieldName, { node, directives }]) => {
     const field = declaration.stored.get(fieldName);
     if (field) return outputField(field);
     const relation = model.relations.find((candidate) => candidate.name === fieldName);
-    const generated = relation
+    const plain = relation
       ? relationField(relation, model, models)
       : member('id', 'ID!', 'The ID of the record, which is its key.');
-    const description = describe(node, generated.description);
-    return { ...generated, description, deprecation: deprecationOf(directives) };
+    const description = describe(node, plain.description);
+    return { ...plain, description, deprecation: deprecationOf(directives) };
   });
   const changeable = stored.filter(({ field }) => isChangeable(field));
   const idNote = model.shape.isGenerated
@@ -59,7 +59,7 @@ export function isChangeable({ isImmutable, setTo }: Field): boolean {
 /** Returns the input type that changes a counter or a set, or undefined for any other field. */
 export function mergeInputName({ merge, type }: Field): string | undefined {
   if (!merge) return undefined;
-  return (merge === 'counter' ? counterInputName : setInputName)(namedTypeOf(type).name);
+  return generated((merge === 'counter' ? counterInputName : setInputName)(namedTypeOf(type).name));
 }
 
 function updateField(stored: StoredField): Member {
@@ -72,7 +72,10 @@ function relationField(
   owner: Model,
   models: ReadonlyMap<string, Model>,
 ): Member {
-  const { name, model } = relation;
+  const { name } = relation;
+  const target = models.get(relation.model);
+  if (!target) throw new Error(`The relation ${owner.name}.${name} has no model.`);
+  const model = typeNameOf(target);
   if (relation.kind === 'belongsTo') {
     const ids = owner.shape.fields.find((field) => field.name === relation.field);
     const type = relation.isRequired ? `${model}!` : model;
@@ -84,12 +87,11 @@ function relationField(
         : member(name, type, description.replace('each ID', 'the ID'));
     return { ...field, args: [relationLevel] };
   }
-  const target = models.get(model);
-  const index = target?.indexes.find((candidate) => candidate.name === relation.index);
-  if (!target || !index) throw new Error(`The relation ${owner.name}.${name} has no index.`);
+  const index = target.indexes.find((candidate) => candidate.name === relation.index);
+  if (!index) throw new Error(`The relation ${owner.name}.${name} has no index.`);
   const description = `The ${model} records that refer to this record, in the order of the index \`${index.name}\`.`;
   return {
-    ...member(name, `${typeNames(model).connection}!`, description),
+    ...member(name, `${typeNames(model, generated).connection}!`, description),
     args: [...filterArguments(target, index).slice(1), ...pageArguments, relationLevel],
   };
 }

@@ -1,11 +1,19 @@
 import type { Model } from '../../../../models/model.ts';
-import { typeNames } from '../../../../models/names.ts';
-import { member, printDefinition, printType } from './sdl.ts';
+import { besideRecord, typeNameOf, typeNames } from '../../../../models/names.ts';
+import { generated, member, printDefinition, printType, type Member } from './sdl.ts';
 
 const id = member('id', 'ID!', 'The ID of the record.');
-const receipt = member('receipt', 'Receipt!', 'How the replicas responded.');
-const session = member('session', 'SessionToken!', 'The session token to pass to later requests.');
-const eventCursor = member('cursor', 'Cursor!', 'Pass this as `after` to resume after this event.');
+const receipt = member('receipt', generated('Receipt!'), 'How the replicas responded.');
+const session = member(
+  'session',
+  generated('SessionToken!'),
+  'The session token to pass to later requests.',
+);
+const eventCursor = member(
+  'cursor',
+  generated('Cursor!'),
+  'Pass this as `after` to resume after this event.',
+);
 const transactionId = member(
   'transactionId',
   'ID',
@@ -13,8 +21,14 @@ const transactionId = member(
 );
 
 /** Prints the types that carry a model's records in responses. */
-export function printResultTypes({ name, names }: Model): readonly string[] {
-  const types = typeNames(name);
+export function printResultTypes(model: Model): readonly string[] {
+  const name = typeNameOf(model);
+  const types = typeNames(name, generated);
+  const written = member(
+    model.names.one,
+    name,
+    'The record after the write, or null if it is deleted or hidden.',
+  );
   return [
     printType(`type ${types.meta}`, `The stored state of a ${name} record.`, [
       member(
@@ -22,7 +36,11 @@ export function printResultTypes({ name, names }: Model): readonly string[] {
         'String!',
         'Identifies this state of the record, as `Revision.revision` does.',
       ),
-      member('context', 'CausalContext!', 'Pass this to a write that is based on this state.'),
+      member(
+        'context',
+        generated('CausalContext!'),
+        'Pass this to a write that is based on this state.',
+      ),
       member('updatedAt', 'DateTime', 'When the record was last written.'),
       member('expiresAt', 'DateTime', 'When the record expires, or null if it does not.'),
       member(
@@ -40,45 +58,60 @@ export function printResultTypes({ name, names }: Model): readonly string[] {
       member('edges', `[${types.edge}!]!`, 'The records with their cursors.'),
       member(
         'pageInfo',
-        'PageInfo!',
+        generated('PageInfo!'),
         'The cursors of this page, and whether there are more pages.',
       ),
       receipt,
       session,
     ]),
     printType(`type ${types.edge}`, `A ${name} record and its position in a list.`, [
-      member('cursor', 'Cursor!', 'Pass this as `after` or `before` to page from this record.'),
+      member(
+        'cursor',
+        generated('Cursor!'),
+        'Pass this as `after` or `before` to page from this record.',
+      ),
       member('node', name, 'The record. It is null, with an error, if it does not fit the model.'),
     ]),
-    printType(`type ${types.payload}`, `The result of a write to a ${name} record.`, [
-      id,
-      member(names.one, name, 'The record after the write, or null if it is deleted or hidden.'),
-      member(
-        'revision',
-        'String!',
-        'The revision of the record after the write. It is all zeros if the access rules hide the result, as they can after a deletion.',
-      ),
-      member('writeId', 'ID!', 'Identifies the write for `resolveWrite` and `awaitReplication`.'),
-      receipt,
-      session,
-    ]),
-    ...printEventTypes({ name, names }),
+    printType(
+      `type ${types.payload}`,
+      `The result of a write to a ${name} record.`,
+      aroundRecord(model, written, [
+        id,
+        written,
+        member(
+          'revision',
+          'String!',
+          'The revision of the record after the write. It is all zeros if the access rules hide the result, as they can after a deletion.',
+        ),
+        member('writeId', 'ID!', 'Identifies the write for `resolveWrite` and `awaitReplication`.'),
+        receipt,
+        session,
+      ]),
+    ),
+    ...printEventTypes(model),
   ];
 }
 
-function printEventTypes({ name, names }: Pick<Model, 'name' | 'names'>): readonly string[] {
-  const types = typeNames(name);
+function aroundRecord(model: Model, record: Member, fields: readonly Member[]): readonly Member[] {
+  return fields.map((field) =>
+    field === record ? field : { ...field, name: besideRecord(model, field.name) },
+  );
+}
+
+function printEventTypes(model: Model): readonly string[] {
+  const name = typeNameOf(model);
+  const types = typeNames(name, generated);
+  const latest = member(model.names.one, `${name}!`, 'The latest state of the record.');
   return [
     printDefinition(
-      `union ${types.event} = ${types.changed} | ${types.left} | FeedBookmark | FeedGap`,
+      `union ${types.event} = ${types.changed} | ${types.left} | ${generated('FeedBookmark')} | ${generated('FeedGap')}`,
       `An event of a subscription to ${name} records.`,
     ),
-    printType(`type ${types.changed}`, `A ${name} record was created or changed.`, [
-      eventCursor,
-      member(names.one, `${name}!`, 'The latest state of the record.'),
-      transactionId,
-      session,
-    ]),
+    printType(
+      `type ${types.changed}`,
+      `A ${name} record was created or changed.`,
+      aroundRecord(model, latest, [eventCursor, latest, transactionId, session]),
+    ),
     printType(
       `type ${types.left}`,
       `A ${name} record was deleted or hidden, or no longer matches.`,

@@ -1,6 +1,6 @@
 import { hasStalenessField } from '../../../../models/index-arguments.ts';
 import type { Model } from '../../../../models/model.ts';
-import { indexFields, rootFields, typeNames } from '../../../../models/names.ts';
+import { indexFields, rootFields, typeNameOf, typeNames } from '../../../../models/names.ts';
 import {
   feedArguments,
   filterArguments,
@@ -10,7 +10,7 @@ import {
   writeArguments,
 } from './arguments.ts';
 import { isChangeable } from './record-types.ts';
-import { member, type Member } from './sdl.ts';
+import { generated, member, type Member } from './sdl.ts';
 
 const id = member('id', 'ID!', 'The ID of the record.');
 const prefix = member('prefix', 'String', 'Includes only records whose ID has this prefix.');
@@ -22,14 +22,14 @@ const expectedId = member(
 );
 const context = member(
   'context',
-  'CausalContext',
+  generated('CausalContext'),
   'A `_meta.context` from a read. The write fails with CONFLICT if the record has changed since.',
 );
 
 export function queryFields(model: Model): readonly Member[] {
-  const { name } = model;
+  const name = typeNameOf(model);
   const fields = rootFields(model);
-  const type = `${typeNames(name).connection}!`;
+  const type = `${typeNames(name, generated).connection}!`;
   return [
     {
       ...member(fields.get, name, `Reads one ${name} record. Returns null if it does not exist.`),
@@ -54,9 +54,9 @@ export function queryFields(model: Model): readonly Member[] {
 }
 
 export function mutationFields(model: Model): readonly Member[] {
-  const { name } = model;
+  const name = typeNameOf(model);
   const fields = rootFields(model);
-  const { payload, createInput, updateInput } = typeNames(name);
+  const { payload, createInput, updateInput } = typeNames(name, generated);
   const type = `${payload}!`;
   const isLww = model.settings['conflicts'] === 'LAST_WRITE_WINS';
   const race = isLww ? ' Concurrent creations of one ID can all succeed; the last one wins.' : '';
@@ -100,9 +100,9 @@ export function mutationFields(model: Model): readonly Member[] {
 }
 
 export function subscriptionFields(model: Model): readonly Member[] {
-  const { name } = model;
+  const name = typeNameOf(model);
   const fields = rootFields(model);
-  const type = `${typeNames(name).event}!`;
+  const type = `${typeNames(name, generated).event}!`;
   return [
     {
       ...member(fields.changed, type, `Streams the changes to one ${name} record.`),

@@ -12,6 +12,17 @@ export function member(name: string, type: string, description: string): Member 
   return { name, type, description };
 }
 
+/**
+ * Marks the name of a generated or built-in type, which the schema file may have taken; see `resolveNames`. No
+ * description can contain the mark, because `quote` escapes it.
+ */
+export const generated = (preferred: string): string => `\0${preferred}`;
+
+/** Replaces each marked name. */
+export function resolveNames(text: string, nameOf: (preferred: string) => string): string {
+  return text.replace(/\0(\w+)/g, (_marked, preferred: string) => nameOf(preferred));
+}
+
 /** A JSON string is a valid GraphQL string, so no text can end a description early. */
 const quote = (text: string): string => JSON.stringify(text);
 

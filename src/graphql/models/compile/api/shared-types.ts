@@ -2,9 +2,9 @@ import { exactScalars, exactScalarsIn } from '../../../../models/exact-scalars.t
 import { namedTypeOf } from '../../../../models/field-types.ts';
 import { indexArguments } from '../../../../models/index-arguments.ts';
 import type { Field, Model } from '../../../../models/model.ts';
-import { rangeName } from '../../../../models/names.ts';
+import { rangeName, typeNameOf } from '../../../../models/names.ts';
 import { mergeInputName } from './record-types.ts';
-import { member, printDefinition, printMember, printType, type Member } from './sdl.ts';
+import { generated, member, printDefinition, printMember, printType, type Member } from './sdl.ts';
 
 export const federationFields: readonly Member[] = [
   {
@@ -36,7 +36,7 @@ export function printSharedTypes(models: readonly Model[]): readonly string[] {
     ),
     printDefinition('scalar _Any', 'A reference to a record: its `__typename` and `id`.'),
     printDefinition(
-      `union _Entity = ${models.map(({ name }) => name).join(' | ')}`,
+      `union _Entity = ${models.map(typeNameOf).join(' | ')}`,
       'A record of any model.',
     ),
     printType('type _Service', 'An Apollo Federation subgraph.', [
@@ -47,12 +47,16 @@ export function printSharedTypes(models: readonly Model[]): readonly string[] {
 
 function printRange(scalar: string): string {
   const prefix = member('prefix', scalar, 'Matches values with this prefix. Use it alone.');
-  return printType(`input ${rangeName(scalar)}`, `A range of ${scalar} values in an index.`, [
-    member('eq', scalar, 'Matches exactly this value. Use it alone.'),
-    member('from', scalar, 'The start of the range, inclusive.'),
-    member('to', scalar, 'The end of the range, exclusive.'),
-    ...(scalar === 'String' ? [prefix] : []),
-  ]);
+  return printType(
+    `input ${generated(rangeName(scalar))}`,
+    `A range of ${scalar} values in an index.`,
+    [
+      member('eq', scalar, 'Matches exactly this value. Use it alone.'),
+      member('from', scalar, 'The start of the range, inclusive.'),
+      member('to', scalar, 'The end of the range, exclusive.'),
+      ...(scalar === 'String' ? [prefix] : []),
+    ],
+  );
 }
 
 function printMergeInput(field: Field): readonly string[] {
