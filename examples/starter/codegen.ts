@@ -4,7 +4,7 @@ import { gatewayUrl } from './dev/gateway.ts';
 
 /** Generates a typed document for each operation, from the schema of the running gateway. */
 const config: CodegenConfig = {
-  schema: `${gatewayUrl}/graphql`,
+  schema: `${gatewayUrl}/app/graphql`,
   documents: 'src/**/*.graphql',
   generates: {
     'src/api.generated.ts': {

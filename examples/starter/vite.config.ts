@@ -6,7 +6,7 @@ export default defineConfig({
   plugins: [devSignIn()],
   server: {
     port: Number(process.env['APP_PORT'] ?? 5173),
-    proxy: { '/graphql': { target: gatewayUrl, ws: true } },
+    proxy: { '^(/app)?/graphql': { target: gatewayUrl, ws: true } },
     // The databases write here constantly.
     watch: { ignored: ['**/.quorate/**'] },
     fs: { deny: ['**/.quorate/**', '**/.git/**', '.env', '.env.*', '.npmrc', '*.{crt,pem,key}'] },

@@ -8,11 +8,12 @@ import { build, preview } from 'vite';
 
 const path = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url));
 const [example, outDir = '', ...gateways] = process.argv.slice(2);
+const endpoint = example === 'shop' ? '/graphql' : '/app/graphql';
 const shared = { root: path(`examples/${example}`), logLevel: 'error' } as const;
 
 await build({
   ...shared,
-  define: { 'import.meta.env.VITE_GATEWAY': '"/graphql"' },
+  define: { 'import.meta.env.VITE_GATEWAY': `"${endpoint}"` },
   resolve: {
     alias: ['connect', 'react'].map((name) => ({
       find: `quorate-client/${name}`,
@@ -26,7 +27,7 @@ const addresses = gateways.map(async (target) => {
   const { httpServer } = await preview({
     ...shared,
     build: { outDir },
-    preview: { host: '127.0.0.1', port: 0, proxy: { '/graphql': { target, ws: true } } },
+    preview: { host: '127.0.0.1', port: 0, proxy: { '^(/app)?/graphql': { target, ws: true } } },
   });
   return `http://127.0.0.1:${(httpServer.address() as AddressInfo).port}`;
 });

@@ -66,7 +66,7 @@ vite.watcher.on('all', (_event, path) => {
 await vite.listen();
 console.log(`
 App:       ${vite.resolvedUrls?.local[0]}
-GraphiQL:  ${url}/graphql
+GraphiQL:  ${url}/app/graphql
 Console:   ${url}/console
 
 Press Ctrl-C to stop. The data is preserved for the next run.`);

@@ -6,7 +6,7 @@ import { App } from './app.tsx';
 import { getToken } from './auth.ts';
 import './style.css';
 
-const client = connect(import.meta.env.VITE_GATEWAY ?? '/graphql', {
+const client = connect(import.meta.env.VITE_GATEWAY ?? '/app/graphql', {
   credential: getToken,
   outbox: indexedDbOutbox(),
 });

@@ -2,6 +2,7 @@ import { ApolloClient, ApolloLink, HttpLink, InMemoryCache, Observable } from '@
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
 import { createClient, type Client } from 'graphql-ws';
 import { possibleTypes, typePolicies } from './cache/type-policies.ts';
+import { apiOf, urlOf, usesKeys, type Api, type ApiContext } from './endpoints.ts';
 import { Identity, type Credential, type User } from './identity/identity.ts';
 import { identityLinkOf, type UserContext } from './links/identity-link.ts';
 import { createLinkChain, type QuorateLinkOptions } from './links/link-chain.ts';
@@ -45,21 +46,29 @@ const requestTimeoutMs = 40_000;
 
 /**
  * Creates an Apollo Client for a Quorate gateway. Queries and mutations use HTTP, and subscriptions share one
- * WebSocket. In a browser, `address` may be relative.
+ * WebSocket. In a browser, `address` may be relative. It ends in `/app/graphql` or `/graphql`; operations on keys and
+ * values always go to the latter.
  *
  * @example
- * const client = connect('https://data.example.com/graphql', { credential: () => user.token });
+ * const client = connect('https://data.example.com/app/graphql', { credential: () => user.token });
  */
 export function connect(address: string, options: ConnectOptions = {}): ApolloClient {
   // eslint-disable-next-line @typescript-eslint/no-deprecated -- supports the old name
   const keepAliveMs = options.keepAliveMs ?? options.askEveryMs ?? 10_000;
   const url = new URL(address, typeof location === 'undefined' ? undefined : location.href).href;
   const identity = new Identity(options);
-  const transport = ApolloLink.split(
-    (operation) => operationTypeOf(operation) === 'subscription',
-    socketLink(url.replace(/^http/, 'ws'), identity, keepAliveMs),
-    httpLink(url, identity),
-  );
+  const transportTo = (api: Api) =>
+    ApolloLink.split(
+      (operation) => operationTypeOf(operation) === 'subscription',
+      socketLink(urlOf(api, url).replace(/^http/, 'ws'), identity, keepAliveMs),
+      httpLink(urlOf(api, url), identity),
+    );
+  const ownApi = apiOf(url);
+  const goesToApp = (operation: ApolloLink.Operation): boolean => {
+    const { quorateApi = ownApi } = operation.getContext() as ApiContext;
+    return quorateApi === 'app' && !usesKeys(operation);
+  };
+  const transport = ApolloLink.split(goesToApp, transportTo('app'), transportTo('main'));
   const { models = {}, outbox } = options;
   const modelLink = models ? new ModelLink({ url, identity, outbox, options: models }) : undefined;
   const hookStorage = modelLink?.hookStorage;

@@ -117,7 +117,9 @@ export function useGateways(schema = sdl) {
       );
     globalThis.fetch = (url, init) => {
       const device = deviceOf(url);
-      return device ? device.fetch(other.url, init) : realFetch(url, init);
+      return device
+        ? device.fetch(new URL(new URL(url).pathname, other.url), init)
+        : realFetch(url, init);
     };
     globalThis.WebSocket = DeviceSocket;
   }, 120_000);
@@ -140,7 +142,7 @@ class DeviceSocket extends RealWebSocket {
     const device = deviceOf(url);
     const isRefused = device.isDown || !device.hasSockets;
     // The gateway refuses the handshake on another path, which fails a socket as a network outage does.
-    super(new URL(isRefused ? '/unreachable' : '/graphql', url), protocol);
+    super(new URL(isRefused ? '/unreachable' : new URL(url).pathname, url), protocol);
     this.device = device;
     this.device.sockets.add(this);
     this.addEventListener('close', () => this.device.sockets.delete(this));
@@ -222,7 +224,7 @@ class Device {
   }
 }
 
-async function openTab(world, sub, options = {}, device = new Device()) {
+async function openTab(world, sub, { path = '/graphql', ...options } = {}, device = new Device()) {
   devices.set(device.id, device);
   const tokenOf = (name) => userToken(world.edge.url, { sub: name });
   const tab = { device, tokenOf, token: await tokenOf(sub), isClosed: false };
@@ -232,7 +234,7 @@ async function openTab(world, sub, options = {}, device = new Device()) {
     setItem: (key, value) => items.set(key, value),
     removeItem: (key) => items.delete(key),
   };
-  const client = connect(`${world.edge.url}?device=${device.id}`, {
+  const client = connect(`${world.edge.origin}${path}?device=${device.id}`, {
     credential: () => (tab.isClosed ? undefined : tab.token),
     outbox: device.outboxFor(tab),
     retry: { firstDelayMs: 10 },

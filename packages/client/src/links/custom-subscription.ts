@@ -1,4 +1,5 @@
 import type { ApolloLink } from '@apollo/client';
+import type { Model } from '../models/schema/catalog.ts';
 import { isCustomSubscription } from './operation.ts';
 import { cloneOperation, ReconnectBackoff, type Reconnectable } from './reconnect.ts';
 import type { RetryPolicyOptions } from './retry-policy.ts';
@@ -9,7 +10,7 @@ const liveAfterMs = 5_000;
 export interface SubscriptionContext {
   readonly quorateRestart?: boolean;
   /** The model of a typed subscription, which has cursors like `changes`. */
-  readonly quorateModel?: string;
+  readonly quorateModel?: Model;
 }
 
 /** Returns whether an operation is a custom subscription whose context does not set `quorateRestart: false`. */

@@ -8,6 +8,7 @@ import type {
   SelectionNode,
   VariableDefinitionNode,
 } from 'graphql';
+import { besideRecord, generatedName, type Model } from '../models/schema/catalog.ts';
 
 /** A `changes` subscription that selects cursors and accepts one to resume from. */
 export interface FeedDocument {
@@ -25,34 +26,55 @@ export interface FeedDocument {
 /** The alias for cursors that the application did not select. */
 const cursorAlias = 'quorateCursor';
 
+const afterVariable = 'quorateAfter';
+
 /** The AST nodes to add to a document that lacks them. */
-const additions = gql`
-  subscription ($quorateAfter: Cursor) {
-    changes(after: $quorateAfter) {
-      ... on EntryChanged {
-        quorateCursor: cursor
-      }
-      ... on EntryLeft {
-        quorateCursor: cursor
-      }
-      ... on FeedBookmark {
-        quorateCursor: cursor
-      }
-      ... on FeedGap {
-        quorateCursor: cursor
-      }
-    }
-  }
-`.definitions[0] as unknown as {
-  readonly variableDefinitions: readonly [VariableDefinitionNode];
-  readonly selectionSet: { readonly selections: readonly [AddedField] };
-};
+interface Additions {
+  readonly variable: VariableDefinitionNode;
+  readonly argument: ArgumentNode;
+  readonly fragments: readonly InlineFragmentNode[];
+}
+
+/** `events` has the name of each type of event, and of its cursor field. `gql` caches the parsed text. */
+function additionsOf(
+  cursorType: string,
+  events: readonly (readonly [string, string])[],
+): Additions {
+  const fragments = events.map(([type, field]) => `... on ${type} { ${cursorAlias}: ${field} }`);
+  const text = `subscription ($${afterVariable}: ${cursorType}) { changes(after: $${afterVariable}) { ${fragments.join(' ')} } }`;
+  const { variableDefinitions, selectionSet } = gql(text).definitions[0] as unknown as {
+    readonly variableDefinitions: readonly [VariableDefinitionNode];
+    readonly selectionSet: { readonly selections: readonly [AddedField] };
+  };
+  const [field] = selectionSet.selections;
+  return {
+    variable: variableDefinitions[0],
+    argument: field.arguments[0],
+    fragments: field.selectionSet.selections,
+  };
+}
+
 interface AddedField {
   readonly arguments: readonly [ArgumentNode];
   readonly selectionSet: { readonly selections: readonly InlineFragmentNode[] };
 }
-const [addedVariable] = additions.variableDefinitions;
-const [addedField] = additions.selectionSet.selections;
+
+function additionsFor(field: FieldNode, model: Model | undefined): Additions {
+  if (!model) {
+    // Only a feed over an index sends EntryLeft, and older gateways reject the type.
+    const hasIndex = field.arguments?.some(({ name }) => name.value === 'index') === true;
+    const types = ['EntryChanged', ...(hasIndex ? ['EntryLeft'] : []), 'FeedBookmark', 'FeedGap'];
+    return additionsOf(
+      'Cursor',
+      types.map((type) => [type, 'cursor']),
+    );
+  }
+  const others = [`${model.name}Left`, 'FeedBookmark', 'FeedGap'];
+  return additionsOf(generatedName(model, 'Cursor'), [
+    [generatedName(model, `${model.name}Changed`), besideRecord(model, 'cursor')],
+    ...others.map((type) => [generatedName(model, type), 'cursor'] as const),
+  ]);
+}
 
 const cache = new WeakMap<DocumentNode, FeedDocument>();
 
@@ -61,19 +83,23 @@ const cache = new WeakMap<DocumentNode, FeedDocument>();
  * document that already does both is not modified, so it can be a trusted document. Returns undefined for other
  * subscriptions, and if the root field is inside a fragment. With `model`, it does the same for a typed subscription.
  */
-export function getFeedDocument(query: DocumentNode, model?: string): FeedDocument | undefined {
+export function getFeedDocument(query: DocumentNode, model?: Model): FeedDocument | undefined {
   const feed = cache.get(query) ?? makeResumable(query, model);
   // Reuse the same document object, because persisted-query links cache hashes by identity.
   if (feed) cache.set(query, feed);
   return feed;
 }
 
-function makeResumable(query: DocumentNode, model: string | undefined): FeedDocument | undefined {
+function makeResumable(query: DocumentNode, model: Model | undefined): FeedDocument | undefined {
   const operation = findOperation(query);
   const [field] = operation?.selectionSet.selections ?? [];
   if (!operation || !isFeedField(field, model)) return undefined;
   const { variableName, afterLiteral } = readAfterArgument(field);
-  const resumableField = withCursors(variableName === undefined ? withAfter(field) : field, model);
+  const added = additionsFor(field, model);
+  const resumableField = withCursors(
+    variableName === undefined ? withAfter(field, added) : field,
+    added,
+  );
   const variables = operation.variableDefinitions ?? [];
   return {
     query:
@@ -82,10 +108,10 @@ function makeResumable(query: DocumentNode, model: string | undefined): FeedDocu
         : replaceOperation(query, operation, {
             ...operation,
             variableDefinitions:
-              variableName === undefined ? [...variables, addedVariable] : variables,
+              variableName === undefined ? [...variables, added.variable] : variables,
             selectionSet: { ...operation.selectionSet, selections: [resumableField] },
           }),
-    afterVariable: variableName ?? addedVariable.variable.name.value,
+    afterVariable: variableName ?? afterVariable,
     hasAfterVariable: variableName !== undefined,
     afterLiteral,
     responseKey: (field.alias ?? field.name).value,
@@ -115,31 +141,18 @@ function replaceOperation(
   };
 }
 
-function withAfter(field: FieldNode): FieldNode {
+function withAfter(field: FieldNode, { argument }: Additions): FieldNode {
   const others = (field.arguments ?? []).filter(({ name }) => name.value !== 'after');
-  return { ...field, arguments: [...others, ...addedField.arguments] };
+  return { ...field, arguments: [...others, argument] };
 }
 
-function withCursors(field: FieldNode, model: string | undefined): FieldNode {
+function withCursors(field: FieldNode, { fragments }: Additions): FieldNode {
   const { selectionSet } = field;
   if (!selectionSet) return field;
-  // Only a feed over an index sends EntryLeft, and older gateways reject the type.
-  const hasIndex = field.arguments?.some(({ name }) => name.value === 'index') === true;
-  const missing = addedField.selectionSet.selections
-    .map((node) => forModel(node, model))
-    .filter((node) => hasIndex || typeOf(node) !== 'EntryLeft')
-    .filter((node) => !selectsCursor(selectionSet.selections, typeOf(node)));
+  const missing = fragments.filter((node) => !selectsCursor(selectionSet.selections, typeOf(node)));
   if (missing.length === 0) return field;
   const selections = [...selectionSet.selections, ...missing];
   return { ...field, selectionSet: { ...selectionSet, selections } };
-}
-
-/** Renames `EntryChanged` and `EntryLeft` to a model's event types. */
-function forModel(node: InlineFragmentNode, model: string | undefined): InlineFragmentNode {
-  const { typeCondition } = node;
-  if (model === undefined || !typeCondition) return node;
-  const name = { ...typeCondition.name, value: typeCondition.name.value.replace('Entry', model) };
-  return { ...node, typeCondition: { ...typeCondition, name } };
 }
 
 /** Extracts an event's cursor, and removes the field that was added to select it. */
@@ -162,10 +175,7 @@ function findOperation({ definitions }: DocumentNode): OperationDefinitionNode |
   return operations.length === 1 ? operations[0] : undefined;
 }
 
-function isFeedField(
-  node: SelectionNode | undefined,
-  model: string | undefined,
-): node is FieldNode {
+function isFeedField(node: SelectionNode | undefined, model: Model | undefined): node is FieldNode {
   return (
     node !== undefined && isField(node) && (model !== undefined || node.name.value === 'changes')
   );
@@ -185,7 +195,8 @@ function selectsCursor(selections: readonly SelectionNode[], type: string | unde
       isFragment(node) &&
       typeOf(node) === type &&
       node.selectionSet.selections.some(
-        (field) => isField(field) && field.name.value === 'cursor' && field.alias === undefined,
+        (field) =>
+          isField(field) && field.name.value === 'cursor' && !field.alias && !field.selectionSet,
       ),
   );
 }

@@ -63,9 +63,13 @@ export function isCustomSubscription(operation: ApolloLink.Operation): boolean {
   return rootFieldNames(operation).every((name) => !builtInSubscriptions.includes(name));
 }
 
-/** Lists the names of the root fields, including those in fragments. */
+/** Lists the root fields, including those in fragments. */
+export function rootFieldNodes(operation: ApolloLink.Operation): FieldNode[] {
+  return fieldsOf(operation.query, rootFields(operation));
+}
+
 function rootFieldNames(operation: ApolloLink.Operation): string[] {
-  return fieldsOf(operation.query, rootFields(operation)).map(({ name }) => name.value);
+  return rootFieldNodes(operation).map(({ name }) => name.value);
 }
 
 /** Lists the fields among `selections`, including those in fragments. It expands each fragment once, so cycles end. */

@@ -138,7 +138,8 @@ class ResumableSubscription implements Reconnectable {
     deliver(this.#trackCursor(result));
     const data = (result as { data?: Readonly<Record<string, unknown>> | null }).data;
     const event = data?.[feed.responseKey] as { readonly __typename?: string } | null | undefined;
-    if (event?.__typename === 'FeedGap') this.#onGap();
+    // The type gains an underscore if the schema declares its name.
+    if (/^FeedGap_*$/.test(event?.__typename ?? '')) this.#onGap();
   }
 
   onReported(error: unknown): void {

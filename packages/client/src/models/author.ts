@@ -1,3 +1,4 @@
+import { urlOf } from '../endpoints.ts';
 import { subjectOf } from '../identity/credential-owner.ts';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
@@ -54,6 +55,6 @@ export class Author {
   }
 
   get #storageKey(): string {
-    return `quorate-author ${this.#deps.url} ${this.#deps.user.name ?? ''}`;
+    return `quorate-author ${urlOf('main', this.#deps.url)} ${this.#deps.user.name ?? ''}`;
   }
 }

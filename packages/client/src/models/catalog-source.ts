@@ -1,6 +1,7 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { parse } from 'graphql';
-import { isUnauthenticated } from '../errors.ts';
+import { apiOf, urlOf } from '../endpoints.ts';
+import { hasCode, isUnauthenticated } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
@@ -14,6 +15,9 @@ export interface CatalogDeps {
   readonly storage: TokenStorage | undefined;
   readonly onChange: (catalog: Catalog) => void;
 }
+
+const mainQuery = parse('query QuorateModels { models { version models } }');
+const appQuery = parse('query QuorateModels { models: _models { version models } }');
 
 export const noModels = new Catalog({ version: 0, models: [] });
 
@@ -41,8 +45,12 @@ export class CatalogSource {
     if (this.#isRestored || this.#deps.user.name === undefined) return;
     this.#isRestored = true;
     try {
-      const text = this.#deps.storage?.getItem(this.#storageKey);
-      if (text) this.adopt(JSON.parse(text) as CatalogData);
+      const { storage, url } = this.#deps;
+      const own = storage?.getItem(this.#storageKey);
+      // After a move to /app/graphql, the earlier copy serves unless it has prefixed names.
+      const text = own ?? storage?.getItem(this.#storageKeyAt(urlOf('main', url)));
+      if (text && (own || !text.includes('"yielded":')))
+        this.adopt(JSON.parse(text) as CatalogData);
     } catch {
       // An unreadable copy is replaced by the next response that names a version.
     }
@@ -69,10 +77,9 @@ export class CatalogSource {
   }
 
   async #fetch(version: number): Promise<void> {
-    const query = parse('query QuorateModels { models { version models } }');
     let catalog = noModels;
     try {
-      const { models } = membersOf(await this.#deps.transport.request(query, {}));
+      const { models } = membersOf(await this.#request());
       if (models) catalog = new Catalog(models as CatalogData);
     } catch (error) {
       const isRefusal = CombinedGraphQLErrors.is(error) && !isUnauthenticated(error);
@@ -92,8 +99,22 @@ export class CatalogSource {
     }
   }
 
+  /** The field is `_models` at `/app/graphql`, which a proxy may serve under any address. */
+  #request(): Promise<unknown> {
+    const { transport, url } = this.#deps;
+    if (apiOf(url) === 'app') return transport.request(appQuery, {});
+    return transport.request(mainQuery, {}).catch((error: unknown) => {
+      if (!hasCode(error, 'GRAPHQL_VALIDATION_FAILED')) throw error;
+      return transport.request(appQuery, {});
+    });
+  }
+
   get #storageKey(): string {
-    return `quorate-models ${this.#deps.url} ${this.#deps.user.name ?? ''}`;
+    return this.#storageKeyAt(this.#deps.url);
+  }
+
+  #storageKeyAt(url: string): string {
+    return `quorate-models ${url} ${this.#deps.user.name ?? ''}`;
   }
 
   #set(catalog: Catalog): void {

@@ -6,6 +6,7 @@ import {
   type ObservableQuery,
 } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { apiOf } from '../endpoints.ts';
 import { asError } from '../errors.ts';
 import { andThen, type Identity, type IdentityEvent, type User } from '../identity/identity.ts';
 import { operationTypeOf, usesCache } from '../links/operation.ts';
@@ -136,7 +137,7 @@ export class ModelLink extends ApolloLink {
       if (data) return just({ data });
       const [root] = fields;
       const feed = models.catalog.root('subscription', root?.name ?? '');
-      if (feed) operation.setContext({ quorateModel: feed.model.name });
+      if (feed) operation.setContext({ quorateModel: feed.model });
       const results = sendOperation(call);
       return feed ? results : this.#withCatchUp(results);
     });
@@ -153,7 +154,8 @@ export class ModelLink extends ApolloLink {
   #mutate(call: Call): Observable<Result> | Promise<Observable<Result>> {
     const { operation } = call;
     const { outbox: isQueued = true } = membersOf(operation.getContext());
-    if (isQueued === false || !looksGenerated(operation)) return sendOperation(call);
+    if (isQueued === false || !looksGenerated(operation, apiOf(this.#deps.url)))
+      return sendOperation(call);
     const login = this.#deps.identity.tryCheck();
     // A mutation belongs to the user who is signed in now, however long it waits below.
     const author = andThen(login, () => this.#current());

@@ -1,6 +1,7 @@
 import type { ApolloClient, InMemoryCache } from '@apollo/client';
 import { getMainDefinition } from '@apollo/client/utilities';
 import type { OperationDefinitionNode } from 'graphql';
+import { apiOf, type Api } from '../endpoints.ts';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import { Engine } from '../sync/engine.ts';
@@ -40,6 +41,7 @@ export interface UserModelsDeps {
 /** Runs the engine over one user's typed data, and copies the result to Apollo's cache while that user is signed in. */
 export class UserModels implements PolicySource {
   readonly user: User;
+  readonly api: Api;
   readonly transport: Transport;
   readonly source: CatalogSource;
   readonly author: Author;
@@ -61,6 +63,7 @@ export class UserModels implements PolicySource {
     const { client, identity, url, storage, maxSubscriptions, onGatewayReached } = deps;
     this.#deps = deps;
     this.user = user;
+    this.api = apiOf(url);
     const transport = (this.transport = new Transport(client, user));
     const onChange = (catalog: Catalog): void => this.#onCatalog(catalog);
     this.source = new CatalogSource({ transport, user, url, storage, onChange });

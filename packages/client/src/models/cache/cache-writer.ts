@@ -5,7 +5,7 @@ import { shownPage } from '../../sync/pages.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { Changes, SyncData } from '../../sync/sync-data.ts';
 import type { Summaries } from '../data/summaries.ts';
-import { recordKey, type Values } from '../schema/catalog.ts';
+import { generatedName, modelType, recordKey, type Values } from '../schema/catalog.ts';
 import { isQuery, specOf, type ModelList } from '../schema/list-spec.ts';
 import { stateField } from './model-policies.ts';
 
@@ -55,10 +55,12 @@ export class CacheWriter {
 
   connectionOf(list: ModelList): Values {
     const { collection: name, spec, edge, extras } = list;
-    if (spec.isSummary) return { ...this.#summaries.shown(list), __typename: `${name}Connection` };
+    const { model } = specOf(list).selection;
+    if (spec.isSummary)
+      return { ...this.#summaries.shown(list), __typename: modelType(model, 'Connection') };
     const page = shownPage(this.#data, list);
     const edges = page.rows.map(({ id, cursor = '' }) => {
-      return { __typename: `${name}Edge`, cursor, node: { __ref: recordKey(name, id) } };
+      return { __typename: modelType(model, 'Edge'), cursor, node: { __ref: recordKey(name, id) } };
     });
     const hasMore = [page.hasEarlier, page.hasMore];
     const ends = [page.firstCursor ?? null, page.lastCursor ?? null];
@@ -66,11 +68,17 @@ export class CacheWriter {
     const [[hasPreviousPage, hasNextPage], [startCursor, endCursor]] = [hasMore, ends];
     return {
       ...extras,
-      __typename: `${name}Connection`,
+      __typename: modelType(model, 'Connection'),
       nodes: edges.map(({ node }) => node),
       // Until a response has had edges, a query that selects them must miss the cache to get their cursors.
       ...(('edges' in extras || !edge) && { edges }),
-      pageInfo: { __typename: 'PageInfo', hasPreviousPage, hasNextPage, startCursor, endCursor },
+      pageInfo: {
+        __typename: generatedName(model, 'PageInfo'),
+        hasPreviousPage,
+        hasNextPage,
+        startCursor,
+        endCursor,
+      },
     };
   }
 

@@ -3,8 +3,10 @@ import { canonicalStringify } from '@apollo/client/utilities';
 import { noGroupsField } from '../data/summaries.ts';
 import { lacksOperand } from '../documents/selections.ts';
 import {
+  generatedName,
   listFieldOf,
   membersOf,
+  modelType,
   recordKey,
   type Catalog,
   type Model,
@@ -37,11 +39,12 @@ export function addModelPolicies(
 ): void {
   for (const model of models) {
     const { name, names, indexes } = model;
+    const type = (suffix: string): string => modelType(model, suffix);
     const roots = [undefined, ...indexes].map((index) => listFieldOf(model, index));
     const lookups = Object.values(model.queryNames?.lookups ?? {});
     // The least ID and a group's ID do not identify an entity.
     const summaries = [`${name}Extremes`, `${name}GroupKey`].filter(
-      (type) => !models.some((other) => other.name === type),
+      (summary) => !models.some((other) => other.name === summary),
     );
     const fields = (list: readonly string[], policy: FieldPolicy) =>
       Object.fromEntries(list.map((field) => [field, policy]));
@@ -50,14 +53,18 @@ export function addModelPolicies(
       Query: { fields: fields([names.one, ...roots, ...lookups], rootPolicy(current)) },
       Subscription: { fields: fields(feeds, { merge: false }) },
       [name]: recordPolicy(model, current),
-      [`${name}Connection`]: { fields: { groups: groupsPolicy } },
+      [type('Connection')]: { fields: { groups: groupsPolicy } },
       // A payload has its record's `id`, but is not an entity.
-      [`${name}Payload`]: { keyFields: false },
-      [`${name}Left`]: { keyFields: false },
-      ...Object.fromEntries(summaries.map((type) => [type, { keyFields: false }])),
+      [type('Payload')]: { keyFields: false },
+      [type('Left')]: { keyFields: false },
+      ...Object.fromEntries(summaries.map((summary) => [summary, { keyFields: false }])),
     });
     cache.policies.addPossibleTypes({
-      [`${name}Event`]: [`${name}Changed`, `${name}Left`, 'FeedBookmark', 'FeedGap'],
+      [type('Event')]: [
+        type('Changed'),
+        type('Left'),
+        ...['FeedBookmark', 'FeedGap'].map((one) => generatedName(model, one)),
+      ],
     });
   }
 }

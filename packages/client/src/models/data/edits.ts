@@ -4,6 +4,7 @@ import type { ValueType } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import {
   membersOf,
+  modelType,
   recordKey,
   type Catalog,
   type Field,
@@ -179,7 +180,7 @@ function created(model: Model, { id, input, madeAt }: RecordEdit, author: () => 
     setTo ? [[name, input[name] ?? (setTo === 'createdBy' ? author() : madeAt)]] : [],
   );
   const _meta = {
-    __typename: `${model.name}Meta`,
+    __typename: modelType(model, 'Meta'),
     revision: '',
     context: null,
     updatedAt: null,

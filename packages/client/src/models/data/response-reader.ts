@@ -1,7 +1,13 @@
 import type { GraphQLFormattedError } from 'graphql';
 import { isDenial, isZeroRevision } from '../../access.ts';
 import { named, project, valueOf, type Selected } from '../documents/selections.ts';
-import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
+import {
+  besideRecord,
+  membersOf,
+  type Catalog,
+  type Model,
+  type Values,
+} from '../schema/catalog.ts';
 import {
   relatedListOf,
   rootListOf,
@@ -92,9 +98,12 @@ export class ResponseReader {
     const holders = named(node.fields, model.names.one).map((field) => childOf(node, field));
     const { kind } = this.#deps;
     const found = holders.map((holder) => this.#readRecord(model, holder, kind));
-    const id = valueOf(node.value, node.fields, 'id');
+    // The event of a record that has left holds no record, so its fields keep their names.
+    const member = (name: string) =>
+      valueOf(node.value, node.fields, isEvent ? name : besideRecord(model, name));
+    const id = member('id');
     if (typeof id !== 'string' || found.some(Boolean)) return;
-    const revision = valueOf(node.value, node.fields, 'revision') as string | null;
+    const revision = member('revision') as string | null;
     if (holders.some(({ path }) => this.#errorAt(path)))
       this.#deps.data.doubt(this.#deps.data.record(model.name, id));
     // Without a revision, an event may only mean that the record no longer matches the subscription.

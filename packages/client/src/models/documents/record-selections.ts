@@ -10,6 +10,8 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 import {
+  besideRecord,
+  modelType,
   namedTypeOf,
   type Catalog,
   type Field,
@@ -187,7 +189,7 @@ function storedFields(model: Model, fields: readonly Field[], fieldOf: FieldOf):
 function additionsTo(set: SelectionSetNode, { role, model }: Scope, fieldOf: FieldOf): string {
   const record = `...Quorate${model.name}`;
   const holder = `${fieldOf(model.names.one)} { ${record} }`;
-  const identity = `${fieldOf('id')} ${fieldOf('revision')}`;
+  const identity = ['id', 'revision'];
   switch (role) {
     case 'meta':
     case 'connection':
@@ -197,9 +199,9 @@ function additionsTo(set: SelectionSetNode, { role, model }: Scope, fieldOf: Fie
     case 'edge':
       return `${fieldOf('cursor')} ${unlessSelected(set, ['node'], `${fieldOf('node')} { ${record} }`)}`;
     case 'payload':
-      return `${identity} ${holder}`;
+      return `${identity.map((name) => fieldOf(besideRecord(model, name))).join(' ')} ${holder}`;
     case 'event':
-      return `... on ${model.name}Changed { ${holder} } ... on ${model.name}Left { ${identity} }`;
+      return `... on ${modelType(model, 'Changed')} { ${holder} } ... on ${modelType(model, 'Left')} { ${identity.map(fieldOf).join(' ')} }`;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Builds the requests that keep watched queries current. `RecordSelections` adds the fields of their records. */
 import { parse, type DocumentNode } from 'graphql';
-import type { Model, Values } from '../schema/catalog.ts';
+import { generatedName, modelType, type Model, type Values } from '../schema/catalog.ts';
 import {
   argumentName,
   argumentTypesOf,
@@ -46,19 +46,17 @@ export function recordsRequest(model: Model, ids: readonly string[], level?: str
   );
   return {
     query: documentOf(
-      `query QuorateRecords($level: ConsistencyLevel ${variables}) { ${fields.join(' ')} }`,
+      `query QuorateRecords($level: ${pageTypesOf(model).consistency} ${variables}) { ${fields.join(' ')} }`,
     ),
     variables: { level, ...Object.fromEntries(ids.map((id, at) => [`id${at}`, id])) },
   };
 }
 
-const pageTypes = {
-  first: 'Int',
-  last: 'Int',
-  after: 'Cursor',
-  before: 'Cursor',
-  consistency: 'ConsistencyLevel',
-};
+function pageTypesOf(model: Model) {
+  const cursor = generatedName(model, 'Cursor');
+  const consistency = generatedName(model, 'ConsistencyLevel');
+  return { first: 'Int', last: 'Int', after: cursor, before: cursor, consistency };
+}
 
 /** Returns the fragments with which `pagesRequest` reads rows. */
 export function rowFragments(model: Model, recordFragment: string): string {
@@ -67,8 +65,8 @@ export function rowFragments(model: Model, recordFragment: string): string {
   return `${pageFragment(model, `${rows} ${info}`)} ${recordFragment}`;
 }
 
-export function pageFragment({ name }: Model, selections: string): string {
-  return `fragment QuoratePage on ${name}Connection { ${selections} }`;
+export function pageFragment(model: Model, selections: string): string {
+  return `fragment QuoratePage on ${modelType(model, 'Connection')} { ${selections} }`;
 }
 
 /**
@@ -83,10 +81,10 @@ export function pagesRequest(
   const names = new Map<string, string>();
   const definitions: string[] = [];
   const variables: Record<string, unknown> = {};
-  const variableOf = (value: unknown, type = ''): string => {
+  const variableOf = (argument: string, value: unknown, type = ''): string => {
     const key = JSON.stringify([type, value]);
     if (!names.has(key)) {
-      const name = type === pageTypes.consistency ? 'consistency' : `v${names.size}`;
+      const name = argument === 'consistency' ? argument : `v${names.size}`;
       names.set(key, name);
       definitions.push(`$${name}: ${type}`);
       variables[name] = value;
@@ -95,10 +93,13 @@ export function pagesRequest(
   };
   const fields = specs.map((spec, at) => {
     const { selection } = spec;
-    const types: Readonly<Record<string, string>> = { ...argumentTypesOf(selection), ...pageTypes };
+    const types: Readonly<Record<string, string>> = {
+      ...argumentTypesOf(selection),
+      ...pageTypesOf(selection.model),
+    };
     const args = Object.entries({ ...selection.filter, ...pageArgumentsOf(spec), consistency })
       .filter(([, value]) => value !== undefined)
-      .map(([name, value]) => `${name}: ${variableOf(value, types[name])}`);
+      .map(([name, value]) => `${name}: ${variableOf(name, value, types[name])}`);
     return `page${at}: ${selection.field}(${args.join(' ')}) { ...QuoratePage }`;
   });
   const header = definitions.length > 0 ? `(${definitions.join(' ')})` : '';

@@ -24,7 +24,14 @@ import {
 } from '../documents/requests.ts';
 import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import { membersOf, type Catalog, type Model, type Values } from '../schema/catalog.ts';
+import {
+  generatedName,
+  membersOf,
+  modelType,
+  type Catalog,
+  type Model,
+  type Values,
+} from '../schema/catalog.ts';
 import type { ListSelection, ListSpec as ModelListSpec, ModelList } from '../schema/list-spec.ts';
 import { shareFeeds } from './shared-feeds.ts';
 
@@ -253,12 +260,12 @@ function sizeOf({ selection, offset, isSummary }: ModelListSpec): number {
   );
 }
 
-function feedEventOf({ name, names }: Model, event: Values): FeedEvent {
+function feedEventOf(model: Model, event: Values): FeedEvent {
   const { __typename: type, id, revision } = event;
-  if (type === 'FeedGap') return { type: 'gap' };
-  if (type === `${name}Changed`)
-    return { type: 'changed', id: membersOf(event[names.one])['id'] as string };
-  if (type !== `${name}Left`) return { type: 'bookmark' };
+  if (type === generatedName(model, 'FeedGap')) return { type: 'gap' };
+  if (type === modelType(model, 'Changed'))
+    return { type: 'changed', id: membersOf(event[model.names.one])['id'] as string };
+  if (type !== modelType(model, 'Left')) return { type: 'bookmark' };
   // With a revision, the event has already removed the record.
   const isUndated = revision === null || isZeroRevision(revision);
   return isUndated ? { type: 'left', id: id as string } : { type: 'deleted' };

@@ -32,8 +32,18 @@ export type Relation = { readonly name: string; readonly model: string } & (
 );
 
 export interface Model {
+  /** The name of its GraphQL type, by which the client knows it. */
   readonly name: string;
-  readonly names: { readonly one: string; readonly many: string };
+  /** Set if it differs from `name`. */
+  readonly keyspace?: string;
+  readonly names: {
+    readonly one: string;
+    readonly many: string;
+    /** A gateway sends the keyspace as `name`, and the type's name here if that differs. */
+    readonly type?: string;
+    /** The generated and built-in types that have given way to declared ones, with their names. */
+    readonly yielded?: Readonly<Record<string, string>>;
+  };
   readonly shape: {
     readonly fields: readonly Field[];
     readonly objects: Readonly<Record<string, readonly Field[]>>;
@@ -76,8 +86,9 @@ export class Catalog implements CatalogData {
   readonly #byName: ReadonlyMap<string, Model>;
   readonly #roots = new Map<string, RootField>();
 
-  constructor({ version, models }: CatalogData) {
-    this.version = version;
+  constructor(data: CatalogData) {
+    const models = namedByType(data.models);
+    this.version = data.version;
     this.models = models;
     this.#byName = new Map(models.map((model) => [model.name, model]));
     for (const model of models) this.#addRoots(model);
@@ -108,6 +119,36 @@ export class Catalog implements CatalogData {
       if (index) this.#roots.set(`query ${name}`, { kind: 'lookup', model, index });
     }
   }
+}
+
+/** Applying it twice changes nothing, so a stored catalog can pass through it again. */
+function namedByType(models: readonly Model[]): readonly Model[] {
+  if (models.every(({ names }) => names.type === undefined)) return models;
+  const types = new Map(models.map(({ name, names }) => [name, names.type]));
+  const typeOf = (name: string): string => types.get(name) ?? name;
+  return models.map((model) => ({
+    ...model,
+    name: typeOf(model.name),
+    keyspace: keyspaceOf(model),
+    relations: model.relations.map((relation) => ({ ...relation, model: typeOf(relation.model) })),
+  }));
+}
+
+export const keyspaceOf = ({ keyspace, name }: Model): string => keyspace ?? name;
+
+/** Returns the name of a generated or built-in type, such as `Cursor`. */
+export function generatedName({ names }: Model, preferred: string): string {
+  return names.yielded?.[preferred] ?? preferred;
+}
+
+/** Returns the name of one of a model's generated types, such as its `Connection`. */
+export function modelType(model: Model, suffix: string): string {
+  return generatedName(model, model.name + suffix);
+}
+
+/** Returns the name of a field of a payload or an event, which gives way to the record of a model such as `Revision`. */
+export function besideRecord({ names }: Model, field: string): string {
+  return nameBeside([names.one], field);
 }
 
 /** Returns the root field that lists a model by an index, or else by ID. */

@@ -3,6 +3,7 @@ import { createMatcher, type Conditions, type IndexValue } from '../../sync/inde
 import type { ListState } from '../../sync/list-state.ts';
 import type { ListSpec as EngineListSpec, Locate, Selection } from '../../sync/list-spec.ts';
 import {
+  generatedName,
   listFieldOf,
   membersOf,
   nameBeside,
@@ -187,7 +188,7 @@ export function argumentTypesOf({ model, index }: ListSelection): Readonly<Recor
   if (!index) return { ...query, prefix: 'String' };
   const own = argumentsOf(model, index).map(({ name, type, isRange }): [string, string] => [
     name,
-    isRange ? `${type.name}Range` : type.name,
+    isRange ? generatedName(model, `${type.name}Range`) : type.name,
   ]);
   return { ...query, ...Object.fromEntries(own) };
 }

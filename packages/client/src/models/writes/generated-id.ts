@@ -2,7 +2,13 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isExactNumber } from '../../exact-json.ts';
-import { membersOf, type Field, type FieldType, type Model } from '../schema/catalog.ts';
+import {
+  keyspaceOf,
+  membersOf,
+  type Field,
+  type FieldType,
+  type Model,
+} from '../schema/catalog.ts';
 import { isDecimalType } from '../schema/decimal.ts';
 import { coerce } from '../schema/values.ts';
 
@@ -22,7 +28,7 @@ export function generatedId(model: Model, creation: Creation): string {
   const { user, idempotencyKey, alias, input } = creation;
   const { id: _id, ...fields } = membersOf(input);
   const text = recordText(model, model.shape.fields, fields);
-  const hashed = JSON.stringify([user, model.name, idempotencyKey, alias, text]);
+  const hashed = JSON.stringify([user, keyspaceOf(model), idempotencyKey, alias, text]);
   // `crypto.subtle` is asynchronous, and is missing on pages without TLS.
   const digest = bytesToHex(sha256(utf8ToBytes(hashed)));
   const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();

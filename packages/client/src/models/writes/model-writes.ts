@@ -2,6 +2,7 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { parse, print } from 'graphql';
 import { isDenied } from '../../access.ts';
 import { hasCode, wroteNothing } from '../../errors.ts';
+import type { Api } from '../../endpoints.ts';
 import { hasNetwork } from '../../network.ts';
 import { isTemporaryFailure } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
@@ -10,7 +11,7 @@ import { countersOf, type RecordEdit } from '../data/edits.ts';
 import type { Response } from '../data/response-reader.ts';
 import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import { membersOf, type Values } from '../schema/catalog.ts';
+import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { combineUpdates } from './combine.ts';
 import {
@@ -141,7 +142,10 @@ export class ModelWrites {
     const fitted = fitIds(models.catalog, models.author.id, planned);
     // The second pass reaches the IDs that are literals of the document.
     const renamings = [...this.#renamings, ...(fitted?.renamings ?? [])];
-    return renamed({ ...planned, ...fitted?.request }, renamings);
+    return renamed(
+      { ...planned, ...fitted?.request, ...(models.api === 'app' && { api: models.api }) },
+      renamings,
+    );
   }
 
   /** Adds an update to the last mutation if that has to wait anyway. Passing other mutations could change their effect. */
@@ -276,6 +280,9 @@ export class ModelWrites {
           throw error;
         await models.source.refresh();
         if (models.catalog !== catalog) continue;
+        const { api = 'main' } = mutation;
+        // The application has changed its endpoint since it queued the mutation, whose names may have a prefix.
+        if (!isIdRefused && api !== models.api) return this.#transmit(mutation, api);
         // A push changes a model's keyspace before it publishes the models.
         if (isIdRefused) this.#stall(mutation);
         throw error;
@@ -320,7 +327,8 @@ export class ModelWrites {
     );
   }
 
-  #transmit(mutation: PendingMutation): Promise<() => Response> {
+  /** The catalog does not describe the response of `otherApi`, so only the feeds bring that write's result. */
+  #transmit(mutation: PendingMutation, otherApi?: Api): Promise<() => Response> {
     const models = this.#models;
     const { catalog, data, transport } = models;
     const { edits, headers, isTransaction } = mutation;
@@ -330,7 +338,7 @@ export class ModelWrites {
     return this.queue.transmit(mutation, {
       isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
       send: async ({ quorateOnRetry }) => {
-        const request = models.extend({ query, variables });
+        const request = otherApi ? { query, variables } : models.extend({ query, variables });
         const startedAt = data.tick();
         const response = await exchange(transport, request, {
           headers,
@@ -339,12 +347,13 @@ export class ModelWrites {
             quorateOnRetry(error);
             if (waitsAlone(error)) this.#stall(mutation);
           },
+          quorateApi: otherApi,
           quorateIsRepeatable: true,
           quorateOnSchemaVersion: models.noteVersion,
         });
         if (!response.data) throw errorsOf(response);
         return () => {
-          models.accept(request, response, { kind: 'write', startedAt });
+          if (!otherApi) models.accept(request, response, { kind: 'write', startedAt });
           return response;
         };
       },
@@ -364,11 +373,14 @@ export class ModelWrites {
       throw new Error(
         'A page closed before its custom mutation returned, so it may have been applied. Check its effect before you send it again.',
       );
-    const { headers } = mutation;
+    const { headers, api = 'main' } = mutation;
     const send = async (): Promise<Response> => {
       const call = this.#callers.get(mutation)?.first;
       if (call) return call.sendDirectly();
-      const response = await exchange(this.#models.transport, request, { headers });
+      const response = await exchange(this.#models.transport, request, {
+        headers,
+        quorateApi: api,
+      });
       if (!response.data) throw errorsOf(response);
       return response;
     };
@@ -383,8 +395,10 @@ export class ModelWrites {
   /** Rereads the records, which may be gone or partly written, and reports a denial to the outbox. */
   #noteRejection(edits: readonly RecordEdit[], error: Error): void {
     const { data, catalog, isActive } = this.#models;
-    for (const { kind, model: keyspace, id: key, input } of edits) {
-      if (isActive && catalog.model(keyspace)) data.doubt(data.record(keyspace, key));
+    for (const { kind, model: name, id: key, input } of edits) {
+      const model = catalog.model(name);
+      const keyspace = model ? keyspaceOf(model) : name;
+      if (isActive && model) data.doubt(data.record(name, key));
       const unsaved = kind === 'delete' ? undefined : input;
       // The component that made the mutation tends to unmount with the data.
       if (isDenied(error)) this.#deps.outbox.reportDenied({ keyspace, key, error, unsaved });

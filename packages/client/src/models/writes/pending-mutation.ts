@@ -13,6 +13,7 @@ import {
   type VariableDefinitionNode,
 } from 'graphql';
 import { getMainDefinition } from '@apollo/client/utilities';
+import type { Api } from '../../endpoints.ts';
 import { parseExact } from '../../exact-json.ts';
 import { builtInMutations } from '../../links/built-in-fields.ts';
 import { randomId } from '../../random-id.ts';
@@ -34,6 +35,8 @@ export interface PendingMutation extends Queued, Update {
   /** The application's `context.headers` that choose a consistency level. Others may hold credentials. */
   readonly headers: Values;
   readonly isTransaction: boolean;
+  /** The endpoint whose names the document uses. Default: `main`. */
+  readonly api?: Api;
   /** The updates that this request combines. They are sent one by one if a gateway rejects the combination. */
   parts?: readonly Update[] | undefined;
   /** The parts that follow this request, once they are sent one by one. */
@@ -77,13 +80,14 @@ const writeArguments = ['id', 'input', 'expectedId', 'context', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
 
 /** Returns whether a mutation has the shape of generated fields, which makes it worth asking for the models. */
-export function looksGenerated(request: Request): boolean {
+export function looksGenerated(request: Request, api: Api = 'main'): boolean {
   const fields = writtenFields(request);
   const isGenerated = ({ name, args, fields: selected }: Selected): boolean => {
     const [, kind, model] = generatedName.exec(name) ?? [];
-    if (model === undefined || builtInMutations.includes(name)) return false;
+    if (model === undefined || (api === 'main' && builtInMutations.includes(name))) return false;
     const isPayload = (field: Selected) =>
-      payloadFields.includes(field.name) || field.name.toLowerCase() === model.toLowerCase();
+      payloadFields.includes(field.name.replace(/_$/, '')) ||
+      field.name.toLowerCase() === model.toLowerCase();
     return (
       'id' in args === (kind !== 'create') &&
       'input' in args === (kind !== 'delete') &&
