@@ -54,6 +54,10 @@ const addDefault = (directives: string) => `
   put(keyspace: "Note", key: "a", value: { text: "a" }, overwrite: true) { __typename }
   after: pushSchema(sdl: ${JSON.stringify(`type Note @model ${directives} { id: ID! text: String rank: Int! @default(value: 1) }`)}) { applied }`;
 
+const cascading = `type Note @model @index(name: "byReplyTo", fields: ["replyTo"]) {
+  id: ID! replyTo: ID original: Note @belongsTo(field: "replyTo", onDelete: CASCADE)
+}`;
+
 export const initialValue = { color: 'red' };
 const keyIsKept = get('a', initialValue);
 
@@ -301,6 +305,21 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     proof: [
       [put('key: "a", value: { amount: "1.50" }', 'Note'), stored],
       [put('key: "b", value: { amount: "1.5" }', 'Note'), 'UNIQUE_VIOLATION'],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: 'onDelete',
+    level: 11,
+    enable: `pushSchema(sdl: ${JSON.stringify(cascading)}) { applied }`,
+    proof: [
+      [put('key: "a", value: {}', 'Note'), stored],
+      [put('key: "b", value: { replyTo: "a" }', 'Note'), stored],
+      [
+        'mutation { delete(keyspace: "Note", key: "a") { __typename } }',
+        { __typename: 'DeletePayload' },
+      ],
+      ['{ range(keyspace: "Note") { nodes { key } } }', { nodes: [] }],
     ],
     isInBackup: true,
   },

@@ -1,5 +1,7 @@
 /** Compiles `@belongsTo(onDelete:)`. See docs/internals/cascades.md for the reasons behind each refusal. */
 import type { Cascade, Field, Model } from '../../../models/model.ts';
+import { parseCondition } from '../../../rules/condition.ts';
+import { recordReadsOf } from '../../../rules/record-reads.ts';
 import type { Operation } from '../../../rules/rule.ts';
 import type { DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
@@ -49,7 +51,11 @@ function readCascades(
       problems.add(argument.node, message, hint);
     };
     const reference = { child, parent, field, action };
-    const refusal = checkField(reference) ?? checkSettings(reference) ?? checkIds(reference);
+    const refusal =
+      checkField(reference) ??
+      checkSettings(reference) ??
+      checkIds(reference) ??
+      checkAbsence(reference);
     const index = findIndex(reference);
     if (refusal) refuse(refusal);
     else if (cascades.some((other) => other.field === field.name))
@@ -106,6 +112,22 @@ function checkIds({ child, parent, action }: Reference): Refusal | undefined {
   return {
     reason: `a user could create a ${parent.name} with the ID that someone else's ${child.name} refers to, and then delete it`,
     hint: `Write "id: ID! @generated" in ${parent.name}.`,
+  };
+}
+
+/** A second deletion of an absent key replaces the first, and then looks like the deletion of a record. */
+function checkAbsence({ parent }: Reference): Refusal | undefined {
+  const absent = { value: 'null', newValue: 'null' } as const;
+  const allowsAbsent = parent.rules.some(
+    ({ allow, when = '' }) =>
+      allow.includes('DELETE') &&
+      /\bvalue\s*[=!]=|[=!]=\s*value\b(?![.[])/.test(when) &&
+      recordReadsOf(parseCondition(when), absent).canAllow,
+  );
+  if (!allowsAbsent) return undefined;
+  return {
+    reason: `a rule of ${parent.name} lets users delete a record that does not exist`,
+    hint: 'Remove the comparison of "value" with null from the rules for DELETE.',
   };
 }
 

@@ -45,6 +45,11 @@ test.each([
     /another relation/,
     /only one/,
   ],
+  [
+    { parent: '@model @allow(to: [DELETE], when: "value == null || value.owner == auth.sub")' },
+    /does not exist/,
+    /null/,
+  ],
   [{ onDelete: ', onDelete: RESTRICT' }, /Invalid value for "onDelete"/, /CASCADE, SET_NULL/],
 ])('refuses %j', (options, message, hint) => {
   expect(compile(options).problems).toMatchObject([
@@ -54,6 +59,7 @@ test.each([
 
 test.each([
   {},
+  { parent: '@model @allow(to: [DELETE], when: "value != null && value.owner == auth.sub")' },
   { parent: `@model ${owned}`, id: 'ID! @generated' },
   { parent: `@model ${owned}`, child: '@model @allow(to: [DELETE])' },
   { parent: `@model @allow(to: [CREATE, DELETE], when: "has(auth.role) && auth.role == 'admin'")` },
