@@ -45,6 +45,9 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
     model?.impliesDefaults === true ||
     compiled?.takesReservedNames === true ||
     shapes.some(({ cascades }) => cascades) ||
+    (compiled?.models ?? []).some(({ relations }) =>
+      relations.some((one) => 'isRequired' in one),
+    ) ||
     exactScalarsIn(shapes).length > 0
   );
 }

@@ -61,8 +61,8 @@ test.each([
   ['value.day > 2027', 'No such overload'],
   ['value.price / 2 > 1', 'Multiply the other side'],
   ["value.price.startsWith('1')", 'No such overload'],
-])('a push warns of %s', (when, text) => {
-  const { warnings: problems } = compileSchema(sdlOf(when), baseSchema);
+])('a push refuses %s', (when, text) => {
+  const { problems } = compileSchema(sdlOf(when), baseSchema);
   expect(problems.map(({ message, hint }) => message + hint)).toEqual([
     expect.stringContaining(text),
   ]);

@@ -5,6 +5,7 @@ import { compileSchema } from '../../../src/graphql/models/compile/compile-schem
 import { compareShapes } from '../../../src/graphql/models/evolution/shape-changes.ts';
 import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
 import { findStoredMisfit } from '../../../src/graphql/models/push/stored-misfit.ts';
+import { usesModelEvolution } from '../../../src/service/keyspaces/settings-fence.ts';
 import { admin, baseSchema, compile, user, withModels } from './support.ts';
 
 const sdl = `
@@ -160,6 +161,11 @@ test.each([
 
 const withScalars = extendSchema(baseSchema, parse('scalar Date scalar Decimal scalar BigInt'));
 
+test("a push refuses a scalar whose name an operator's extension has taken", () => {
+  const { problems } = compileSchema('type T @model { id: ID! day: Date }', withScalars);
+  expect(problems).toMatchObject([{ message: expect.stringContaining('an extension') }]);
+});
+
 /** The digests are those of the release before the three scalars. */
 test.each([
   [
@@ -186,6 +192,11 @@ test.each([
 test.each([
   ['uses all three', sdl],
   ['has its own Decimal', 'type T @model { id: ID! n: BigInt d: Decimal } type Decimal { n: Int }'],
+  [
+    'declares the names of generated inputs',
+    `type T @model @index(name: "by", fields: ["n", "day"]) { id: ID! n: Int day: Date s: [Decimal!]! @set r: DateRange i: DecimalSetInput }
+     type DateRange { from: Date } type DecimalSetInput { n: Int }`,
+  ],
   ['has no Decimal', 'type T @model { id: ID! n: BigInt days: [Date] }'],
 ])('the API and the subgraph are valid if a schema %s', (_name, text) =>
   withModels(text, async ({ schema, run }) => {
@@ -228,3 +239,11 @@ test.each([false, true])(
       expect((await run(query, { as: user('ada'), compiled })).text).toBe(missing.text);
     }),
 );
+
+test('a required relation locks older gateways out, and an optional one does not', () => {
+  const schemas = [posts, posts.replaceAll('Author!', 'Author')];
+  expect(schemas.map((text) => usesModelEvolution({ compiled: compile(text) }))).toEqual([
+    true,
+    false,
+  ]);
+});

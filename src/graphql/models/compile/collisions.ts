@@ -1,4 +1,5 @@
 import { isObjectType, type ASTNode, type GraphQLSchema } from 'graphql';
+import { exactScalarsIn } from '../../../models/exact-scalars.ts';
 import { rangeScalars } from '../../../models/index-arguments.ts';
 import { baseScalarNames, type Model } from '../../../models/model.ts';
 import {
@@ -52,6 +53,7 @@ export function hasName(schema: GraphQLSchema, name: string): boolean {
 export function checkCollisions(models: readonly DeclaredModel[], deps: Deps): void {
   const names = new NameTable(deps);
   checkFederationNames(deps);
+  checkScalarNames(models, deps);
   const { objects, enums } = deps.declarations;
   const ownerOf = (name: string, node: ASTNode): Owner => ({
     label: name,
@@ -72,6 +74,17 @@ export function checkCollisions(models: readonly DeclaredModel[], deps: Deps): v
     if (!model) names.claim(ownerOf(name, node.name), [name, ...needed([inputName(name)])]);
   for (const { name, node } of enums.values())
     names.claim(ownerOf(name, node.name), [name, ...needed([setInputName(name)])]);
+}
+
+/** An operator's scalar of the same name has another meaning, and one API cannot have both. */
+function checkScalarNames(models: readonly DeclaredModel[], { baseSchema, problems }: Deps): void {
+  for (const scalar of exactScalarsIn(models.map(({ model }) => model.shape))) {
+    const names = [scalar, rangeName(scalar), setInputName(scalar)];
+    const taken = names.find((name) => baseSchema.getType(name));
+    if (taken === undefined) continue;
+    const message = `A field of type ${scalar} needs the name ${taken}, which an extension of this server has taken.`;
+    problems.add(0, message, 'Use String, or ask the operator to rename it in the extension.');
+  }
 }
 
 function checkFederationNames({ baseSchema, problems }: Deps): void {

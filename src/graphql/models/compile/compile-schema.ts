@@ -54,9 +54,9 @@ export function compileSchema(
         const warnings = new Problems(source);
         reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
-          warnOfRules(declared, warnings);
+          warnOfRules(declared, warnings, problems);
           warnOfPatterns(declarations, warnings);
-          return { compiled, warnings: warnings.list() };
+          if (problems.count === 0) return { compiled, warnings: warnings.list() };
         }
       }
     }

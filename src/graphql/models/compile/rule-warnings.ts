@@ -14,7 +14,7 @@ import { sourceOffset } from './string-offsets.ts';
 export function warnOfRules(
   declared: readonly DeclaredModel[],
   warnings: Problems,
-  problems = warnings,
+  problems: Problems,
 ): void {
   const models = new Map(declared.map(({ model }) => [model.name, recordTypeOf(model.shape)]));
   for (const { name, directives } of declared.map(({ declaration }) => declaration)) {
