@@ -324,6 +324,14 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     isInBackup: true,
   },
   {
+    name: 'a built-in name in a schema',
+    level: 11,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! role: Role } enum Role { GUEST }") { applied }',
+    proof: [['{ notes(where: { role: { eq: GUEST } }) { totalCount } }', { totalCount: 0 }]],
+    isInBackup: true,
+  },
+  {
     name: 'a new default in an index',
     level: 11,
     enable: addDefault('@index(name: "byRank", fields: ["rank"])'),
