@@ -97,6 +97,8 @@ export const fieldRules = {
   Tenant: {
     apiKeys: { role: 'ADMIN' },
     identityProviders: { role: 'ADMIN' },
+    // The resolver filters the list by the credential's keyspaces.
+    jobs: { role: 'ADMIN' },
   },
   Keyspace: {
     rules: { role: 'ADMIN' },

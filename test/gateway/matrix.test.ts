@@ -42,6 +42,7 @@ function isAllowed(role: Role, field: string): boolean {
 const nestedDocuments: Readonly<Record<string, string>> = {
   'Tenant.apiKeys': '{ tenant { apiKeys { prefix } } }',
   'Tenant.identityProviders': '{ tenant { identityProviders { issuer } } }',
+  'Tenant.jobs': '{ tenant { jobs { id } } }',
   'Keyspace.rules': '{ keyspace(name: "demo") { rules { keys } } }',
   'Keyspace.levelStatistics': '{ keyspace(name: "demo") { levelStatistics { requests } } }',
   'Index.progress': '{ keyspace(name: "demo") { indexes { progress } } }',

@@ -1,8 +1,7 @@
 import type { ClaimValues } from '../../config/claim-restrictions.ts';
-import { StoreError } from '../../errors.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
 import { canAccessKeyspace, coversAll } from '../../tenancy/keyspace-patterns.ts';
-import { hasRole, tenantNameOf, type Principal } from '../../tenancy/principal.ts';
+import { tenantNameOf, type Principal } from '../../tenancy/principal.ts';
 import type { Quota as StoredQuota } from '../../tenancy/tenant-record.ts';
 import { RawJson } from '../../json/raw.ts';
 import { orUndefined } from './arguments.ts';
@@ -29,20 +28,15 @@ export const tenantResolvers: Pick<
         coversAll(principal, record.keyspaces ?? []),
       ),
     identityProviders: (tenant, _args, { tenants }) => tenants.providers.list(tenant),
-    jobs: async ({ storedName }, _args, { jobs, principal }) => {
-      if (!hasRole(principal.role, 'ADMIN')) {
-        const message = `Field "jobs" requires the ADMIN role; this credential has ${principal.role}.`;
-        throw new StoreError('FORBIDDEN', message, { field: 'jobs', role: 'ADMIN' });
-      }
-      return (await jobs.report(storedName))
+    jobs: async ({ storedName }, _args, { jobs, principal }) =>
+      (await jobs.report(storedName))
         .filter(isVisibleTo(principal))
         .map(({ progress = null, processed = null, obstacle = null, ...job }) => ({
           ...job,
           progress,
           processed,
           obstacle,
-        }));
-    },
+        })),
     createdAt: ({ record }) => formatTime(record.createdAtMs),
   },
   PushedSchema: {
