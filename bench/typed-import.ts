@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { parseArgs, promisify } from 'node:util';
 import { send } from './harness/fill.ts';
 import { secretAt } from './harness/load.ts';
 import { withProduct } from './harness/product.ts';
@@ -9,10 +9,16 @@ import { withProduct } from './harness/product.ts';
 /**
  * Imports one CSV file into a model and into a plain keyspace with the same conflict policy, within a 256 MB heap. The
  * aims are 0.8 times the generic rate, and the same rate at every size. `check` is the typed import with `--dry-run`.
+ * The default policy is MERGE, as for a model.
  *
- * Usage: node bench/typed-import.ts [rows]...
+ * Usage: node bench/typed-import.ts [--conflicts POLICY] [rows]...
  */
-const given = process.argv.slice(2).map(Number);
+const { values, positionals } = parseArgs({
+  options: { conflicts: { type: 'string', default: 'MERGE' } },
+  allowPositionals: true,
+});
+const { conflicts } = values;
+const given = positionals.map(Number);
 const sizes = given.length > 0 ? given : [100_000, 1_000_000];
 const main = new URL('../src/main.ts', import.meta.url).pathname;
 const fields =
@@ -43,14 +49,16 @@ await withProduct({ keys: 1_000 }, async (origin, directory) => {
   };
   // The first round warms up the gateway, and is not reported.
   const rounds = [2_000, ...sizes];
-  const sdl = rounds.map((_, round) => `type Invoice${round} @model { ${fields} }`).join('\n');
+  const sdl = rounds
+    .map((_, round) => `type Invoice${round} @model(conflicts: ${conflicts}) { ${fields} }`)
+    .join('\n');
   const query = 'mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }';
   await send(origin, 0, { query, variables: { sdl } });
   const results = [];
   for (const [round, rows] of rounds.entries()) {
     writeInvoices(file, rows);
     await send(origin, 0, {
-      query: `mutation { createKeyspace(input: { name: "plain${round}", conflicts: MERGE }) { name } }`,
+      query: `mutation { createKeyspace(input: { name: "plain${round}", conflicts: ${conflicts} }) { name } }`,
     });
     const asModel = [`Invoice${round}`, file, '--time-zone', 'Asia/Tokyo'];
     const generic = await rateOf(rows, `plain${round}`, file, '--key', 'id');

@@ -72,6 +72,7 @@ export function warnAboutKey(key: string, line: number, notify: Notify): void {
     notify('unusual keys', line, `the key ${excerpt(key)} ${finding}.`);
   if (key !== key.trim()) warn('has leading or trailing spaces, which are preserved');
   else if (isRounded(key)) warn('looks like a long number that a spreadsheet has rounded');
+  else if (/^\d+\.0$/.test(key)) warn('looks like an integer, but keeps its ".0"');
 }
 
 /** Matches a number such as `4.00638E+12`, which is how a spreadsheet saves a long integer. */
