@@ -56,7 +56,7 @@ export function compileSchema(
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
           warnOfRules(declared, warnings, problems);
           warnOfPatterns(declarations, warnings);
-          if (problems.count === 0) return { compiled, warnings: warnings.list() };
+          return resultOf(compiled, problems, warnings);
         }
       }
     }
@@ -64,6 +64,11 @@ export function compileSchema(
     if (!(error instanceof TooManyProblems)) throw error;
   }
   return { problems: problems.list() };
+}
+
+function resultOf(compiled: CompiledSchema, problems: Problems, warnings: Problems): CompileResult {
+  if (problems.count > 0) return { problems: problems.list() };
+  return { compiled, warnings: warnings.list() };
 }
 
 function readModels(
