@@ -31,7 +31,7 @@ export const transferCommands = {
       duplicates: {
         value: 'ACTION',
         help: 'Whether to reject rows with the same key, or keep the last',
-        default: 'reject for a model, otherwise last',
+        default: 'last',
         choices: ['reject', 'last'],
       },
       'dry-run': { help: 'Check the file, and write nothing' },

@@ -70,13 +70,14 @@ describe('the check before the first write', () => {
   test('lists each kind of problem in a pipe, and only the first few of one column', async () => {
     const good = linesOf(600, (index) => `a${index},ok,1979`);
     const bad = `${linesOf(9, (index) => `b${index},ok,Today`)}c,too long,\nd,,\na7,ok,\n`;
-    const { message } = await load('Song', `id,name,year\n${good}${bad}`);
+    const input = `id,name,year\n${good}${bad}`;
+    const { message } = await load('Song', input, ['--duplicates', 'reject']);
     expect(message.split('\n')).toEqual(
       [
         ...[602, 603, 604].map((line) => `^Line ${line}: column "year": expected an integer`),
         '^Line 611: .*"name": Must have at most 5',
         '^Line 612: column "name": .*required',
-        '^Line 613: key "a7" is also on line 9.*--duplicates last',
+        '^Line 613: key "a7" is also on line 9.*--key A,B',
         '^And 6 more problems',
         '^Nothing was written',
       ].map((pattern) => expect.stringMatching(pattern)),
@@ -93,7 +94,7 @@ describe('the check before the first write', () => {
 
   test('is all that --dry-run does', async () => {
     const input = 'id,name\ndry,one\ndry,two\n';
-    const { counts } = await load('Song', input, ['--dry-run', '--duplicates', 'last']);
+    const { counts } = await load('Song', input, ['--dry-run']);
     expect(counts).toEqual({ checked: 2, replaced: 1, skipped: 0 });
     expect(await countOf('Song', 'dry')).toBe(0);
   });

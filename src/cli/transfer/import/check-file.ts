@@ -109,10 +109,10 @@ function reportDuplicates(
 ): void {
   for (const { key, line, earlierLine } of first) {
     const finding = `key ${excerpt(key)} is also on line ${earlierLine}`;
-    const advice =
-      'Pass --key A,B if several columns form the key, or --duplicates last to keep the last row';
+    const advice = 'Pass --key A,B if several columns form the key';
     if (rejectsDuplicates) problems.add(new FileError(line, `${finding}. ${advice}`, '(key)'));
-    else notices.notify('duplicate keys', line, `${finding}; the later row replaces it.`);
+    else
+      notices.notify('duplicate keys', line, `${finding}; the later row replaces it. ${advice}.`);
   }
   if (rejectsDuplicates) problems.addUnlisted(count - first.length);
   else notices.addUnprinted('duplicate keys', count - first.length);

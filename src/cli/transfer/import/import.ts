@@ -38,7 +38,7 @@ export async function importCommand(
     // any write.
     const checked = await checkFile(skipRows(skip, read(source(), notices.notify, shape)), {
       destination,
-      rejectsDuplicates: duplicates === undefined ? shape !== undefined : duplicates === 'reject',
+      rejectsDuplicates: duplicates === 'reject',
       spool,
       clock: ctx.clock,
       notices,
