@@ -8,6 +8,7 @@ export interface CopyOptions extends WalkOptions {
 }
 
 const pageBytes = 262_144;
+const maxConcurrent = 4;
 
 /**
  * Bulk-copies raw rows to the replicas that a keyspace's partitions are moving to.
@@ -19,7 +20,8 @@ export async function copyRows(keyspace: RepairKeyspace, options: CopyOptions): 
   const all = Array.from({ length: keyspace.partitions }, (_, partition) => partition);
   if (all.every((partition) => keyspace.joiningReplicasOf(partition).length === 0)) return;
   const replicas = new Set(all.flatMap((partition) => keyspace.primariesOf(partition)));
-  await walkRing(keyspace, [...replicas], (chunk) => copyChunk(keyspace, chunk, options), options);
+  const visit = (chunk: Chunk): Promise<void> => copyChunk(keyspace, chunk, options);
+  await walkRing(keyspace, [...replicas], visit, { ...options, maxConcurrent });
 }
 
 async function copyChunk(

@@ -6,6 +6,8 @@ import { joinInto } from '../join-into.ts';
 import { callTimeoutMs, pageRows, walkRing, type Chunk, type WalkOptions } from './walk.ts';
 
 const fillBatchSize = 500;
+/** A chunk takes three round trips to each holder, however few rows it has. */
+const maxConcurrent = 16;
 
 /**
  * Clears the rows that members hold for partitions they no longer own. Returns the IDs of members that still hold some,
@@ -32,7 +34,7 @@ export async function handOver(
       if (!isClear) unfinished.add(holder.id);
     }
   };
-  await walkRing(keyspace, members, visit, options);
+  await walkRing(keyspace, members, visit, { ...options, maxConcurrent });
   return [...unfinished];
 }
 

@@ -34,7 +34,7 @@ export const pageRows = 100;
 const targetRangeRows = 2_500;
 /** Chunks with fewer rows are dominated by round trips, so several are visited concurrently. */
 const smallChunkRows = 50;
-const smallChunkLimits = { concurrent: 16, rowsInFlight: 200 } as const;
+const maxRowsInFlight = 200;
 export const callTimeoutMs = 20_000;
 
 /**
@@ -47,7 +47,7 @@ export async function walkRing(
   keyspace: RepairKeyspace,
   replicas: readonly Replica[],
   visit: (chunk: Chunk) => Promise<void>,
-  { clock, throttle, onProgress }: WalkOptions,
+  { clock, throttle, onProgress, maxConcurrent }: WalkOptions & { readonly maxConcurrent: number },
 ): Promise<void> {
   let nextLength = 1;
   for (const { tokens, end, length } of ringSegments(stepCount(keyspace), 0, () => nextLength)) {
@@ -56,7 +56,7 @@ export async function walkRing(
     const counts = chunks.flatMap(({ rows }) => [...rows.values()]);
     const rows = counts.reduce((sum, count) => sum + count, 0);
     await throttle(clock.monotonicMs() - startMs, rows);
-    await visitChunks(chunks, visit);
+    await visitChunks(chunks, maxConcurrent, visit);
     nextLength = (length * targetRangeRows) / Math.max(1, rows);
     onProgress?.(Math.floor(end));
   }
@@ -64,15 +64,15 @@ export async function walkRing(
 
 async function visitChunks(
   chunks: readonly Chunk[],
+  maxConcurrent: number,
   visit: (chunk: Chunk) => Promise<void>,
 ): Promise<void> {
   const sizeOf = ({ rows }: Chunk): number => Math.max(...rows.values());
   const { small = [], large = [] } = Object.groupBy(chunks, (chunk) =>
     sizeOf(chunk) < smallChunkRows ? 'small' : 'large',
   );
-  const { concurrent, rowsInFlight } = smallChunkLimits;
-  const fitting = Math.floor(rowsInFlight / Math.max(1, ...small.map(sizeOf)));
-  await forEachLimited(small, Math.min(concurrent, fitting), visit);
+  const fitting = Math.floor(maxRowsInFlight / Math.max(1, ...small.map(sizeOf)));
+  await forEachLimited(small, Math.min(maxConcurrent, fitting), visit);
   for (const chunk of large) await visit(chunk);
 }
 
