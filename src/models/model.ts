@@ -47,6 +47,10 @@ export interface Field {
   readonly check?: FieldCheck;
   /** From `@caseInsensitive`: filters, order and indexes use the `foldCase` of a string, or of each string in a list. */
   readonly isCaseInsensitive?: true;
+  /** Only in an `apiShape`: the member that holds the field. Default: `name`. */
+  readonly storedAs?: string;
+  /** Only in an `apiShape`: the current name, if this one is from `@renamed`. */
+  readonly aliasOf?: string;
 }
 
 /** Both limits are inclusive. */
@@ -101,25 +105,32 @@ export interface ModelIndex {
   /** Field names, in order. A list field is indexed by each of its elements. */
   readonly fields: readonly string[];
   readonly isUnique: boolean;
+  /** Set if the `@unique` field is renamed: the index's name in the API, and its names from `@renamed`. */
+  readonly apiName?: string;
+  readonly aliases?: readonly string[];
+  /** Set by `withAliasModels`. */
+  readonly aliasOf?: string;
 }
 
-export type Relation =
+export type Relation = { readonly aliasOf?: string } &
   /** `field` holds the ID of the other record, or a list of IDs. */
-  | {
-      readonly kind: 'belongsTo';
-      readonly name: string;
-      readonly model: string;
-      readonly field: string;
-      /** From `User!` or `[User!]!`: a missing or hidden record is an error instead of null. */
-      readonly isRequired?: true;
-    }
-  /** The first field of the other model's `index` holds this record's ID. */
-  | {
-      readonly kind: 'hasMany';
-      readonly name: string;
-      readonly model: string;
-      readonly index: string;
-    };
+  (
+    | {
+        readonly kind: 'belongsTo';
+        readonly name: string;
+        readonly model: string;
+        readonly field: string;
+        /** From `User!` or `[User!]!`: a missing or hidden record is an error instead of null. */
+        readonly isRequired?: true;
+      }
+    /** The first field of the other model's `index` holds this record's ID. */
+    | {
+        readonly kind: 'hasMany';
+        readonly name: string;
+        readonly model: string;
+        readonly index: string;
+      }
+  );
 
 /** The names of a model in one API. The examples are for `Task`. Read them with the functions in `names.ts`. */
 export interface ModelNames {
@@ -131,6 +142,8 @@ export interface ModelNames {
   readonly many: string;
   /** The generated and built-in types whose names the schema file declares, with the names that they have instead. */
   readonly yielded?: Readonly<Record<string, string>>;
+  /** From `@renamed`, newest first. */
+  readonly former?: readonly Required<Pick<ModelNames, 'type' | 'one' | 'many'>>[];
 }
 
 /** The arguments of `@model`, with the values of the keyspace settings of the same names. */
@@ -143,12 +156,20 @@ export interface Model {
   /** The name of its keyspace, by which relations and pushes know it too. The API uses `names`. */
   readonly name: string;
   readonly names: ModelNames;
+  /** Like `indexes`, `relations` and `rules`, it refers to fields by their stored names. */
   readonly shape: RecordShape;
+  /** Set if a field has another name in the API. Read it with `apiShapeOf`. */
+  readonly apiShape?: RecordShape;
+  /** Set by `withAliasModels`. */
+  readonly aliasOf?: string;
   readonly settings: ModelSettings;
   readonly indexes: readonly ModelIndex[];
   readonly relations: readonly Relation[];
   readonly rules: readonly Rule[];
 }
+
+/** The keyspace of each model, and the member of each `Keyspace.field` or `Embedded.field`, if its name differs. */
+export type StoredNames = Readonly<Record<string, string>>;
 
 /** The result of compiling a tenant's schema file. It is plain JSON. */
 export interface CompiledSchema {
@@ -157,6 +178,8 @@ export interface CompiledSchema {
   readonly typeDefs: string;
   /** Set if the file takes a built-in or generated name, which earlier releases refuse. */
   readonly takesReservedNames?: true;
+  /** Every push carries these on, so a name finds its data after `@renamed` is removed, and in an earlier file. */
+  readonly storedNames?: StoredNames;
 }
 
 export interface SchemaProblem {

@@ -1,4 +1,5 @@
 import type { Model, ModelNames } from './model.ts';
+import { indexApiName } from './aliases.ts';
 
 type Named = Pick<Model, 'name' | 'names'>;
 
@@ -59,7 +60,7 @@ export function rootFields(model: Named) {
 /** Returns a model's root fields with those of its indexes, as `Query.task`. */
 export function rootFieldPaths(model: Model): readonly string[] {
   const fields = rootFields(model);
-  const byIndex = model.indexes.map(({ name }) => indexFields(model, name));
+  const byIndex = model.indexes.map((index) => indexFields(model, indexApiName(index)));
   const under = (root: string, names: readonly string[]) => names.map((name) => `${root}.${name}`);
   return [
     ...under('Query', [fields.get, fields.list, ...byIndex.map(({ find }) => find)]),

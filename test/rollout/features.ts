@@ -332,6 +332,16 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     isInBackup: true,
   },
   {
+    name: '@renamed',
+    level: 11,
+    enable: `pushSchema(sdl: ${JSON.stringify('type Note @model { id: ID! body: String @renamed(from: "text") }')}) { applied }`,
+    proof: [
+      [put('key: "a", value: { text: "a" }', 'Note'), stored],
+      ['{ note(id: "a") { body text } }', { body: 'a', text: 'a' }],
+    ],
+    isInBackup: true,
+  },
+  {
     name: 'a new default in an index',
     level: 11,
     enable: addDefault('@index(name: "byRank", fields: ["rank"])'),

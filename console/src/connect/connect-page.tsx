@@ -8,6 +8,7 @@ import { ErrorMessage } from '../ui/error-message.tsx';
 import { ConnectGuide } from './connect-guide.tsx';
 import { Copyable } from './copyable.tsx';
 import type { Model } from './snippets.ts';
+import { withoutAliases } from '../../../src/models/aliases.ts';
 
 const noVariables = {};
 /** Notices a keyspace that the user creates in a terminal while following the steps. */
@@ -20,7 +21,7 @@ export function ConnectPage(props: PageProps) {
   const data = list.data &&
     catalog.data && {
       keyspaces: list.data.keyspaces,
-      models: JSON.parse(catalog.data.models.json) as readonly Model[],
+      models: withoutAliases(JSON.parse(catalog.data.models.json) as readonly Model[]),
     };
   return (
     <div class="connect" aria-busy={!data && !error}>

@@ -8,6 +8,7 @@ import { childPath, namesIn } from '../../../src/json/pointer.ts';
 import { isObject } from '../data/versions.ts';
 import { valueAt } from './rows.ts';
 import type { Source } from './source.ts';
+import { currentName } from '../../../src/models/current-names.ts';
 
 export interface Column {
   /** A JSON Pointer. It is empty for the column of values that are not objects. */
@@ -64,7 +65,7 @@ function typedColumn(field: Field): Column {
   const { kind, name } = namedTypeOf(field.type);
   const isIndexable = kind !== 'object' && name !== 'JSON';
   const indexPath = field.type.kind === 'list' ? `${path}/*` : path;
-  return { path, label: field.name, indexPath: isIndexable ? indexPath : undefined, field };
+  return { path, label: currentName(field), indexPath: isIndexable ? indexPath : undefined, field };
 }
 
 function untypedColumns(

@@ -10,6 +10,8 @@ import { ErrorMessage } from '../ui/error-message.tsx';
 import { KeyspaceGrid } from './keyspace-grid.tsx';
 import { fromSearch } from './query/grid-query.ts';
 import type { Source } from './source.ts';
+import { withoutAliases } from '../../../src/models/aliases.ts';
+import { toLabeledShape } from '../../../src/models/current-names.ts';
 
 const modelsPollMs = 30_000;
 
@@ -33,10 +35,12 @@ function KeyspaceData({ keyspace, caller, route }: PageProps & { readonly keyspa
   const indexes = useIndexes(name, { poll: true });
   const catalog = useQuery(ModelShapesDocument, {}, modelsPollMs, requestAsSelf);
   const json = catalog.data?.models.json;
-  const model = useMemo(
-    () => (JSON.parse(json ?? '[]') as Source['model'][]).find((each) => each?.name === name),
-    [json],
-  );
+  const model = useMemo(() => {
+    const listed = JSON.parse(json ?? '[]') as NonNullable<Source['model']>[];
+    const found = withoutAliases(listed).find((each) => each.name === name);
+    // Rows come from the generic API, so they have the stored names.
+    return found && { ...found, shape: toLabeledShape(found.shape) };
+  }, [json, name]);
   if (indexes.data === null) return <UnknownKeyspace />;
   if (!indexes.data || !catalog.data) {
     const failed = [indexes, catalog].find(({ error }) => error);

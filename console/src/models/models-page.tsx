@@ -14,8 +14,9 @@ import { noSchema } from './push-schema.ts';
 import { SchemaEditor } from './schema-editor.tsx';
 import { printType } from './schema-text.ts';
 import { WritePlans } from './write-plans.tsx';
+import { withoutAliases } from '../../../src/models/aliases.ts';
 
-type ListedModel = Omit<Model, 'rules'>;
+type ListedModel = Omit<Model, 'rules'> & { readonly declaredAs?: string };
 
 const pollIntervalMs = 5_000;
 
@@ -25,7 +26,8 @@ export function ModelsPage({ caller }: PageProps) {
   const schema = useQuery(PushedSchemaDocument, isAdmin ? {} : undefined);
   const plans = useQuery(WritePlansDocument, isAdmin ? {} : undefined, pollIntervalMs);
   const writes = plans.data?.pushedSchema;
-  const models = list.data && (JSON.parse(list.data.models.json) as readonly ListedModel[]);
+  const models =
+    list.data && withoutAliases(JSON.parse(list.data.models.json) as readonly ListedModel[]);
   const failed = [list, schema, plans].find(({ error }) => error);
   return (
     <div class="models" aria-busy={!failed && (!models || (isAdmin && !schema.data))}>
@@ -85,7 +87,7 @@ function ModelList({ models, isAdmin }: ModelListProps) {
   );
 }
 
-function ModelCard({ name, shape, relations, indexes }: ListedModel) {
+function ModelCard({ name, declaredAs, shape, relations, indexes }: ListedModel) {
   const rows = [
     ['id', 'ID!'],
     ...shape.fields.map((field) => [field.name, printType(field.type, field.isRequired)]),
@@ -96,7 +98,7 @@ function ModelCard({ name, shape, relations, indexes }: ListedModel) {
   ];
   return (
     <li class="panel">
-      <h3>{name}</h3>
+      <h3>{declaredAs ?? name}</h3>
       <dl class="mono">
         {rows.map(([field, type]) => (
           <div key={field}>

@@ -2,6 +2,7 @@ import {
   assertObjectType,
   assertUnionType,
   assertScalarType,
+  getNamedType,
   isObjectType,
   isTypeDefinitionNode,
   Kind,
@@ -24,7 +25,12 @@ import type { ModelRecord } from './record.ts';
 import { connectionResolvers, edgeResolvers } from './reads/connection.ts';
 import { entitiesField } from './reads/entities.ts';
 import { lookupField, queryFields } from './reads/queries.ts';
-import { metaResolvers, storedFieldResolvers, type FieldResolvers } from './reads/record-fields.ts';
+import {
+  renamedFieldResolvers,
+  metaResolvers,
+  storedFieldResolvers,
+  type FieldResolvers,
+} from './reads/record-fields.ts';
 import { relationResolvers } from './reads/relations.ts';
 import { printSubgraph } from './reads/subgraph-sdl.ts';
 import {
@@ -37,6 +43,7 @@ import type { RootField } from './root-field.ts';
 import { typedApi } from './typed-api.ts';
 import { mutationResolvers } from './writes/mutation-resolvers.ts';
 import { payloadResolvers } from './writes/payload.ts';
+import { withAliases } from '../../models/aliases.ts';
 
 /**
  * Returns a tenant's schema: `base` plus the typed API, with resolvers and guards. Its built-in types, except the
@@ -44,7 +51,8 @@ import { payloadResolvers } from './writes/payload.ts';
  *
  * Throws if `base` has gained one of the tenant's names since the push.
  */
-export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema): GraphQLSchema {
+export function createModelSchema(base: GraphQLSchema, stored: CompiledSchema): GraphQLSchema {
+  const compiled = withAliases(stored);
   if (compiled.models.length === 0) return base;
   const { document, common, lookups } = typedApi(compiled, base);
   checkNames(base, document);
@@ -55,10 +63,9 @@ export function createModelSchema(base: GraphQLSchema, compiled: CompiledSchema)
   for (const model of compiled.models) attachTypes(schema, model, models);
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && !base.getType(type.name)) prepareOwnType(type);
-  const typesByKeyspace = new Map(compiled.models.map((model) => [model.name, typeNameOf(model)]));
   assertUnionType(schema.getType('_Entity')).resolveType = (record: ModelRecord) =>
-    typesByKeyspace.get(record.__typename);
-  const federation = [entitiesField(models), serviceField(base, compiled)];
+    record.__typename;
+  const federation = [entitiesField(compiled.models), serviceField(base, compiled)];
   const queries = [
     ...compiled.models.flatMap((model) => queryFields(model, models)),
     ...lookups.map(lookupField),
@@ -104,6 +111,17 @@ function attachTypes(
     ...storedFieldResolvers(model),
     ...relationResolvers(model, models),
   });
+  if (model.apiShape) {
+    const { fields, objects } = model.apiShape;
+    attach(names.version, renamedFieldResolvers(fields));
+    for (const [type, members] of Object.entries(objects))
+      attach(type, renamedFieldResolvers(members));
+    for (const type of summaryTypes(schema, names.connection))
+      attach(
+        type.name,
+        renamedFieldResolvers(fields.filter(({ name }) => name in type.getFields())),
+      );
+  }
   attach(names.meta, metaResolvers(model));
   attach(names.connection, connectionResolvers(model));
   attach(names.edge, edgeResolvers);
@@ -111,6 +129,16 @@ function attachTypes(
   attach(names.left, leftResolvers);
   attach(names.payload, payloadResolvers(model));
   assertUnionType(schema.getType(names.event)).resolveType = eventTypeResolver(model);
+}
+
+/** Returns the types of a connection's statistics and group keys, whose fields are those of the model. */
+function summaryTypes(schema: GraphQLSchema, connection: string): readonly GraphQLObjectType[] {
+  const typeOf = (owner: GraphQLObjectType, field: string) =>
+    assertObjectType(getNamedType(fieldOf(owner, field).type));
+  const root = assertObjectType(schema.getType(connection));
+  const aggregate = typeOf(root, 'aggregate');
+  const statistics = Object.keys(aggregate.getFields()).map((field) => typeOf(aggregate, field));
+  return [typeOf(typeOf(root, 'groups'), 'key'), ...statistics];
 }
 
 function prepareOwnType(type: GraphQLObjectType): void {

@@ -12,9 +12,10 @@ import type { CompiledSchema, Model, ModelIndex } from '../../models/model.ts';
 import { freeName, indexFields, lookupName, nameBeside } from '../../models/names.ts';
 import { generatedName, rootFields, typeNameOf, typesOf } from '../../models/names.ts';
 import { maxStaleness, readArguments } from './compile/api/arguments.ts';
-import { member, resolveNames, type Member } from './compile/api/sdl.ts';
+import { andAliases, member, resolveNames, type Member } from './compile/api/sdl.ts';
 import { QueryTypes } from './queries/query-types.ts';
 import { fieldNode, inputValueNode } from './queries/syntax-nodes.ts';
+import { aliasDeprecation, apiShapeOf, indexApiName, withAliases } from '../../models/aliases.ts';
 
 /** The query that reads one record by a unique index. */
 export interface Lookup {
@@ -43,7 +44,8 @@ export interface TypedApi {
  * here and never stored. So a schema that was pushed before they existed has them, and a gateway that cannot resolve
  * them does not offer them. Without `base`, the result may use a name that the operator has taken.
  */
-export function typedApi({ models, typeDefs }: CompiledSchema, base?: GraphQLSchema): TypedApi {
+export function typedApi(compiled: CompiledSchema, base?: GraphQLSchema): TypedApi {
+  const { models, typeDefs } = withAliases(compiled);
   const stored = parse(typeDefs, { noLocation: true });
   const declared = new Set(
     stored.definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value),
@@ -76,7 +78,7 @@ export function typedApi({ models, typeDefs }: CompiledSchema, base?: GraphQLSch
 
 /** The query API's types deal in no keyspaces, so they know a model by the name of its type. */
 function asType(model: Model): Model {
-  return { ...model, name: typeNameOf(model) };
+  return { ...model, name: typeNameOf(model), shape: apiShapeOf(model) };
 }
 
 /** Returns the fields that take a filter, by names such as `Query.tasks`. */
@@ -88,12 +90,12 @@ export function filteredFields(models: readonly Model[]): ReadonlyMap<string, Fi
     const { list, listChanged } = rootFields(model);
     addRoots(list, listChanged, { model, indexed: [] });
     for (const index of model.indexes) {
-      const { find, changed } = indexFields(model, index.name);
+      const { find, changed } = indexFields(model, indexApiName(index));
       addRoots(find, changed, { model, indexed: indexArguments(model, index) });
     }
     for (const relation of model.relations) {
       if (relation.kind !== 'hasMany') continue;
-      const target = models.find(({ name }) => name === relation.model);
+      const target = models.findLast(({ name }) => name === relation.model);
       const index = target?.indexes.find(({ name }) => name === relation.index);
       if (!target || !index) throw new Error(`the relation ${relation.name} has no index`);
       const indexed = indexArguments(target, index).slice(1);
@@ -133,14 +135,14 @@ function lookupsOf(models: readonly Model[], base: GraphQLSchema | undefined): r
     ...models.flatMap((model) => [
       model.names.one,
       model.names.many,
-      ...model.indexes.map((index) => indexFields(model, index.name).find),
+      ...model.indexes.map((index) => indexFields(model, indexApiName(index)).find),
     ]),
   ]);
   return models.flatMap((model) =>
     model.indexes
       .filter(({ isUnique }) => isUnique)
       .map((index) => {
-        const name = freeName(lookupName(model, index.name), (one) => taken.has(one));
+        const name = freeName(lookupName(model, indexApiName(index)), (one) => taken.has(one));
         taken.add(name);
         return { name, model, index };
       }),
@@ -148,8 +150,11 @@ function lookupsOf(models: readonly Model[], base: GraphQLSchema | undefined): r
 }
 
 function lookupField({ name, model, index }: Lookup): Member {
-  const values = indexArguments(model, index).map((field) =>
-    member(field.name, `${field.type.name}!`, 'The value to look up.'),
+  const values = indexArguments(model, index).flatMap(({ name: field, aliases, type }) =>
+    andAliases(
+      member(field, aliases.length > 0 ? type.name : `${type.name}!`, 'The value to look up.'),
+      aliases,
+    ),
   );
   const options = readArguments.map((argument) => ({
     ...argument,
@@ -158,6 +163,7 @@ function lookupField({ name, model, index }: Lookup): Member {
   return {
     name,
     type: typeNameOf(model),
+    deprecation: aliasDeprecation(model) ?? aliasDeprecation(index),
     description: `Reads the ${typeNameOf(model)} record with these unique values. Returns null if there is none.`,
     args: [...values, ...(hasStalenessField(model, index) ? [] : [maxStaleness]), ...options],
   };

@@ -53,7 +53,7 @@ export class SchemaSelector {
     if (isIntrospective(document)) return this.#load(document, target);
     if (api === 'main' && documents.isValid(document, base)) return undefined;
     const pushed = schemas.getFresh(tenant);
-    const fresh = pushed === undefined ? undefined : this.#build(target, pushed);
+    const fresh = pushed === undefined ? undefined : this.#buildFor(document, target, pushed);
     return fresh?.validate(document).length === 0 ? fresh : this.#load(document, target);
   }
 
@@ -72,7 +72,8 @@ export class SchemaSelector {
   /** Builds the same schema on another base. */
   rebase(selected: TenantSchema, base: GraphQLSchema): TenantSchema {
     if (selected.base === base) return selected;
-    return this.#deps.cache.get(selected.tenant, selected.pushed, base, selected.api);
+    const rebased = this.#deps.cache.get(selected.tenant, selected.pushed, base, selected.api);
+    return (selected.isFallback ? rebased.fallback : undefined) ?? rebased;
   }
 
   async #load(document: DocumentNode, target: Target): Promise<Selection> {
@@ -88,11 +89,11 @@ export class SchemaSelector {
       return this.#withoutModels(target);
     }
     if (!introspects) {
-      const known = this.#build(target, pushed);
+      const known = this.#buildFor(document, target, pushed);
       if (known?.validate(document).length === 0) return known;
     }
     const latest = await this.#reload(tenant);
-    const selected = this.#build(target, latest === undefined ? pushed : latest);
+    const selected = this.#buildFor(document, target, latest === undefined ? pushed : latest);
     const isEmpty = api === 'app' && selected?.pushed.compiled.models.length === 0;
     if (isEmpty && (isTyped() || (introspects && !hasCustomFields(base)))) throw noSchemaError();
     return selected;
@@ -126,6 +127,10 @@ export class SchemaSelector {
       .catch(() => undefined)
       .finally(() => (reloads.inFlight = undefined));
     return reloads.inFlight;
+  }
+
+  #buildFor(document: DocumentNode, target: Target, pushed: PushedSchema | null): Selection {
+    return this.#build(target, pushed)?.variantFor(document);
   }
 
   #build(target: Target, pushed: PushedSchema | null): Selection {

@@ -10,6 +10,7 @@ import { createModelSchema } from '../models/model-schema.ts';
 import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts';
 import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
 import { meterListRelations } from './list-relations.ts';
+import { withFormerRelations } from '../models/endpoints/former-relations.ts';
 
 type Variables = Readonly<Record<string, unknown>>;
 
@@ -52,14 +53,18 @@ export class TenantSchema {
   /** `base` and the pushed models, with the names that they have in `schema`. */
   readonly served: ServedApi;
   readonly schema: GraphQLSchema;
+  readonly isFallback: boolean;
   readonly #options: TenantSchemaOptions;
   readonly #sizing: Sizing;
   readonly #schemaBytes: number;
   #derived: Derived;
+  /** The variant of `withFormerRelations`, once it is needed. Null if there is none. */
+  #fallback: TenantSchema | null | undefined;
 
   constructor(
     source: Pick<TenantSchema, 'tenant' | 'api' | 'base' | 'pushed'>,
     options: TenantSchemaOptions,
+    variant?: ServedApi,
   ) {
     const { pushed } = source;
     this.tenant = source.tenant;
@@ -67,7 +72,8 @@ export class TenantSchema {
     this.base = source.base;
     this.pushed = pushed;
     this.#options = options;
-    this.served = servedApi(this.api, this.base, pushed.compiled);
+    this.served = variant ?? servedApi(this.api, this.base, pushed.compiled);
+    this.isFallback = variant !== undefined;
     const { base, compiled } = this.served;
     this.schema = createModelSchema(base, compiled);
     this.#sizing = typedSizing(this.schema, base, compiled);
@@ -82,7 +88,8 @@ export class TenantSchema {
 
   /** The estimated memory use. It never shrinks when a document is garbage collected, so it errs on the high side. */
   get bytes(): number {
-    return this.#schemaBytes + this.#derived.roleBytes + this.#derived.documentBytes;
+    const { roleBytes, documentBytes } = this.#derived;
+    return this.#schemaBytes + roleBytes + documentBytes + (this.#fallback?.bytes ?? 0);
   }
 
   get visible(): VisibleSchemas {
@@ -91,6 +98,23 @@ export class TenantSchema {
 
   get runner(): Runner {
     return this.#derived.runner;
+  }
+
+  /** Returns this schema, unless the document is valid only with the earlier names of related models. */
+  variantFor(document: DocumentNode): TenantSchema {
+    if (this.validate(document).length === 0) return this;
+    return this.fallback?.validate(document).length === 0 ? this.fallback : this;
+  }
+
+  get fallback(): TenantSchema | undefined {
+    if (this.#fallback === undefined) {
+      const compiled = withFormerRelations(this.served.compiled);
+      const options = { ...this.#options, onResize: () => this.#options.onResize(this) };
+      this.#fallback = compiled
+        ? new TenantSchema(this, options, { ...this.served, compiled })
+        : null;
+    }
+    return this.#fallback ?? undefined;
   }
 
   validate(document: DocumentNode): readonly GraphQLError[] {

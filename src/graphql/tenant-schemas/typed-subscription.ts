@@ -31,7 +31,7 @@ function createEventResolver(
   selector: SchemaSelector,
 ): (event: unknown) => Promise<ExecutionResult> {
   return async (rootValue) => {
-    const current = await selector.current({ tenant, api, base });
+    const current = (await selector.current({ tenant, api, base }))?.variantFor(args.document);
     if (!current) throw schemaChangedError('The tenant has no schema.');
     const [problem] = current.validate(args.document);
     // The problem itself is left out, because its suggestions are not filtered by role.

@@ -43,13 +43,17 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
   return (
     indexes.some(({ decimalFields, defaults }) => decimalFields ?? defaults) ||
     model?.impliesDefaults === true ||
-    compiled?.takesReservedNames === true ||
+    (compiled !== undefined && hasOtherNames(compiled)) ||
     shapes.some(({ cascades }) => cascades) ||
     (compiled?.models ?? []).some(({ relations }) =>
-      relations.some((one) => 'isRequired' in one),
+      relations.some((one) => 'isRequired' in one || 'aliasOf' in one),
     ) ||
     exactScalarsIn(shapes).length > 0
   );
+}
+
+function hasOtherNames({ takesReservedNames, storedNames }: CompiledSchema): boolean {
+  return takesReservedNames === true || storedNames !== undefined;
 }
 
 const modelEvolution: NewerSetting = {

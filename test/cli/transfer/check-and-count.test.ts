@@ -13,6 +13,8 @@ const sdl = `
   type Song @model {
     id: ID!  name: String! @check(maxLength: 5)  year: Int  plays: Int! @counter  tags: [String!]! @set
   }
+  type Shop @model @renamed(from: "Store") { id: ID!  name: String @renamed(from: "title")  sites: [Site!] }
+  type Site { town: String @renamed(from: "city") }
   type Note @model { id: ID!  authorId: ID! @createdBy  topic: String @immutable }`;
 const assembled = openOverMemory({ requestMs: 20_000 });
 let edge;
@@ -65,6 +67,17 @@ const countOf = async (keyspace, prefix) =>
   (await exported(keyspace, '--prefix', prefix)).split('\n').length - 1;
 const linesOf = (count, lineAt) =>
   Array.from({ length: count }, (_, index) => `${lineAt(index)}\n`).join('');
+
+test('a renamed model is imported by either name, and exported with the new ones', async () => {
+  await load('Shop', '{"id":"a","name":"A","sites":[{"town":"Oslo"}]}\n');
+  await load('Store', '{"id":"b","title":"A","sites":[{"city":"Oslo"}]}\n');
+  const stored = await exported('Shop');
+  expect(stored.match(/"title":"A"/g)).toHaveLength(2);
+  const columns = await exported('Shop', '--columns');
+  expect(columns.match(/"name":"A","sites":\[{"town":"Oslo"}]/g)).toHaveLength(2);
+  for (const file of [stored, columns, await exported('Shop', '--columns', '--format', 'csv')])
+    expect((await load('Shop', file)).counts).toMatchObject({ kept: 2, replaced: 0, written: 0 });
+});
 
 describe('the check before the first write', () => {
   test('lists each kind of problem in a pipe, and only the first few of one column', async () => {

@@ -1,6 +1,7 @@
 import type { RequestError } from '../../api/client.ts';
 import { childPath, namesIn } from '../../../../src/json/pointer.ts';
 import type { Source } from '../source.ts';
+import { currentName } from '../../../../src/models/current-names.ts';
 
 /** An entry of an error's `extensions.fields`. */
 interface FieldError {
@@ -25,12 +26,13 @@ export function fieldErrors(
     const paths = fields.map((path) => namesIn(path).map((name) => childPath('', name))[0] ?? '');
     return new Map(paths.map((path) => [path, uniqueMessage(fields.length, details)]));
   }
-  if (Array.isArray(details['fields'])) return byColumn(details['fields'] as FieldError[]);
+  const fieldOf = (name: string) => model?.shape.fields.find((one) => currentName(one) === name);
+  if (Array.isArray(details['fields']))
+    return byColumn(details['fields'] as FieldError[], (name) => `/${fieldOf(name)?.name ?? name}`);
   const [, name = details['field'], problem = message] = invalidInput.exec(message) ?? [];
   if (typeof name !== 'string') return new Map();
-  const topLevel = topLevelOf(name);
-  if (model?.shape.fields.some((field) => field.name === topLevel))
-    return new Map([[`/${topLevel}`, problem]]);
+  const field = fieldOf(topLevelOf(name));
+  if (field) return new Map([[`/${field.name}`, problem]]);
   return new Map(['key', 'id', 'input.id'].includes(name) ? [[keyInput, problem]] : []);
 }
 
@@ -40,13 +42,16 @@ function topLevelOf(path: string): string {
 }
 
 /** An object or a list has one input, which shows the messages of all its parts. */
-function byColumn(errors: readonly FieldError[]): ReadonlyMap<string, string> {
+function byColumn(
+  errors: readonly FieldError[],
+  columnOf: (name: string) => string,
+): ReadonlyMap<string, string> {
   const messages = new Map<string, string>();
   for (const { path, message } of errors) {
     const name = topLevelOf(path);
     const text = path === name ? message : `${path}: ${message}`;
-    const earlier = messages.get(`/${name}`);
-    messages.set(`/${name}`, earlier === undefined ? text : `${earlier} ${text}`);
+    const earlier = messages.get(columnOf(name));
+    messages.set(columnOf(name), earlier === undefined ? text : `${earlier} ${text}`);
   }
   return messages;
 }

@@ -10,6 +10,7 @@ import { versionsOf } from '../../data/versions.ts';
 import { valueAt } from '../rows.ts';
 import type { Source } from '../source.ts';
 import { applyChanges, type Changes } from './changes.ts';
+import { currentName, objectWithCurrentNames } from '../../../../src/models/current-names.ts';
 
 type Model = NonNullable<Source['model']>;
 
@@ -29,10 +30,11 @@ export interface RecordEdit {
 export function recordMutation(model: Model, isLww: boolean, edit: RecordEdit): RecordMutation {
   const { key, base, changes } = edit;
   const [fields, types] = [rootFields(model), typesOf(model)];
+  const named = (input: string) => objectWithCurrentNames(model.shape, model.shape.fields, input);
   if (!base) {
     const id = key === '' ? [] : [['/id', JSON.stringify(key)] as const];
     const input = applyChanges('{}', new Map([...id, ...(changes ?? [])]));
-    return mutation(fields.create, [['input', `${types.createInput}!`, input]]);
+    return mutation(fields.create, [['input', `${types.createInput}!`, named(input)]]);
   }
   const target: readonly Argument[] = [
     ['id', 'ID!', key],
@@ -41,7 +43,7 @@ export function recordMutation(model: Model, isLww: boolean, edit: RecordEdit): 
   if (!changes) return mutation(fields.delete, target);
   const [stored = '{}'] = versionsOf(base);
   const input = isLww ? replacement(model, stored, changes) : update(model, stored, changes);
-  return mutation(fields.update, [...target, ['input', `${types.updateInput}!`, input]]);
+  return mutation(fields.update, [...target, ['input', `${types.updateInput}!`, named(input)]]);
 }
 
 type Argument = readonly [name: string, type: string, value: string];
@@ -78,12 +80,13 @@ function readField({ name, isRequired, defaultValue }: Field, stored: string): s
 }
 
 /** A counter or a set cannot be assigned. The write's context ensures that the difference is still the right one. */
-function relativeInput({ name, merge }: Field, before: string, after: string): string {
+function relativeInput(field: Field, before: string, after: string): string {
+  const { merge } = field;
   const fits = (json: string) => (merge === 'counter' ? isCountable(json) : json.startsWith('['));
   if (!fits(before) || !fits(after)) {
     const expected = merge === 'counter' ? 'a number' : 'a list';
     const message = `The stored value and the new one must both be ${expected}. Edit the record on the Keys page.`;
-    throw new RequestError('BAD_USER_INPUT', message, { field: name });
+    throw new RequestError('BAD_USER_INPUT', message, { field: currentName(field) });
   }
   if (merge === 'counter') return `{"increment":${differenceOf(after, before)}}`;
   const [old, next] = [elementsOf(before), elementsOf(after)];

@@ -5,12 +5,13 @@ import { nameBeside } from '../../../../src/models/names.ts';
 import { parseScalar } from '../../data/conditions.ts';
 import { editorOfType, parseDraft, type Editor } from '../../data/drafts.ts';
 import { operators, type Operator } from './grid-query.ts';
+import { currentName } from '../../../../src/models/current-names.ts';
 
 /** A field of a model, or of a type that is embedded in it, as filters and the sort order see it. */
 export interface ModelField {
   /** The field's name in the URL. It is spelled like an index field: `/due`, `/address/city` or `/tags/*`. */
   readonly path: string;
-  /** The names that lead to the field, from the record. */
+  /** The API's names that lead to the field, from the record. */
   readonly names: readonly string[];
   readonly field: Field;
   /** The operators that take a value. Any field can also be tested for a missing value. */
@@ -44,14 +45,14 @@ const maxDepth = 3;
 const idField: Field = { name: 'id', type: { kind: 'scalar', name: 'ID' }, isRequired: true };
 
 export function modelFields(shape: RecordShape): readonly ModelField[] {
-  const visit = (field: Field, parent: readonly string[]): readonly ModelField[] => {
+  const visit = (field: Field, parent?: ModelField): readonly ModelField[] => {
     const { type } = field;
-    const names = [...parent, field.name];
+    const names = [...(parent?.names ?? []), currentName(field)];
     const members = type.kind === 'object' ? (shape.objects[type.name] ?? []) : [];
     const allowed = operatorsOf(type);
     const isList = allowed.includes('has');
     const own: ModelField = {
-      path: `/${names.join('/')}${isList ? '/*' : ''}`,
+      path: `${parent?.path ?? ''}/${field.name}${isList ? '/*' : ''}`,
       names,
       field,
       operators: isList
@@ -64,9 +65,9 @@ export function modelFields(shape: RecordShape): readonly ModelField[] {
       editor: editorOfType(namedTypeOf(type), shape),
     };
     const nested = names.length < maxDepth ? members : [];
-    return [own, ...nested.flatMap((member) => visit(member, names))];
+    return [own, ...nested.flatMap((member) => visit(member, own))];
   };
-  return [...shape.fields, idField].flatMap((field) => visit(field, []));
+  return [...shape.fields, idField].flatMap((field) => visit(field));
 }
 
 export type Operand = { readonly json: string } | { readonly problem: string };

@@ -6,19 +6,21 @@ import { exportedExpiry } from '../columns.ts';
 import { toTextCell } from '../csv/cells.ts';
 import { oneLine } from '../json/one-line.ts';
 import type { StoredVersion } from '../stored-keys.ts';
-import { memberName } from '../typed/field-names.ts';
 import { csvHeader, csvLine, newestVersion, type Format } from './formats.ts';
+import { memberName } from '../../../models/aliases.ts';
+import { currentName, valueWithCurrentNames } from '../../../models/current-names.ts';
 
 const numberTypes = ['Int', 'Float', 'Decimal', 'BigInt'];
 
-export function jsonColumnsFormat({ fields }: RecordShape): Format {
+export function jsonColumnsFormat(shape: RecordShape): Format {
+  const { fields } = shape;
   return {
     header: '',
     row({ key, current }) {
       const version = newestVersion(current);
-      const valueOf = readFields(version);
+      const valueOf = readFields(shape, version);
       const members = new Map([['id', JSON.stringify(key)]]);
-      for (const field of fields) members.set(field.name, valueOf(field));
+      for (const field of fields) members.set(currentName(field), valueOf(field));
       if (version.expiresAt) members.set(exportedExpiry, JSON.stringify(version.expiresAt));
       return `${objectText(members)}\n`;
     },
@@ -26,12 +28,13 @@ export function jsonColumnsFormat({ fields }: RecordShape): Format {
   };
 }
 
-export function csvColumnsFormat({ fields }: RecordShape, delimiter: string): Format {
+export function csvColumnsFormat(shape: RecordShape, delimiter: string): Format {
+  const { fields } = shape;
   return {
-    header: csvHeader(['id', ...fields.map(({ name }) => name), exportedExpiry], delimiter),
+    header: csvHeader(['id', ...fields.map(currentName), exportedExpiry], delimiter),
     row({ key, current }) {
       const version = newestVersion(current);
-      const valueOf = readFields(version);
+      const valueOf = readFields(shape, version);
       const cells = fields.map((field) => toCell(field, valueOf(field), delimiter));
       return csvLine([toTextCell(key), ...cells, version.expiresAt ?? undefined], delimiter);
     },
@@ -40,9 +43,14 @@ export function csvColumnsFormat({ fields }: RecordShape, delimiter: string): Fo
 }
 
 /** Returns a function that gives the JSON of each field, with its default in place of a missing member. */
-function readFields({ value }: StoredVersion): (field: Field) => string {
+function readFields(shape: RecordShape, { value }: StoredVersion): (field: Field) => string {
   const members = memberTexts(oneLine(value?.text ?? '{}'));
-  return (field) => members.get(memberName(field)) ?? field.defaultValue ?? 'null';
+  return (field) =>
+    valueWithCurrentNames(
+      shape,
+      field.type,
+      members.get(memberName(field)) ?? field.defaultValue ?? 'null',
+    );
 }
 
 function toCell({ type }: Field, json: string, delimiter: string): string | undefined {

@@ -22,11 +22,12 @@ import { formatQuantity, createProgressLine } from '../../output/progress.ts';
 import { fetchShape } from '../model-shape.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { chooseFormat } from './choose-format.ts';
+import { currentName } from '../../../models/current-names.ts';
 
 export async function exportCommand(
   flags: Flags,
   ctx: CliContext,
-  [keyspace = '', path]: readonly string[],
+  [source = '', path]: readonly string[],
 ): Promise<number> {
   const file = path === '-' ? undefined : path;
   if (file !== undefined) checkOutputFile(file);
@@ -34,7 +35,7 @@ export async function exportCommand(
   // Each page is a complete gzip member (RFC 1952, 2.2), so --resume can append after any page.
   const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));
   const client = createRetryingClient(flags, ctx);
-  const shape = await fetchColumns(flags, client, keyspace);
+  const { keyspace, shape } = await resolveSource(flags, client, source);
   const format = formatFor(shape);
   const isResumed = flags['resume'] === true;
   const descriptor = JSON.stringify({
@@ -43,7 +44,7 @@ export async function exportCommand(
     name,
     delimiter: flags['delimiter'],
     ...(isGzip && { isGzip }),
-    ...(shape && { columns: shape.fields.map((field) => field.name) }),
+    ...(shape && { columns: shape.fields.map(currentName) }),
   });
   const target =
     file === undefined ? streamTarget(flags, ctx) : fileTarget(file, descriptor, isResumed);
@@ -74,16 +75,16 @@ export async function exportCommand(
   return exitCodes.conflict;
 }
 
-/** Returns the model whose fields become columns, or undefined without `--columns`. */
-async function fetchColumns(
+/** Returns the keyspace that a name stands for, and with `--columns` the model whose fields become columns. */
+async function resolveSource(
   flags: Flags,
   client: DataClient,
-  keyspace: string,
-): Promise<RecordShape | undefined> {
-  if (flags['columns'] !== true) return undefined;
-  const shape = await fetchShape(client, keyspace);
-  if (shape) return shape;
-  throw new UsageError(`--columns applies only to a model, and none is named "${keyspace}".`);
+  name: string,
+): Promise<{ keyspace: string; shape?: RecordShape }> {
+  const shape = await fetchShape(client, name);
+  if (flags['columns'] !== true) return { keyspace: shape?.name ?? name };
+  if (shape) return { keyspace: shape.name, shape };
+  throw new UsageError(`--columns applies only to a model, and none is named "${name}".`);
 }
 
 /**

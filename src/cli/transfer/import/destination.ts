@@ -34,15 +34,13 @@ export interface Destination extends ReadTarget {
   readonly needsOneReplica: boolean;
 }
 
-export async function resolveDestination(
-  client: DataClient,
-  keyspace: string,
-): Promise<Destination> {
+export async function resolveDestination(client: DataClient, name: string): Promise<Destination> {
+  const shape = await fetchShape(client, name);
+  const keyspace = shape?.name ?? name;
   const settings = await fetchWriteSettings(client, keyspace);
   const { merges, hasDefaultTtl, singleVersionReason, level, maxValueBytes } = settings;
   const isLinearizable = level === 'LINEARIZABLE';
   const isStrict = isLinearizable && (await hasStrictContext(client, keyspace));
-  const shape = await fetchShape(client, keyspace);
   const isRaised = shape !== undefined && isProtected(shape);
   const recordsAuthor = shape?.fields.some(({ setTo }) => setTo === 'createdBy') === true;
   const raisedReason = `a put to model ${keyspace} replaces all other versions`;

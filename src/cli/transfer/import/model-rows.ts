@@ -13,8 +13,8 @@ import {
 } from '../../../service/records/protected-write.ts';
 import { FileError } from '../decode.ts';
 import type { Row } from '../row.ts';
-import { memberName } from '../typed/field-names.ts';
 import type { Destination } from './destination.ts';
+import { memberName } from '../../../models/aliases.ts';
 
 /** Returns whether `json` differs from the stored record only in its spelling, or in what the gateway sets itself. */
 export function leavesUnchanged(shape: RecordShape, json: string, stored: string): boolean {

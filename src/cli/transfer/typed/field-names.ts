@@ -1,5 +1,6 @@
 import type { Field, RecordShape } from '../../../models/model.ts';
 import { looseName } from '../columns.ts';
+import { currentName, type LabeledField } from '../../../models/current-names.ts';
 
 /** A field, after the embedded objects that contain it. */
 export type FieldPath = readonly Field[];
@@ -16,8 +17,15 @@ export function matchName<T>(
   return loose === '' ? [] : items.filter((item) => looseName(nameOf(item)) === loose);
 }
 
+/** A renamed field also matches by its aliases and its stored name, unless another field now has that name. */
 export function matchFields(fields: readonly Field[], name: string): readonly Field[] {
-  return matchName(fields, name, (field) => field.name);
+  const current = matchName(fields, name, currentName);
+  if (current.length > 0) return current;
+  return fields.filter((field) => matchName(namesOf(field), name, (one) => one).length > 0);
+}
+
+function namesOf({ apiNames = [], name }: LabeledField): readonly string[] {
+  return [...apiNames, name];
 }
 
 /** Returns the fields that a column can mean. `address.city` and `address_city` reach into an embedded object. */
@@ -29,18 +37,15 @@ export function matchPaths(
   if (direct.length > 0) return direct.map((field) => [field]);
   const loose = looseName(name);
   return fields.flatMap((field) => {
-    const prefix = looseName(field.name);
-    if (field.type.kind !== 'object' || prefix === '' || !loose.startsWith(prefix)) return [];
+    const prefix = namesOf(field)
+      .map(looseName)
+      .find((one) => one !== '' && loose.startsWith(one));
+    if (field.type.kind !== 'object' || prefix === undefined) return [];
     const inner = { fields: objects[field.type.name] ?? [], objects };
     return matchPaths(inner, loose.slice(prefix.length)).map((path) => [field, ...path]);
   });
 }
 
 export function printPath(path: FieldPath): string {
-  return path.map(({ name }) => name).join('.');
-}
-
-/** Returns the member of a stored record that holds a field. */
-export function memberName({ name }: Field): string {
-  return name;
+  return path.map(currentName).join('.');
 }

@@ -12,6 +12,7 @@ import {
 import { checkDepth, maxDepth, type Row } from '../row.ts';
 import { matchFields } from './field-names.ts';
 import { ModelTable, findKeyColumns, type ModelOptions } from './model-table.ts';
+import { currentName } from '../../../models/current-names.ts';
 
 /** Objects that omit their nulls have many sets of members, and each set needs a table. */
 const maxTables = 1_000;
@@ -67,6 +68,11 @@ export function createExportFitter(options: ModelOptions): (row: Row) => Row {
     (names) => new ModelTable(names, [], { ...options, expiryColumn: undefined }),
   );
   const isReshaped = renames.size + ignored.length > 0;
+  // A value has stored names, and another field may have taken one of them since a rename.
+  const columnOf = (member: string): string => {
+    const field = shape.fields.find(({ name }) => name === member);
+    return field && matchFields(shape.fields, member)[0] !== field ? currentName(field) : member;
+  };
   return (row) => {
     const problems: FileError[] = [];
     const versions = row.versions.map((json) => {
@@ -74,7 +80,11 @@ export function createExportFitter(options: ModelOptions): (row: Row) => Row {
       checkDepth(json, row.line, maxDepth);
       if (!isReshaped && !findRecordMisfit(shape, json)) return json;
       const members = memberTexts(json);
-      const fitted = tableFor([...members.keys()]).toRow(toInputs(members), row.line, row.key);
+      const fitted = tableFor([...members.keys()].map(columnOf)).toRow(
+        toInputs(members),
+        row.line,
+        row.key,
+      );
       problems.push(...(fitted.problems ?? []));
       return fitted.versions[0] ?? json;
     });

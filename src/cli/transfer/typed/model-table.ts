@@ -18,8 +18,10 @@ import { FileError } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt, shellQuote, type Row } from '../row.ts';
-import { matchPaths, memberName, printPath, type FieldPath } from './field-names.ts';
+import { matchPaths, printPath, type FieldPath } from './field-names.ts';
 import { ValueReader, idOfNumber, isText, type ValueFormat } from './values.ts';
+import { memberName } from '../../../models/aliases.ts';
+import { currentName } from '../../../models/current-names.ts';
 
 export interface ModelOptions extends ColumnOptions, ValueFormat {
   readonly shape: RecordShape;
@@ -154,7 +156,7 @@ export class ModelTable {
     else if (looseName(target) === 'id')
       stray(`differs from the key, and a record stores no other ID. ${remedy}`, { isId: true });
     else {
-      const fields = truncate(shape.fields.map((item) => item.name).join(', '), 200);
+      const fields = truncate(shape.fields.map(currentName).join(', '), 200);
       const subject = target === name ? 'is' : `is mapped to "${target}", which is`;
       stray(`${subject} not a field of ${shape.name} (${fields}). ${remedy}`);
     }
@@ -190,7 +192,7 @@ export class ModelTable {
           ? reader.fromJson(field.type, input.json)
           : reader.fromText(field.type, input.text);
     if (json === 'null' && path.length === 1 && mustBeStored(field) && !field.setTo)
-      throw new CellError(`there is no value, but field "${field.name}" is required`);
+      throw new CellError(`there is no value, but field "${currentName(field)}" is required`);
     return json;
   }
 

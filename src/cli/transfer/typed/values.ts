@@ -10,10 +10,11 @@ import { isJson } from '../csv/cells.ts';
 import { CellError } from '../csv/dates.ts';
 import { oneLine } from '../json/one-line.ts';
 import { excerpt, maxDepth } from '../row.ts';
-import { matchFields, matchName, memberName } from './field-names.ts';
+import { matchFields, matchName } from './field-names.ts';
 import { NumberReader, type NumberFormat } from './numbers.ts';
 import { parsePostgresArray, type ArrayElement } from './postgres-array.ts';
 import { readDate, readDateTime, type TimeFormat } from './times.ts';
+import { memberName } from '../../../models/aliases.ts';
 
 export interface ValueFormat extends NumberFormat, TimeFormat {
   /** From `--list-separator`, for lists that have no brackets. */

@@ -4,13 +4,15 @@ import type { Aggregate, Query } from '../../../queries/query.ts';
 import type { RangeResult, StoreResult } from '../../../service/store.ts';
 import type { FieldArguments } from '../../consistency-options.ts';
 import { toFilter, toOrder, unknownMember } from '../../models/queries/arguments.ts';
-import { fieldsOf, isNumeric, isOrdered } from '../../models/queries/fields.ts';
+import { groupFieldsOf, fieldsOf, isNumeric, isOrdered } from '../../models/queries/fields.ts';
 import { createQueryRunner } from '../../models/queries/runner.ts';
 import { aggregateOperators, toGroupBy, toSummaryView } from '../../models/queries/summaries.ts';
 import type { SummaryView } from '../../models/queries/summaries.ts';
 import type { Checked } from './checks.ts';
 import type { Target } from './scope.ts';
 import type { shapes } from './shapes.ts';
+import { memberName, withAliasModels } from '../../../models/aliases.ts';
+import { typeNameOf } from '../../../models/names.ts';
 
 type Request<M extends 'query' | 'summarize'> = Omit<
   Checked<(typeof shapes)[M]>,
@@ -34,7 +36,16 @@ export async function sendSummary(
     groupBy: groupBy && toGroupBy(model, groupBy, 'groupBy'),
   };
   const summary = only(await runner.summaries([query], request, to.consistency));
-  return { ...toSummaryView(request, summary), receipt: summary.receipt, session: summary.session };
+  // The result has the names that the caller used, in the order of the request.
+  const named = {
+    aggregates: aggregateOperators.flatMap((operator) =>
+      [...new Set(aggregate?.[operator])].map((field) => ({ operator, path: [field] })),
+    ),
+    groupBy:
+      groupBy &&
+      [...new Set(groupBy)].map((value) => [groupFieldsOf(model).get(value)?.name ?? value]),
+  };
+  return { ...toSummaryView(named, summary), receipt: summary.receipt, session: summary.session };
 }
 
 /** Each call has its own budget of scanned records, as it has its own limit of bytes. */
@@ -45,13 +56,15 @@ async function prepare(
   const { schemas, store, clock, random, admission } = services;
   const pushed = schemas.getFresh(caller.tenant) ?? (await schemas.find(caller.tenant));
   const models = new Map(pushed?.compiled.models.map((one) => [one.name, one]));
-  const model = models.get(name);
+  const model =
+    withAliasModels([...models.values()]).find((one) => typeNameOf(one) === name) ??
+    models.get(name);
   if (!model) {
     const message = `The schema has no model "${name.slice(0, 64)}". Push one that has it, or use range or find for a keyspace without a model.`;
     throw badInput(message, 'model');
   }
   const filter = toFilter(model, where, { models, principal: caller });
-  const query: Query = { model: name, filter, order: toOrder(model, orderBy) };
+  const query: Query = { model: model.name, filter, order: toOrder(model, orderBy) };
   const runner = createQueryRunner({
     store,
     caller,
@@ -72,10 +85,14 @@ function toAggregates(
   names: readonly string[] = [],
 ): Aggregate[] {
   const fits = operator === 'sum' || operator === 'avg' ? isNumeric : isOrdered;
-  const allowed = fieldsOf(model).flatMap((field) => (fits(field) ? field.name : []));
+  const fields = fieldsOf(model).filter(fits);
   return [...new Set(names)].map((name) => {
-    if (!allowed.includes(name)) throw unknownMember(`aggregate.${operator}.${name}`, allowed);
-    return { operator, path: [name] };
+    const field = fields.find((one) => one.name === name);
+    if (field) return { operator, path: [memberName(field)] };
+    throw unknownMember(
+      `aggregate.${operator}.${name}`,
+      fields.map((one) => one.name),
+    );
   });
 }
 

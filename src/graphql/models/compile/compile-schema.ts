@@ -1,6 +1,11 @@
 import type { GraphQLSchema } from 'graphql';
 import { isEmptySchema, noModels } from '../../../models/empty-schema.ts';
-import type { CompiledSchema, ModelNames, SchemaProblem } from '../../../models/model.ts';
+import type {
+  CompiledSchema,
+  ModelNames,
+  SchemaProblem,
+  StoredNames,
+} from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
 import { printApi } from './api/print-api.ts';
 import { withCascades } from './cascades.ts';
@@ -24,33 +29,45 @@ import { checkNesting, shapeOf } from './shapes.ts';
 import { checkCompiledSize, checkSize } from './size.ts';
 import { readStoredFields } from './stored-fields.ts';
 import { reportTakenNames, withTakenNames } from './taken-names.ts';
+import { readNaming } from './stored-names.ts';
+import { withStoredNames } from './renames.ts';
 
 export type CompileResult =
   | { readonly compiled: CompiledSchema; readonly warnings: readonly SchemaProblem[] }
   | { readonly problems: SchemaProblem[] };
 
+interface CompileOptions {
+  readonly allowsEmpty?: boolean;
+  readonly previous?: CompiledSchema | undefined;
+}
+
 /**
  * Compiles a tenant's schema file, or returns its problems in the order of the file. `baseSchema` is the API that the
- * result extends, including the operator's extensions.
+ * result extends, including the operator's extensions. `previous` is the tenant's schema, whose stored names it keeps.
  */
 export function compileSchema(
   sdl: string,
   baseSchema: GraphQLSchema,
-  { allowsEmpty = false } = {},
+  { allowsEmpty = false, previous }: CompileOptions = {},
 ): CompileResult {
   const source = withoutBom(sdl);
   const problems = new Problems(source);
   if (!checkText(source, problems, { allowsEmpty })) return { problems: problems.list() };
-  if (isEmptySchema(source)) return { compiled: noModels, warnings: [] };
+  if (isEmptySchema(source))
+    return { compiled: keepNames(noModels, previous?.storedNames), warnings: [] };
   try {
     const document = parseSource(source, problems);
     if (document && checkSize(document, problems)) {
       const declarations = readDeclarations(document, problems);
       const declared = readModels(declarations, baseSchema, problems);
       checkForgottenModels(declared, declarations, problems);
+      const naming = readNaming(declarations, previous, problems);
+      const deps = { baseSchema, declarations, naming, previous, problems };
+      const stored = problems.count === 0 ? withStoredNames(declared, deps) : [];
       if (problems.count === 0) {
-        const models = withQueriedDefaults(declared.map(({ model }) => model));
-        const compiled = withTakenNames(models, printApi(declared, declarations));
+        const models = withQueriedDefaults(stored.map(({ model }) => model));
+        const api = printApi(stored, declarations);
+        const compiled = keepNames(withTakenNames(models, api), naming.storedNames);
         const warnings = new Problems(source);
         reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
@@ -69,6 +86,10 @@ export function compileSchema(
 function resultOf(compiled: CompiledSchema, problems: Problems, warnings: Problems): CompileResult {
   if (problems.count > 0) return { problems: problems.list() };
   return { compiled, warnings: warnings.list() };
+}
+
+function keepNames(compiled: CompiledSchema, storedNames: StoredNames | undefined): CompiledSchema {
+  return storedNames ? { ...compiled, storedNames } : compiled;
 }
 
 function readModels(

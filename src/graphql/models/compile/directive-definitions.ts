@@ -32,6 +32,7 @@ directive @updatedAt on FIELD_DEFINITION
 directive @set on FIELD_DEFINITION
 directive @unique on FIELD_DEFINITION
 directive @caseInsensitive on FIELD_DEFINITION
+directive @renamed(from: [String!]!) on OBJECT | FIELD_DEFINITION
 directive @hasMany(index: String!) on FIELD_DEFINITION
 directive @belongsTo(field: String!, onDelete: OnDelete) on FIELD_DEFINITION
 

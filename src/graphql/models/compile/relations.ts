@@ -24,7 +24,7 @@ export function readRelations(owner: ObjectDeclaration, deps: Deps): readonly Re
     const directive = field.directives.find((used) => relationDirectives.includes(used.name));
     if (!directive || name === 'id') return [];
     for (const other of field.directives) {
-      if (other === directive || other.name === 'deprecated') continue;
+      if (other === directive || ['deprecated', 'renamed'].includes(other.name)) continue;
       const message = `@${other.name} cannot be combined with @${directive.name}.`;
       deps.problems.add(other.node, message, 'Remove it. A relation is not stored.');
     }

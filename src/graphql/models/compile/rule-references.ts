@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ASTNode } from '@marcbachmann/cel-js';
 import type { FieldType } from '../../../models/model.ts';
 import {
@@ -10,10 +11,12 @@ import {
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { suggest } from './problems.ts';
 import { isRelation } from './stored-fields.ts';
+import type { Naming } from './stored-names.ts';
 
 interface Deps {
   readonly model: ObjectDeclaration;
   readonly declarations: Declarations;
+  readonly naming?: Naming;
   /** `offset` is in the condition. */
   readonly report: (offset: number, message: string, hint: string) => void;
 }
@@ -21,16 +24,28 @@ interface Deps {
 /** The loop variable in scope, with its type if that is known. Loops cannot be nested. */
 type Loop = { readonly name: string; readonly type: FieldType | undefined } | undefined;
 
-/** Checks the fields, enum values and models that a condition names. Returns the offsets of the variable `id`. */
-export function checkReferences(root: ASTNode, deps: Deps): readonly number[] {
+interface TextEdit {
+  readonly start: number;
+  readonly end: number;
+  readonly text: string;
+}
+
+/** Checks the fields, enum values and models that a condition names. Returns the edits that give its stored form. */
+export function checkReferences(root: ASTNode, deps: Deps): readonly TextEdit[] {
   const checker = new ReferenceChecker(deps);
   checker.visit(root, undefined);
-  return checker.idOffsets;
+  return checker.edits;
+}
+
+/** Reports whether a call's result does not depend on the names in its argument. */
+function isTest(node: ASTNode): boolean {
+  return (node.op === 'call' || node.op === 'rcall') && ['has', 'size'].includes(node.args[0]);
 }
 
 class ReferenceChecker {
-  readonly idOffsets: number[] = [];
+  readonly edits: TextEdit[] = [];
   readonly #deps: Deps;
+  readonly #renamedTypes = new Map<string, boolean>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -41,12 +56,18 @@ class ReferenceChecker {
     if (node.op === 'id') return this.#variable(node.args, node.start, loop);
     if (node.op === '.') {
       const [parent, name] = node.args;
-      return this.#member(this.visit(parent, loop), name, node.end - name.length);
+      const [type, start] = [this.visit(parent, loop), node.end - name.length];
+      const text = this.#storedName(type, name);
+      if (text !== name) this.edits.push({ start, end: node.end, text });
+      return this.#member(type, name, start);
     }
     const call = loopOf(node);
     if (call) return this.#loop(call);
     const children = childrenOf(node);
     const types = children.map((child) => this.visit(child, loop));
+    if (node.op === '?:' && this.#isRenamed(types[1]) && isDeepStrictEqual(types[1], types[2]))
+      return types[1];
+    this.#followRenames(node, types);
     if (node.op === '[]') return this.#element(types[0], node.args[1]);
     if (isLookup(node)) return this.#lookup(children[0] ?? node);
     if (node.op === '==' || node.op === '!=') {
@@ -56,10 +77,53 @@ class ReferenceChecker {
     return undefined;
   }
 
+  #followRenames(node: ASTNode, operands: readonly (FieldType | undefined)[]): void {
+    if (node.op === '[]') this.#renameKey(operands[0], node.args[1]);
+    else if (node.op === 'in') this.#renameKey(operands[1], node.args[0]);
+    else if (node.op !== '==' && node.op !== '!=' && !isTest(node))
+      for (const type of operands) this.#checkNotRenamed(type, node);
+  }
+
+  #storedName(holder: FieldType | undefined, field: string): string {
+    return (holder?.kind === 'object' && this.#deps.naming?.member(holder.name, field)) || field;
+  }
+
+  #renameKey(holder: FieldType | undefined, key: ASTNode): void {
+    if (holder?.kind !== 'object') return;
+    const name = stringOf(key);
+    if (name === undefined) this.#checkNotRenamed(holder, key);
+    else this.#replaceString(key, this.#storedName(holder, name));
+  }
+
+  #replaceString(node: ASTNode, stored: string): void {
+    if (stored !== stringOf(node))
+      this.edits.push({ start: node.start, end: node.end, text: `'${stored}'` });
+  }
+
+  /** Reports whether a value of the type can have a member whose stored name differs from its field's. */
+  #isRenamed(type: FieldType | undefined): boolean {
+    if (type?.kind === 'list') return this.#isRenamed(type.item);
+    if (type?.kind !== 'object' || !this.#deps.naming) return false;
+    const known = this.#renamedTypes.get(type.name);
+    if (known !== undefined) return known;
+    const isRenamed = [...(this.#deps.declarations.objects.get(type.name)?.stored ?? [])].some(
+      ([name, { field }]) => this.#storedName(type, name) !== name || this.#isRenamed(field.type),
+    );
+    this.#renamedTypes.set(type.name, isRenamed);
+    return isRenamed;
+  }
+
+  /** The value's type is lost here, so a later use of a renamed field would silently read a missing member. */
+  #checkNotRenamed(type: FieldType | undefined, { start }: ASTNode): void {
+    if (!this.#isRenamed(type)) return;
+    const hint = 'Name its fields directly, as in value.title.';
+    this.#deps.report(start, 'A rule cannot use a value with renamed fields in this way.', hint);
+  }
+
   #variable(name: string, offset: number, loop: Loop): FieldType | undefined {
     if (name === loop?.name) return loop.type;
     if (name === 'id') {
-      this.idOffsets.push(offset);
+      this.edits.push({ start: offset, end: offset + name.length, text: 'key' });
       if (loop?.name === 'key')
         this.#deps.report(
           offset,
@@ -74,7 +138,8 @@ class ReferenceChecker {
   #loop({ method, items, variable: name, body }: LoopCall): FieldType | undefined {
     const list = this.visit(items, undefined);
     const type = list?.kind === 'list' ? list.item : undefined;
-    for (const child of body) this.visit(child, { name, type });
+    if (list?.kind === 'object') this.#checkNotRenamed(list, items);
+    for (const child of body) this.#checkNotRenamed(this.visit(child, { name, type }), child);
     return method === 'filter' && type ? list : undefined;
   }
 
@@ -112,7 +177,10 @@ class ReferenceChecker {
   #lookup(argument: ASTNode): FieldType | undefined {
     const { objects } = this.#deps.declarations;
     const name = stringOf(argument) ?? '';
-    if (objects.get(name)?.model) return { kind: 'object', name };
+    if (objects.get(name)?.model) {
+      this.#replaceString(argument, this.#deps.naming?.keyspace(name) ?? name);
+      return { kind: 'object', name };
+    }
     const models = [...objects.values()].flatMap((object) => (object.model ? object.name : []));
     this.#deps.report(argument.start, `Unknown model "${name}".`, suggest(name, models));
     return undefined;

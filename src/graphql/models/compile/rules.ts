@@ -7,6 +7,7 @@ import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { stringArgument, type Directive } from './directives.ts';
 import type { Problems } from './problems.ts';
 import { checkReferences } from './rule-references.ts';
+import type { Naming } from './stored-names.ts';
 import { sourceOffset } from './string-offsets.ts';
 
 interface Deps {
@@ -14,6 +15,8 @@ interface Deps {
   readonly declarations: Declarations;
   readonly isLww: boolean;
   readonly problems: Problems;
+  /** Without it, conditions keep the names in the file. */
+  readonly naming?: Naming;
 }
 
 /** Converts a model's `@allow` directives to the rules of its keyspace. */
@@ -50,22 +53,25 @@ function readRule(directive: Directive, deps: Deps): Rule | undefined {
   }
 }
 
-/** Returns the condition with `key` in place of `id`. The pattern `{id}` would not match an ID with a slash. */
+/** Returns the condition with stored names, and `key` in place of `id`. The pattern `{id}` would not match an ID with a slash. */
 function readCondition(
   { value, node }: { readonly value: string; readonly node: ConstValueNode },
   rule: Rule,
   deps: Deps,
 ): string {
   const condition = compileCondition(value, ['id']);
-  const idOffsets = checkReferences(parseCondition(value), {
+  const edits = checkReferences(parseCondition(value), {
     ...deps,
     report: (offset, message, hint) => deps.problems.add(sourceOffset(node, offset), message, hint),
   });
   if (rule.allow.length > 0) checkVariables(rule, condition, deps);
-  const text = idOffsets
-    .toSorted((a, b) => b - a)
-    .reduce((result, at) => `${result.slice(0, at)}key${result.slice(at + 'id'.length)}`, value);
-  // The new text is longer, so it could exceed a limit.
+  const text = edits
+    .toSorted((a, b) => b.start - a.start)
+    .reduce(
+      (result, edit) => result.slice(0, edit.start) + edit.text + result.slice(edit.end),
+      value,
+    );
+  // The new text can be longer, so it could exceed a limit.
   if (text !== value) compileCondition(text, []);
   return text;
 }

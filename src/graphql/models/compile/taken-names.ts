@@ -1,6 +1,6 @@
 import type { GraphQLSchema } from 'graphql';
 import type { CompiledSchema, Model } from '../../../models/model.ts';
-import { changedFields, payloadFields, rootFields } from '../../../models/names.ts';
+import { typeNameOf, changedFields, payloadFields, rootFields } from '../../../models/names.ts';
 import { prefixesOf } from '../endpoints/prefixes.ts';
 import type { PrintedApi } from './api/print-api.ts';
 import { hasName } from './collisions.ts';
@@ -47,7 +47,7 @@ export function reportTakenNames(compiled: CompiledSchema, deps: Deps): void {
     problems.add(0, message, 'Rename the type, or ask the operator to rename it in the extension.');
   }
   for (const [type, prefix] of byType) {
-    const model = compiled.models.find(({ name }) => name === type);
+    const model = compiled.models.find((one) => typeNameOf(one) === type);
     const fields = model && rootFields(model);
     const prefixed = (path: string) => names.get(path)?.split('.')[1];
     const examples = fields

@@ -14,6 +14,7 @@ import {
 } from '../../../models/names.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import { isBuiltInName } from '../../built-in-names.ts';
+import { withAliasModels } from '../../../models/aliases.ts';
 
 const preferredPrefix = 'App';
 
@@ -58,7 +59,7 @@ export function prefixesOf({ models }: Pick<CompiledSchema, 'models'>): Prefixes
 
 function familiesOf(models: readonly Model[]): readonly Family[] {
   const families = new Map<string, Family['namesWith']>();
-  for (const model of models) {
+  for (const model of withAliasModels(models)) {
     const withInput = (type: string, inputOf: (name: string) => string) =>
       families.set(type, (prefix) => [prefix + type, generatedName(model, inputOf(prefix + type))]);
     families.set(typeNameOf(model), (prefix) => namesOfModel(withPrefix(model, prefix)));
@@ -107,10 +108,17 @@ export const withPrefixes = memoize((compiled: CompiledSchema): CompiledSchema =
   const restored = yielded.filter(([name, other]) => isBuiltInName(name) && !own.has(other));
   const kept = Object.fromEntries(yielded.filter((entry) => !restored.includes(entry)));
   const renamed = new Map([...names, ...restored.map(([name, other]) => [other, name] as const)]);
-  const models = compiled.models.map((original): Model => {
+  const models = withAliasModels(compiled.models).map((original): Model => {
     const model = withPrefix(original, byType.get(typeNameOf(original)));
-    const shape = renameInShape(model.shape, (type) => (byType.get(type) ?? '') + type);
-    return { ...model, shape, names: { ...model.names, yielded: kept } };
+    const rename = (type: string): string => (byType.get(type) ?? '') + type;
+    const shape = renameInShape(model.shape, rename);
+    const apiShape = model.apiShape && renameInShape(model.apiShape, rename);
+    return {
+      ...model,
+      shape,
+      ...(apiShape && { apiShape }),
+      names: { ...model.names, yielded: kept },
+    };
   });
   return { ...compiled, models, typeDefs: renameInTypeDefs(compiled.typeDefs, renamed) };
 });

@@ -3,6 +3,7 @@ import type { CompiledSchema } from '../../../models/model.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import { appBaseOf } from './app-base.ts';
 import { withPrefixes } from './prefixes.ts';
+import { withAliases } from '../../../models/aliases.ts';
 
 /** `main` is served at `/graphql` and has every built-in field. `app` is served at `/app/graphql`. */
 export type Api = 'main' | 'app';
@@ -18,7 +19,8 @@ const appBases = memoize((base: GraphQLSchema) =>
 );
 
 /** Resolves the names that the gateway and a tenant both want: in favor of the gateway for `main`, else of the tenant. */
-export function servedApi(api: Api, base: GraphQLSchema, compiled: CompiledSchema): ServedApi {
+export function servedApi(api: Api, base: GraphQLSchema, stored: CompiledSchema): ServedApi {
+  const compiled = withAliases(stored);
   return api === 'app'
     ? { base: appBases(base)(compiled), compiled }
     : { base, compiled: withPrefixes(compiled) };

@@ -12,9 +12,18 @@ import {
 import type { CompiledSchema, RecordShape } from '../../../models/model.ts';
 import { prefixesOf } from '../endpoints/prefixes.ts';
 import { typedApi } from '../typed-api.ts';
+import { withFormerRelations } from '../endpoints/former-relations.ts';
 
 /** Returns the changes between two generated APIs that can break a client. */
 export function findApiBreaks(before: CompiledSchema, after: CompiledSchema): readonly string[] {
+  const breaks = compareSchemas(before, after);
+  const fallback = breaks.length > 0 ? withFormerRelations(after) : undefined;
+  if (!fallback) return breaks;
+  const remaining = compareSchemas(before, fallback);
+  return remaining.length < breaks.length ? remaining : breaks;
+}
+
+function compareSchemas(before: CompiledSchema, after: CompiledSchema): readonly string[] {
   const storedApi = ({ typeDefs }: CompiledSchema) => parse(typeDefs, { noLocation: true });
   const breaks =
     before.typeDefs === after.typeDefs ? [] : compareApis(storedApi(before), storedApi(after));

@@ -1,5 +1,7 @@
 import type { GraphQLSchema } from 'graphql';
-import { isEmptySchema } from '../../../models/empty-schema.ts';
+import { StoreError } from '../../../errors.ts';
+import { typeNameOf } from '../../../models/names.ts';
+import { isSameJson } from '../../../service/schemas/model-state.ts';
 import { schemaRefused } from '../../../service/schemas/push-errors.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { MutationResolvers } from '../../resolver-types.generated.ts';
@@ -14,7 +16,13 @@ export function pushMutations(
 ): Pick<MutationResolvers, 'pushSchema'> {
   return {
     pushSchema: async (_root, { sdl, expectedVersion, dryRun, force }, { schemas, principal }) => {
-      const result = compileSchema(sdl, baseSchema(), { allowsEmpty: force });
+      const published = await schemas.reload(principal.tenant);
+      // A problem can name the models and fields of the published schema.
+      for (const { name } of published?.compiled.models ?? []) authorizeKeyspace(principal, name);
+      const result = compileSchema(sdl, baseSchema(), {
+        allowsEmpty: force,
+        previous: published?.compiled,
+      });
       if ('problems' in result) throw schemaRefused(result.problems);
       const { compiled, warnings } = result;
       const pushed = await schemas.push(principal, {
@@ -23,9 +31,20 @@ export function pushMutations(
         expectedVersion: orUndefined(expectedVersion),
         dryRun,
         force,
-        review: (previous) => reviewSchema(previous, compiled),
+        review(previous) {
+          const hasRenames = (previous?.storedNames ?? compiled.storedNames) !== undefined;
+          if (hasRenames && !isSameJson(previous, published?.compiled))
+            throw new StoreError(
+              'CONFLICT',
+              'Another push changed the schema meanwhile. Push again.',
+            );
+          return reviewSchema(previous, compiled);
+        },
         authorize: (keyspace) => authorizeKeyspace(principal, keyspace),
-        locate: (model) => (isEmptySchema(sdl) ? { line: 1, column: 1 } : locateModel(sdl, model)),
+        locate(keyspace) {
+          const model = compiled.models.find(({ name }) => name === keyspace);
+          return model ? locateModel(sdl, typeNameOf(model)) : { line: 1, column: 1 };
+        },
       });
       return { ...pushed, warnings };
     },

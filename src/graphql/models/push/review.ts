@@ -4,6 +4,7 @@ import { findMissingPath } from '../evolution/data-checks.ts';
 import { planPush } from '../evolution/plan-push.ts';
 import type { DataCheck } from '../evolution/push-plan.ts';
 import { findStoredMisfit } from './stored-misfit.ts';
+import { findRenameChanges } from '../evolution/rename-changes.ts';
 
 /** The plan's impossible changes are not passed on, because the push compares those settings with the keyspaces. */
 export function reviewSchema(
@@ -11,9 +12,13 @@ export function reviewSchema(
   next: CompiledSchema,
 ): SchemaReview {
   const { steps, breakingChanges, dataChecks } = planPush(previous, next);
+  const renames = findRenameChanges(previous?.models ?? [], next.models);
   return {
-    breakingChanges,
-    stepsFor: (name) => steps.filter(({ model }) => model === name).map((step) => step.description),
+    breakingChanges: [...breakingChanges, ...renames.breaks],
+    stepsFor: (name) =>
+      [...renames.steps, ...steps]
+        .filter(({ model }) => model === name)
+        .map((step) => step.description),
     recordCheckFor(model, isUnchecked) {
       const planned = dataChecks.find((check) => check.model === model.name);
       if (planned) return toRecordCheck(planned);

@@ -13,6 +13,7 @@ import { authorizeKeyspace } from '../../guard.ts';
 import { decodeLeaf, Misfit } from '../reads/decode-values.ts';
 import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './fields.ts';
 import { checkFilterSize, isObject, queryLimits } from './filter-size.ts';
+import { apiShapeOf, memberName } from '../../../models/aliases.ts';
 
 export interface FilterScope {
   readonly models: ReadonlyMap<string, Model>;
@@ -61,7 +62,7 @@ export function checkFieldCount(value: number, argument: string): void {
 
 /** Returns how filters and orders refer to a field of a record, or of the embedded value at `parent`. */
 export function onField(field: Field, parent: Path = []): Omit<Order, 'direction'> {
-  return { path: [...parent, field.name], ...collationOf(field) };
+  return { path: [...parent, memberName(field)], ...collationOf(field) };
 }
 
 export function allOf(filters: readonly Filter[]): Filter {
@@ -74,9 +75,9 @@ const not = (filter: Filter): Filter => ({ kind: 'not', filter });
 
 const recordOf = (model: Model): Subject => ({ model, path: [], fields: fieldsOf(model) });
 
-function embeddedIn({ model, path }: Subject, { name, type }: Field): Subject {
-  const fields = model.shape.objects[namedTypeOf(type).name] ?? [];
-  return { model, path: [...path, name], fields };
+function embeddedIn({ model, path }: Subject, field: Field): Subject {
+  const fields = apiShapeOf(model).objects[namedTypeOf(field.type).name] ?? [];
+  return { model, path: [...path, memberName(field)], fields };
 }
 
 /** GraphQL drops a member whose variable is missing, which would silently widen the filter. */

@@ -3,6 +3,7 @@ import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Field, FieldType, Model, Relation } from '../../../models/model.ts';
 import { freeName } from '../../../models/names.ts';
 import { memoize } from '../../../runtime/memoize.ts';
+import { apiShapeOf, memberName } from '../../../models/aliases.ts';
 
 // What a query can do with each field. The schema and the validation of arguments both follow from this file.
 
@@ -13,8 +14,11 @@ export const summaryFields: readonly string[] = ['totalCount', 'aggregate', 'gro
 
 const idField: Field = { name: 'id', type: { kind: 'scalar', name: 'ID' }, isRequired: true };
 
-/** Returns a model's stored fields, after `id`. */
-export const fieldsOf = memoize(({ shape }: Model): readonly Field[] => [idField, ...shape.fields]);
+/** Returns a model's stored fields by their names in the API, after `id`. */
+export const fieldsOf = memoize((model: Model): readonly Field[] => [
+  idField,
+  ...apiShapeOf(model).fields,
+]);
 
 /** Reports whether values of the type can be compared, sorted and grouped. */
 export function isComparable(type: FieldType): boolean {
@@ -55,7 +59,9 @@ export function operatorsOf(type: FieldType): readonly Operator[] {
 /** Reports whether a relation leads to any number of records. Its filter then has `some` and `none`. */
 export function isToMany({ shape }: Model, relation: Relation): boolean {
   if (relation.kind === 'hasMany') return true;
-  return shape.fields.some(({ name, type }) => name === relation.field && type.kind === 'list');
+  return shape.fields.some(
+    (field) => memberName(field) === relation.field && field.type.kind === 'list',
+  );
 }
 
 /** Returns the groupable fields by their values in the model's `Field` enum. GraphQL forbids three names there. */

@@ -1,6 +1,7 @@
 import { badInput, type StoreError } from '../../../errors.ts';
 import type { Model } from '../../../models/model.ts';
 import { isToMany } from './fields.ts';
+import { apiShapeOf } from '../../../models/aliases.ts';
 
 export const queryLimits = {
   /** Levels of objects in one `where`. `{ title: { eq: "a" } }` has two. */
@@ -61,7 +62,7 @@ export function countRelations(
   let depth = 0;
   let count = 0;
   for (const [name, value] of isObject(where) ? Object.entries(where) : []) {
-    if (!isObject(value) || model.shape.fields.some((field) => field.name === name)) continue;
+    if (!isObject(value) || apiShapeOf(model).fields.some((field) => field.name === name)) continue;
     const relation = model.relations.find((candidate) => candidate.name === name);
     const target = relation && models.get(relation.model);
     // Without a target, the member is an operator such as `not`, or an element of its list.

@@ -2,6 +2,8 @@ import { Kind, type GraphQLSchema, type TypeNode } from 'graphql';
 import type { CompiledSchema } from '../../../models/model.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import { typedApi } from '../typed-api.ts';
+import { indexApiName } from '../../../models/aliases.ts';
+import { typeNameOf } from '../../../models/names.ts';
 
 /** The names of a model's query API. A client cannot derive them, because they give way to the operator's own. */
 export interface QueryNames {
@@ -11,6 +13,7 @@ export interface QueryNames {
   readonly lookups: Readonly<Record<string, string>>;
 }
 
+/** By the name of the model's type. */
 type ByModel = ReadonlyMap<string, QueryNames>;
 
 const namesByBase = memoize((base: GraphQLSchema) =>
@@ -39,9 +42,9 @@ function findNames(compiled: CompiledSchema, base: GraphQLSchema): ByModel {
       const names = {
         filter: typeOf('where'),
         order: typeOf('orderBy'),
-        lookups: Object.fromEntries(own.map(({ index, name }) => [index.name, name])),
+        lookups: Object.fromEntries(own.map(({ index, name }) => [indexApiName(index), name])),
       };
-      return [model.name, names];
+      return [typeNameOf(model), names];
     }),
   );
 }

@@ -7,6 +7,7 @@ import { member, type Member } from '../compile/api/sdl.ts';
 import { fieldsOf, groupFieldsOf, isComparable, isNumeric, isOrdered } from './fields.ts';
 import { isToMany, operatorsOf, type Operator } from './fields.ts';
 import { enumNode, inputNode, objectNode, scalarNode } from './syntax-nodes.ts';
+import { aliasDeprecation } from '../../../models/aliases.ts';
 
 const operatorDescriptions: Readonly<Record<Operator, string>> = {
   eq: 'Equals this value. Null matches a missing value.',
@@ -54,12 +55,8 @@ export class QueryTypes {
         const target = this.#models.get(relation.model);
         if (!target) throw new Error(`the relation ${relation.name} has no model`);
         return isToMany(model, relation)
-          ? member(
-              relation.name,
-              this.#relationFilter(target),
-              'Conditions on the related records.',
-            )
-          : member(relation.name, this.filter(target), 'The related record exists and matches.');
+          ? memberFor(relation, this.#relationFilter(target), 'Conditions on the related records.')
+          : memberFor(relation, this.filter(target), 'The related record exists and matches.');
       });
       const members = [...this.#conditions(model.shape, fieldsOf(model)), ...relations];
       const description = `Conditions on a ${model.name} record, which must all hold.`;
@@ -87,10 +84,11 @@ export class QueryTypes {
   }
 
   #conditions(shape: RecordShape, fields: readonly Field[]): readonly Member[] {
-    return fields.map(({ name, type }) => {
+    return fields.map((field) => {
+      const { type } = field;
       const filter =
         type.kind === 'object' ? this.#embeddedFilter(shape, type.name) : this.#operators(type);
-      return member(name, filter, 'Conditions on this field.');
+      return memberFor(field, filter, 'Conditions on this field.');
     });
   }
 
@@ -143,12 +141,13 @@ export class QueryTypes {
       ]),
     );
     return this.#define(subject, 'Order', (name) => {
-      const members = sortable(shape, fields).map(({ name: field, type }) => {
+      const members = sortable(shape, fields).map((field) => {
+        const { type } = field;
         const order =
           type.kind === 'object'
             ? this.#order(shape, type.name, shape.objects[type.name] ?? [])
             : direction;
-        return member(field, order, 'Sorts by this field.');
+        return memberFor(field, order, 'Sorts by this field.');
       });
       return inputNode(name, `One field of ${subject} to sort by. Set exactly one.`, members);
     });
@@ -198,7 +197,7 @@ export class QueryTypes {
       objectNode(
         name,
         `Values that are computed from the fields of ${model.name} records.`,
-        fields.map((field) => member(field.name, typeOf(field), 'The value for this field.')),
+        fields.map((field) => memberFor(field, typeOf(field), 'The value for this field.')),
       ),
     );
   }
@@ -208,7 +207,8 @@ export class QueryTypes {
       enumNode(
         name,
         `A field of ${model.name} to group by.`,
-        [...groupFieldsOf(model).keys()].map((value) => ({
+        [...groupFieldsOf(model)].map(([value, field]) => ({
+          deprecation: aliasDeprecation(field),
           name: value,
           description: 'Groups by this field.',
         })),
@@ -240,6 +240,14 @@ export class QueryTypes {
     if (name === subject + suffix) this.common.add(name);
     return name;
   }
+}
+
+function memberFor(
+  field: Pick<Field, 'name' | 'aliasOf'>,
+  type: string,
+  description: string,
+): Member {
+  return { ...member(field.name, type, description), deprecation: aliasDeprecation(field) };
 }
 
 function logic(filter: string, members: readonly Member[]): readonly Member[] {

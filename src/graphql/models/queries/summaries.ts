@@ -5,7 +5,8 @@ import type { Model } from '../../../models/model.ts';
 import type { Aggregate, Group, Path, Summary, SummaryRequest } from '../../../queries/query.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
 import { checkFieldCount, unknownMember } from './arguments.ts';
-import { groupFieldsOf, pageFields, summaryFields } from './fields.ts';
+import { fieldsOf, groupFieldsOf, pageFields, summaryFields } from './fields.ts';
+import { memberName } from '../../../models/aliases.ts';
 
 export const aggregateOperators = ['sum', 'avg', 'min', 'max'] as const;
 
@@ -38,8 +39,10 @@ export function selectionOf(model: Model, info: GraphQLResolveInfo): Selection {
   const statistics = below(named([...selected, ...below(groups)], ['aggregate']));
   const aggregates = aggregateOperators.flatMap((operator) => {
     const names = new Set(below(named(statistics, [operator])).map(({ name }) => name.value));
-    names.delete('__typename');
-    return [...names].map((name) => ({ operator, path: [name] }));
+    const members = fieldsOf(model).flatMap((field) =>
+      names.has(field.name) ? memberName(field) : [],
+    );
+    return [...new Set(members)].map((member) => ({ operator, path: [member] }));
   });
   const definition = assertObjectType(getNamedType(info.returnType)).getFields()['groups'];
   const groupings = groups.map((node) =>
@@ -70,7 +73,7 @@ export function toGroupBy(model: Model, by: unknown, argument: string): readonly
   return values.map((value) => {
     const field = fields.get(value);
     if (!field) throw unknownMember(`${argument}.${value}`, [...fields.keys()]);
-    return [field.name];
+    return [memberName(field)];
   });
 }
 

@@ -17,8 +17,20 @@ import type { Member } from '../compile/api/sdl.ts';
 const nameNode = (value: string) => ({ kind: Kind.NAME, value }) as const;
 const textNode = (value: string) => ({ kind: Kind.STRING, value }) as const;
 
-function label(name: string, description: string) {
-  return { name: nameNode(name), description: textNode(description) };
+function label(name: string, description: string, deprecation?: string) {
+  const named = { name: nameNode(name), description: textNode(description) };
+  if (deprecation === undefined) return named;
+  const reason = {
+    kind: Kind.ARGUMENT,
+    name: nameNode('reason'),
+    value: textNode(deprecation),
+  } as const;
+  const directive = {
+    kind: Kind.DIRECTIVE,
+    name: nameNode('deprecated'),
+    arguments: [reason],
+  } as const;
+  return { ...named, directives: [directive] };
 }
 
 function typeNode(text: string): TypeNode {
@@ -31,11 +43,15 @@ function nullableNode(text: string): NamedTypeNode | ListTypeNode {
   return { kind: Kind.NAMED_TYPE, name: nameNode(text) };
 }
 
-export function inputValueNode({ name, type = '', description }: Member): InputValueDefinitionNode {
+export function inputValueNode({
+  name,
+  type = '',
+  description,
+  deprecation,
+}: Member): InputValueDefinitionNode {
   return {
     kind: Kind.INPUT_VALUE_DEFINITION,
-    name: nameNode(name),
-    description: textNode(description),
+    ...label(name, description, deprecation),
     type: typeNode(type),
   };
 }
@@ -44,12 +60,12 @@ export function fieldNode({
   name,
   type = '',
   description,
+  deprecation,
   args = [],
 }: Member): FieldDefinitionNode {
   return {
     kind: Kind.FIELD_DEFINITION,
-    name: nameNode(name),
-    description: textNode(description),
+    ...label(name, description, deprecation),
     type: typeNode(type),
     arguments: args.map(inputValueNode),
   };
@@ -80,7 +96,10 @@ export function enumNode(
 ): EnumTypeDefinitionNode {
   const values = members.map(
     (value) =>
-      ({ kind: Kind.ENUM_VALUE_DEFINITION, ...label(value.name, value.description) }) as const,
+      ({
+        kind: Kind.ENUM_VALUE_DEFINITION,
+        ...label(value.name, value.description, value.deprecation),
+      }) as const,
   );
   return { kind: Kind.ENUM_TYPE_DEFINITION, ...label(name, description), values };
 }

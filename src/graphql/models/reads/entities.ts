@@ -8,8 +8,8 @@ import type { Arguments } from './index-conditions.ts';
 import { loadRecords, type RelatedRead } from './relations.ts';
 
 /** Returns Federation's `_entities`, which takes one `getMany` for each model. An error affects only its own item. */
-export function entitiesField(models: ReadonlyMap<string, Model>): RootField {
-  const byType = new Map([...models.values()].map((model) => [typeNameOf(model), model]));
+export function entitiesField(models: readonly Model[]): RootField {
+  const byType = new Map(models.map((model) => [typeNameOf(model), model]));
   const load = async (representation: unknown, read: RelatedRead) => {
     const { __typename: type, id } = (representation ?? {}) as Arguments;
     const model = typeof type === 'string' ? byType.get(type) : undefined;
@@ -20,7 +20,8 @@ export function entitiesField(models: ReadonlyMap<string, Model>): RootField {
       );
     authorizeKeyspace(read.context.principal, model.name);
     const [record] = await loadRecords(model, [String(id)], read);
-    return record;
+    // A keyspace has several types while its model has an alias.
+    return record && !(record instanceof Error) ? { ...record, __typename: type } : record;
   };
   return {
     name: '_entities',

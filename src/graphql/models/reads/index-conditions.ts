@@ -6,6 +6,7 @@ export type Arguments = Readonly<Record<string, unknown>>;
 
 export interface IndexArgument {
   readonly name: string;
+  readonly aliases?: readonly string[];
   readonly isRange: boolean;
 }
 
@@ -16,8 +17,9 @@ export interface IndexArgument {
 export function toConditions(fields: readonly IndexArgument[], args: Arguments): Conditions {
   const equal: string[] = [];
   let omitted: string | undefined;
-  for (const { name, isRange } of fields) {
-    const value = Object.hasOwn(args, name) ? args[name] : undefined;
+  for (const field of fields) {
+    const { name, isRange } = field;
+    const value = argumentOf(field, args);
     if (value === undefined || (isRange && value === null)) {
       omitted ??= name;
       continue;
@@ -31,6 +33,18 @@ export function toConditions(fields: readonly IndexArgument[], args: Arguments):
     equal.push(stringifyLeaf(value));
   }
   return { equal };
+}
+
+/** Returns the value that a field has under any of its names. Throws BAD_USER_INPUT if it has two. */
+export function argumentOf({ name, aliases = [] }: IndexArgument, args: Arguments): unknown {
+  const [given, other] = [name, ...aliases].filter(
+    (one) => Object.hasOwn(args, one) && args[one] !== undefined,
+  );
+  if (other === undefined) return given === undefined ? undefined : args[given];
+  throw badInput(
+    `Argument "${other}" is an earlier name of "${name}". Give only one of them.`,
+    other,
+  );
 }
 
 function withRange(equal: readonly string[], name: string, range: Arguments): Conditions {

@@ -15,7 +15,9 @@ import {
   toConnection,
   type Models,
 } from './connection.ts';
-import { toConditions, type Arguments } from './index-conditions.ts';
+import { argumentOf, toConditions, type Arguments } from './index-conditions.ts';
+import { indexApiName } from '../../../models/aliases.ts';
+import { badInput } from '../../../errors.ts';
 
 /** Relations continue from the session of their parent's result, so a causal read sees what the parent depends on. */
 export function queryFields(model: Model, models: Models): RootField[] {
@@ -47,6 +49,9 @@ export function lookupField({ name, model, index }: Lookup): RootField {
     hasStalenessField: hasStalenessField(model, index),
     model: keyspace,
     async run(options, args, { store, principal }) {
+      // GraphQL cannot require an argument that has an alias.
+      const missing = fields.find((field) => (argumentOf(field, args) ?? null) === null);
+      if (missing) throw badInput(`Argument "${missing.name}" needs a value.`, missing.name);
       const request = { keyspace, index: index.name, ...toConditions(fields, args), first: 1 };
       let page = await store.find(principal, request, options);
       // A page can end early among deleted records, which must not count as "not found".
@@ -87,7 +92,7 @@ function findField(model: Model, index: ModelIndex, models: Models): RootField {
   const { name: keyspace } = model;
   const indexed = indexArguments(model, index);
   return {
-    name: indexFields(model, index.name).find,
+    name: indexFields(model, indexApiName(index)).find,
     kind: 'find',
     hasStalenessField: hasStalenessField(model, index),
     model: keyspace,

@@ -1,10 +1,12 @@
-import type { Model } from '../../../models/model.ts';
+import type { Field, Model } from '../../../models/model.ts';
 import { currentVersion, isInConflict, revisionOf } from '../../../service/entry.ts';
 import { sourceOnly, withoutInfo } from '../../execution/resolver-inputs.ts';
 import { requestContextOf } from '../../extensions/host-context.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { formatOptionalTime, updatedAtOf } from '../../resolvers/timestamps.ts';
 import { toValues, type ModelRecord } from '../record.ts';
+import { apiShapeOf, memberName } from '../../../models/aliases.ts';
+import type { Values } from './decode-values.ts';
 
 export type FieldResolvers = Readonly<
   Record<string, { readonly resolve: (...inputs: never[]) => unknown }>
@@ -14,11 +16,21 @@ const id = sourceOnly(({ entry }: ModelRecord) => entry.key);
 const meta = sourceOnly((record: ModelRecord) => record);
 
 /** Returns the resolvers of a model's type, except those of its relations. */
-export function storedFieldResolvers({ shape }: Model): FieldResolvers {
-  const stored = shape.fields.map(
-    ({ name }) => [name, sourceOnly(({ values }: ModelRecord) => values[name])] as const,
-  );
+export function storedFieldResolvers(model: Model): FieldResolvers {
+  const stored = apiShapeOf(model).fields.map((field) => {
+    const member = memberName(field);
+    return [field.name, sourceOnly(({ values }: ModelRecord) => values[member])] as const;
+  });
   return { ...Object.fromEntries(stored), id, _meta: meta };
+}
+
+/** Returns resolvers for a type whose source is a plain object with stored names. */
+export function renamedFieldResolvers(fields: readonly Field[]): FieldResolvers {
+  return Object.fromEntries(
+    fields.flatMap(({ name, storedAs }) =>
+      storedAs === undefined ? [] : [[name, sourceOnly((values: Values) => values[storedAs])]],
+    ),
+  );
 }
 
 const entryResolvers = {

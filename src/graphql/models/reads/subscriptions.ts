@@ -29,6 +29,7 @@ import type { RootField } from '../root-field.ts';
 import { toConditions, type Arguments } from './index-conditions.ts';
 import { indexSelector, toLiveFilter, type LiveScope } from './live-filter.ts';
 import type { FieldResolvers } from './record-fields.ts';
+import { indexApiName } from '../../../models/aliases.ts';
 
 interface SubscriptionField {
   readonly name: string;
@@ -46,7 +47,7 @@ export function subscriptionFields(model: Model): RootField[] {
   const byIndex = model.indexes.map((index): SubscriptionField => {
     const fields = indexArguments(model, index);
     return {
-      name: indexFields(model, index.name).changed,
+      name: indexFields(model, indexApiName(index)).changed,
       select: (args) => indexSelector(index.name, toConditions(fields, args)),
       where: {
         argument: nameBeside(fields, 'where'),

@@ -9,6 +9,7 @@ import { planWrite, type MutationArguments, type TypedMutation } from './planned
 import { newRecordId } from './record-id.ts';
 import { isTransaction } from './transaction-directive.ts';
 import { transactionResult } from './transaction.ts';
+import { withInputNames } from './renamed-input.ts';
 
 const actions = ['create', 'update', 'delete'] as const;
 
@@ -41,5 +42,9 @@ function writeRecord(
   const generateId = (input: string, expectedId: string | undefined) =>
     newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input, expectedId });
   const write = { ...planWrite(mutation, args, generateId), idempotencyKey };
-  return store.write({ caller: principal, options }, write);
+  const writing = store.write({ caller: principal, options }, write);
+  if (!mutation.model.apiShape) return writing;
+  return writing.catch((error: unknown) => {
+    throw withInputNames(error, mutation.model, args.input);
+  });
 }

@@ -7,6 +7,7 @@ import type { TransactionWrite } from '../../../service/store.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';
 import { canonicalInput, unexpectedIdError } from './record-id.ts';
+import { toStoredInput } from './renamed-input.ts';
 
 /** A generated root field of `Mutation`. */
 export interface TypedMutation {
@@ -34,14 +35,16 @@ export function planWrite(
   generateId: (input: string, expectedId: string | undefined) => string,
 ): TransactionWrite {
   const { name: keyspace, shape } = model;
-  const { input = {} } = args;
+  const { input: given = {} } = args;
+  const input = toStoredInput(model, given);
   if (action === 'create') {
-    const id = orUndefined(memberOf(input, 'id') as string | null | undefined);
+    const id = orUndefined(memberOf(given, 'id') as string | null | undefined);
     const value = encodeRecord(shape, input);
     const expectedId = orUndefined(args.expectedId);
     if (expectedId !== undefined && id !== undefined)
       throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
-    const hashed = shape.isGenerated ? canonicalInput({ ...input, id: undefined }) : '';
+    // A client hashes the names that it sends, also if it queued the creation before a rename.
+    const hashed = shape.isGenerated ? canonicalInput({ ...given, id: undefined }) : '';
     const key = id === undefined ? generateId(hashed, expectedId) : checkKey(id, 'input.id');
     const record = { action, shape, isKeyGenerated: id === undefined };
     return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };

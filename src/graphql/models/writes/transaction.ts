@@ -9,6 +9,7 @@ import type { WriteResult } from './payload.ts';
 import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
 import { newRecordId } from './record-id.ts';
 import { transactionIdempotencyKey, untypedFieldError } from './transaction-directive.ts';
+import { withInputNames } from './renamed-input.ts';
 
 export interface TransactionRequest {
   /** The tenant's typed mutations, by field name. */
@@ -21,6 +22,7 @@ export interface TransactionRequest {
 interface Step {
   readonly alias: string;
   readonly write: TransactionWrite;
+  readonly withNames: (error: StoreError) => StoreError;
 }
 
 /** The results of each operation's transaction, by alias. */
@@ -70,9 +72,11 @@ function planSteps(request: TransactionRequest, idempotencyKey: string | undefin
       authorizeKeyspace(context.principal, model);
       const generateId = (input: string, expectedId: string | undefined) =>
         newRecordId(context, { shape, idempotencyKey, alias, input, expectedId });
-      const write = planWrite(mutation, argumentsOf(node, info), generateId);
+      const args = argumentsOf(node, info);
+      const write = planWrite(mutation, args, generateId);
       checkWrittenOnce(write, steps);
-      steps.push({ alias, write });
+      const withNames = (error: StoreError) => withInputNames(error, mutation.model, args.input);
+      steps.push({ alias, write, withNames });
     } catch (error) {
       throw error instanceof StoreError ? fieldError(alias, error) : error;
     }
@@ -114,7 +118,7 @@ function withFailedStep(error: StoreError, steps: readonly Step[]): StoreError {
   const { code, details, outcome } = error;
   if (outcome === 'UNKNOWN') return error;
   const failed = findStep(steps, details);
-  if (failed) return fieldError(failed.alias, error);
+  if (failed) return fieldError(failed.alias, failed.withNames(error));
   const isAboutKeyspace = code === 'BAD_USER_INPUT' && details['field'] === 'keyspace';
   const weak = isAboutKeyspace && steps.find(({ write }) => write.keyspace === details['value']);
   if (!weak) return error;

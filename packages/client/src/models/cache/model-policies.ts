@@ -3,6 +3,7 @@ import { canonicalStringify } from '@apollo/client/utilities';
 import { noGroupsField } from '../data/summaries.ts';
 import { lacksOperand } from '../documents/selections.ts';
 import {
+  keyspaceOf,
   generatedName,
   listFieldOf,
   membersOf,
@@ -59,6 +60,14 @@ export function addModelPolicies(
       [type('Left')]: { keyFields: false },
       ...Object.fromEntries(summaries.map((summary) => [summary, { keyFields: false }])),
     });
+    // A relation leads to the current model, also below a fragment on an earlier name.
+    const renamed =
+      model.aliasOf && models.find((one) => !one.aliasOf && keyspaceOf(one) === keyspaceOf(model));
+    if (renamed)
+      for (const suffix of ['', 'Connection', 'Edge', 'Meta', 'Version'])
+        cache.policies.addPossibleTypes({
+          [suffix ? type(suffix) : name]: [suffix ? modelType(renamed, suffix) : renamed.name],
+        });
     cache.policies.addPossibleTypes({
       [type('Event')]: [
         type('Changed'),

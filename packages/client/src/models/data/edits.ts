@@ -13,7 +13,7 @@ import {
   type WriteKind,
 } from '../schema/catalog.ts';
 import type { ListSelection } from '../schema/list-spec.ts';
-import { coerce, coerceElements, withDefaults } from '../schema/values.ts';
+import { underAllNames, coerce, coerceElements, withDefaults } from '../schema/values.ts';
 
 /** One field of a pending mutation. It is stored as JSON, so its property names are part of the outbox format. */
 export interface RecordEdit {
@@ -151,11 +151,12 @@ export class PendingEdits implements ValueType<Values> {
     if (edit.kind === 'delete') return null;
     if (edit.kind === 'create') return record ?? created(model, edit, this.#author);
     if (!record) return record;
+    const input = underAllNames(model.shape.fields, edit.input);
     const changed = model.shape.fields.flatMap((field): [string, unknown][] => {
       const { name, isImmutable, setTo } = field;
       if (setTo === 'updatedAt') return [[name, latest(record[name], edit.madeAt)]];
-      if (isImmutable || !Object.hasOwn(edit.input, name)) return [];
-      return [[name, updated(model, field, record, edit)]];
+      if (isImmutable || !Object.hasOwn(input, name)) return [];
+      return [[name, updated(model, field, record, { ...edit, input })]];
     });
     return { ...record, ...Object.fromEntries(changed) };
   }
@@ -169,8 +170,10 @@ function latest(stored: unknown, madeAt: string | undefined): unknown {
 /** Returns the names of the counters that an edit increments. */
 export function countersOf(model: Model | undefined, { kind, input }: RecordEdit): string[] {
   if (kind !== 'update') return [];
-  return (model?.shape.fields ?? [])
-    .filter(({ name, merge }) => merge === 'counter' && Object.hasOwn(input, name))
+  const fields = model?.shape.fields ?? [];
+  const given = underAllNames(fields, input);
+  return fields
+    .filter(({ name, merge }) => merge === 'counter' && Object.hasOwn(given, name))
     .map(({ name }) => name);
 }
 
@@ -199,7 +202,7 @@ function updated(model: Model, field: Field, record: Values, edit: RecordEdit): 
   if (merge === undefined) return coerce(model, type, input);
   const { increment, add, remove } = membersOf(input);
   if (merge === 'counter') {
-    const base = edit.counters ? edit.counters[name] : current;
+    const base = edit.counters ? underAllNames(model.shape.fields, edit.counters)[name] : current;
     return typeof base === 'number' && typeof increment === 'number' ? base + increment : current;
   }
   const elementsOf = (list: unknown) => coerceElements(model, type, list);

@@ -17,6 +17,8 @@ export interface Field {
   readonly bounds?: object;
   readonly isImmutable?: true;
   readonly isCaseInsensitive?: true;
+  /** The current name, if this one is from `@renamed`. */
+  readonly aliasOf?: string;
   /** Set if the gateway gives the field its value, by the directive of this name. */
   readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
 }
@@ -36,6 +38,8 @@ export interface Model {
   readonly name: string;
   /** Set if it differs from `name`. */
   readonly keyspace?: string;
+  /** The current name, if this one is from `@renamed`. Both models have the same records. */
+  readonly aliasOf?: string;
   readonly names: {
     readonly one: string;
     readonly many: string;
@@ -124,11 +128,13 @@ export class Catalog implements CatalogData {
 /** Applying it twice changes nothing, so a stored catalog can pass through it again. */
 function namedByType(models: readonly Model[]): readonly Model[] {
   if (models.every(({ names }) => names.type === undefined)) return models;
+  if (models.some(({ keyspace }) => keyspace !== undefined)) return models;
+  // A model comes after its aliases, so relations lead to it.
   const types = new Map(models.map(({ name, names }) => [name, names.type]));
   const typeOf = (name: string): string => types.get(name) ?? name;
   return models.map((model) => ({
     ...model,
-    name: typeOf(model.name),
+    name: model.names.type ?? model.name,
     keyspace: keyspaceOf(model),
     relations: model.relations.map((relation) => ({ ...relation, model: typeOf(relation.model) })),
   }));

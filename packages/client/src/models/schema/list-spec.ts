@@ -49,7 +49,19 @@ export function specOf(list: ModelList): ListSpec {
 
 const defaultPageSize = 100;
 
-export function listSpecOf(model: Model, index: ModelIndex | undefined, args: Values): ListSpec {
+/** Replaces the index arguments that are aliases. */
+function byCurrentNames(model: Model, index: ModelIndex | undefined, args: Values): Values {
+  const aliases = model.shape.fields.filter(
+    ({ aliasOf }) => aliasOf && index?.fields.includes(aliasOf),
+  );
+  if (aliases.length === 0) return args;
+  const current = (name: string) => aliases.find((alias) => alias.name === name)?.aliasOf ?? name;
+  const given = Object.entries(args).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(given.map(([name, value]) => [current(name), value]));
+}
+
+export function listSpecOf(model: Model, index: ModelIndex | undefined, given: Values): ListSpec {
+  const args = byCurrentNames(model, index, given);
   const selection = selectionOf(model, index, args);
   const isBackward = typeof args['last'] === 'number';
   const pageSize = (args['last'] ?? args['first'] ?? defaultPageSize) as number;
@@ -64,7 +76,8 @@ export function listSpecOf(model: Model, index: ModelIndex | undefined, args: Va
 }
 
 /** Returns the list that a root field stands for, if any. A gateway refuses a lookup that lacks an argument. */
-export function rootListOf({ kind, model, index }: RootField, args: Values): ListSpec | undefined {
+export function rootListOf({ kind, model, index }: RootField, given: Values): ListSpec | undefined {
+  const args = byCurrentNames(model, index, given);
   if (kind === 'list') return listSpecOf(model, index, args);
   if (kind !== 'lookup' || !index) return undefined;
   if (index.fields.some((name) => (args[name] ?? null) === null)) return undefined;

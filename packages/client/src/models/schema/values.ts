@@ -35,8 +35,20 @@ function normalizeDateTime(input: unknown): unknown {
   return Number.isNaN(date.getTime()) ? input : date.toISOString();
 }
 
+/** Returns an input that has the value of each renamed field under all of its names. */
+export function underAllNames(fields: readonly Field[], input: Values): Values {
+  const aliases = fields.flatMap(({ name, aliasOf }) => (aliasOf ? [{ name, aliasOf }] : []));
+  if (aliases.length === 0) return input;
+  const all = { ...input };
+  for (const { name, aliasOf } of aliases)
+    if (input[name] !== undefined) all[aliasOf] = input[name];
+  for (const { name, aliasOf } of aliases) if (all[aliasOf] !== undefined) all[name] = all[aliasOf];
+  return all;
+}
+
 /** Returns a value for every field of a new record or an embedded object. */
-export function withDefaults(model: Model, fields: readonly Field[], input: Values): Values {
+export function withDefaults(model: Model, fields: readonly Field[], members: Values): Values {
+  const input = underAllNames(fields, members);
   return Object.fromEntries(
     fields.map(({ name, type, isRequired, defaultValue, merge }) => {
       const given = Object.hasOwn(input, name) ? input[name] : undefined;

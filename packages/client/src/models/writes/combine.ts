@@ -44,6 +44,10 @@ function withInput(model: Model, { text, variables }: Update, input: Values, key
 
 function combineInputs(model: Model, first: Values, second: Values): Values | undefined {
   const combined: Record<string, unknown> = { ...first, ...second };
+  // A gateway refuses an input that has two names of one field.
+  const given = model.shape.fields.filter(({ name }) => Object.hasOwn(combined, name));
+  if (new Set(given.map(({ name, aliasOf }) => aliasOf ?? name)).size < given.length)
+    return undefined;
   for (const field of model.shape.fields) {
     const { name, merge } = field;
     if (!merge || !Object.hasOwn(first, name) || !Object.hasOwn(second, name)) continue;

@@ -1,7 +1,8 @@
 import { indexArguments } from '../../../../models/index-arguments.ts';
 import type { Model, ModelIndex } from '../../../../models/model.ts';
 import { rangeName } from '../../../../models/names.ts';
-import { generated, member, type Member } from './sdl.ts';
+import { andAliases, generated, member, type Member } from './sdl.ts';
+import { apiShapeOf } from '../../../../models/aliases.ts';
 
 const consistency = (description: string): Member =>
   member('consistency', generated('ConsistencyLevel'), description);
@@ -53,15 +54,17 @@ export const sharedArgumentNames = [...readArguments, ...pageArguments, ...feedA
   ({ name }) => name,
 );
 
-/** Returns one argument for each field of an index. */
-export function filterArguments(model: Model, index: ModelIndex): readonly Member[] {
-  return indexArguments(model, index).map(({ name, type, isRange }, position) => {
-    const isList = model.shape.fields.some(
+/** Returns one argument for each field of an index, starting at the position `from`. */
+export function filterArguments(model: Model, index: ModelIndex, from = 0): readonly Member[] {
+  return indexArguments(model, index).flatMap(({ name, aliases, type, isRange }, position) => {
+    if (position < from) return [];
+    const isList = apiShapeOf(model).fields.some(
       (field) => field.name === name && field.type.kind === 'list',
     );
     const subject = isList ? `an element of \`${name}\`` : `\`${name}\``;
     const needs = position === 0 ? '' : ' Requires the index fields before it.';
     const description = `Matches records in which ${subject} ${isRange ? 'is in this range' : 'has this value'}.${needs}`;
-    return member(name, isRange ? generated(rangeName(type.name)) : type.name, description);
+    const argumentType = isRange ? generated(rangeName(type.name)) : type.name;
+    return andAliases(member(name, argumentType, description), aliases);
   });
 }

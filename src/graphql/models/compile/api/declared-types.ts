@@ -5,7 +5,8 @@ import { inputName } from '../../../../models/names.ts';
 import { characters } from '../../../../models/validation/field-checker.ts';
 import type { EnumDeclaration, ObjectDeclaration, StoredField } from '../declarations.ts';
 import { findDirective, stringArgument, type Directive } from '../directives.ts';
-import { generated, printType, type Member } from './sdl.ts';
+import { andAliases, generated, printType, type Member } from './sdl.ts';
+import { formerNames } from '../stored-names.ts';
 
 /** Returns the description from the file, or `fallback` if there is none. */
 export function describe(
@@ -77,7 +78,9 @@ export function inputType({ type }: Field, isRequired: boolean): string {
 export function inputField(stored: StoredField): Member {
   const { name, description, deprecation } = outputField(stored);
   const { defaultValue, setTo } = stored.field;
-  const isRequired = stored.field.isRequired && defaultValue === undefined && !setTo;
+  // Either name can supply a required value, so the store checks that one does.
+  const hasAliases = formerNames(stored).length > 0;
+  const isRequired = stored.field.isRequired && defaultValue === undefined && !setTo && !hasAliases;
   const needsAuthor = setTo === 'createdBy' && stored.field.isRequired;
   const notes = [
     defaultValue === undefined ? undefined : `Default: \`${defaultValue}\`.`,
@@ -92,15 +95,23 @@ export function inputField(stored: StoredField): Member {
   };
 }
 
+/** Returns a member for each field and each of its aliases. */
+export function membersOf(
+  fields: readonly StoredField[],
+  toMember: (field: StoredField) => Member,
+): readonly Member[] {
+  return fields.flatMap((field) => andAliases(toMember(field), formerNames(field)));
+}
+
 export function printEmbedded({ name, node, stored }: ObjectDeclaration): readonly string[] {
   const fields = [...stored.values()];
   const description = describe(node, 'A value that is stored inside a record.');
   return [
-    printType(`type ${name}`, description, fields.map(outputField)),
+    printType(`type ${name}`, description, membersOf(fields, outputField)),
     printType(
       `input ${generated(inputName(name))}`,
       `A complete ${name} value.`,
-      fields.map(inputField),
+      membersOf(fields, inputField),
     ),
   ];
 }

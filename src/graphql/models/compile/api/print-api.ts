@@ -1,11 +1,13 @@
+import type { Model } from '../../../../models/model.ts';
 import { freeName, typeNameOf } from '../../../../models/names.ts';
 import type { Declarations, DeclaredModel } from '../declarations.ts';
 import { printEmbedded, printEnum } from './declared-types.ts';
 import { printRecordTypes } from './record-types.ts';
 import { printResultTypes } from './result-types.ts';
 import { mutationFields, queryFields, subscriptionFields } from './root-fields.ts';
-import { printBlock, resolveNames } from './sdl.ts';
+import { type Member, printBlock, resolveNames } from './sdl.ts';
 import { federationFields, printSharedTypes } from './shared-types.ts';
+import { aliasDeprecation, withAliasModels } from '../../../../models/aliases.ts';
 
 export interface PrintedApi {
   readonly typeDefs: string;
@@ -15,10 +17,20 @@ export interface PrintedApi {
 
 /** Prints the API of valid models, as SDL that extends the built-in types. Types that no model uses are left out. */
 export function printApi(
-  declared: readonly DeclaredModel[],
+  stored: readonly DeclaredModel[],
   { objects, enums }: Declarations,
 ): PrintedApi {
+  const declared = stored.flatMap(({ model, declaration }) =>
+    withAliasModels([model]).map((one) => ({ model: one, declaration })),
+  );
   const models = declared.map(({ model }) => model);
+  const roots = (fieldsOf: (model: Model) => readonly Member[]) =>
+    models.flatMap((model) =>
+      fieldsOf(model).map((field) => ({
+        ...field,
+        deprecation: aliasDeprecation(model) ?? field.deprecation,
+      })),
+    );
   const byName = new Map(models.map((model) => [model.name, model]));
   const used = new Set(
     models.flatMap(({ shape }) => [...Object.keys(shape.objects), ...Object.keys(shape.enums)]),
@@ -32,9 +44,9 @@ export function printApi(
     ...[...objects.values()].filter(isUsed).flatMap(printEmbedded),
     ...[...enums.values()].filter(isUsed).map(printEnum),
     ...printSharedTypes(models),
-    printBlock('extend type Query', [...models.flatMap(queryFields), ...federationFields]),
-    printBlock('extend type Mutation', models.flatMap(mutationFields)),
-    printBlock('extend type Subscription', models.flatMap(subscriptionFields)),
+    printBlock('extend type Query', [...roots(queryFields), ...federationFields]),
+    printBlock('extend type Mutation', roots(mutationFields)),
+    printBlock('extend type Subscription', roots(subscriptionFields)),
   ];
   const taken = new Set([...used, ...models.map(typeNameOf)]);
   const yielded: Record<string, string> = {};

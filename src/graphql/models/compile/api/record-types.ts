@@ -3,8 +3,16 @@ import type { Field, Model, Relation } from '../../../../models/model.ts';
 import { counterInputName, setInputName, typeNameOf, typeNames } from '../../../../models/names.ts';
 import type { DeclaredModel, StoredField } from '../declarations.ts';
 import { filterArguments, pageArguments, relationLevel } from './arguments.ts';
-import { deprecationOf, describe, inputField, inputType, outputField } from './declared-types.ts';
-import { generated, member, printType, type Member } from './sdl.ts';
+import {
+  membersOf,
+  deprecationOf,
+  describe,
+  inputField,
+  inputType,
+  outputField,
+} from './declared-types.ts';
+import { andAliases, generated, member, printType, type Member } from './sdl.ts';
+import { formerNames } from '../stored-names.ts';
 
 /** Prints a model's own type, the type of its concurrent versions, and its inputs. */
 export function printRecordTypes(
@@ -14,15 +22,16 @@ export function printRecordTypes(
   const name = typeNameOf(model);
   const types = typeNames(name, generated);
   const stored = [...declaration.stored.values()];
-  const fields = [...declaration.fields].map(([fieldName, { node, directives }]) => {
+  const fields = [...declaration.fields].flatMap(([fieldName, { node, directives }]) => {
     const field = declaration.stored.get(fieldName);
-    if (field) return outputField(field);
+    if (field) return membersOf([field], outputField);
     const relation = model.relations.find((candidate) => candidate.name === fieldName);
     const plain = relation
       ? relationField(relation, model, models)
       : member('id', 'ID!', 'The ID of the record, which is its key.');
     const description = describe(node, plain.description);
-    return { ...plain, description, deprecation: deprecationOf(directives) };
+    const current = { ...plain, description, deprecation: deprecationOf(directives) };
+    return andAliases(current, formerNames({ directives }));
   });
   const changeable = stored.filter(({ field }) => isChangeable(field));
   const idNote = model.shape.isGenerated
@@ -31,7 +40,7 @@ export function printRecordTypes(
   const updateInput = printType(
     `input ${types.updateInput}`,
     'The fields to change. A field that is left out keeps its value, and null clears an optional field.',
-    changeable.map(updateField),
+    membersOf(changeable, updateField),
   );
   return [
     printType(`type ${name}`, describe(declaration.node, `A record of the ${name} model.`), [
@@ -41,11 +50,11 @@ export function printRecordTypes(
     printType(
       `type ${types.version}`,
       `One concurrent version of a ${name} record.`,
-      stored.map(outputField),
+      membersOf(stored, outputField),
     ),
     printType(`input ${types.createInput}`, `The fields of a new ${name} record.`, [
       member('id', 'ID', `The ID of the new record. Default: a generated ID.${idNote}`),
-      ...stored.map(inputField),
+      ...membersOf(stored, inputField),
     ]),
     ...(changeable.length > 0 ? [updateInput] : []),
   ];
@@ -92,6 +101,6 @@ function relationField(
   const description = `The ${model} records that refer to this record, in the order of the index \`${index.name}\`.`;
   return {
     ...member(name, `${typeNames(model, generated).connection}!`, description),
-    args: [...filterArguments(target, index).slice(1), ...pageArguments, relationLevel],
+    args: [...filterArguments(target, index, 1), ...pageArguments, relationLevel],
   };
 }

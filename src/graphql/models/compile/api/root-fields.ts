@@ -1,4 +1,4 @@
-import { hasStalenessField } from '../../../../models/index-arguments.ts';
+import { indexArguments, hasStalenessField } from '../../../../models/index-arguments.ts';
 import type { Model } from '../../../../models/model.ts';
 import { indexFields, rootFields, typeNameOf, typeNames } from '../../../../models/names.ts';
 import {
@@ -11,6 +11,7 @@ import {
 } from './arguments.ts';
 import { isChangeable } from './record-types.ts';
 import { generated, member, type Member } from './sdl.ts';
+import { aliasDeprecation, indexApiName } from '../../../../models/aliases.ts';
 
 const id = member('id', 'ID!', 'The ID of the record.');
 const prefix = member('prefix', 'String', 'Includes only records whose ID has this prefix.');
@@ -40,9 +41,12 @@ export function queryFields(model: Model): readonly Member[] {
       args: [...pageArguments, prefix, maxStaleness, ...readArguments],
     },
     ...model.indexes.map((index) => ({
-      name: indexFields(model, index.name).find,
+      name: indexFields(model, indexApiName(index)).find,
       type,
-      description: `Finds ${name} records, sorted by ${index.fields.map((field) => `\`${field}\``).join(', ')}.`,
+      deprecation: aliasDeprecation(index),
+      description: `Finds ${name} records, sorted by ${indexArguments(model, index)
+        .map((field) => `\`${field.name}\``)
+        .join(', ')}.`,
       args: [
         ...filterArguments(model, index),
         ...pageArguments,
@@ -113,9 +117,10 @@ export function subscriptionFields(model: Model): readonly Member[] {
       args: [prefix, ...feedArguments],
     },
     ...model.indexes.map((index) => {
-      const { find, changed } = indexFields(model, index.name);
+      const { find, changed } = indexFields(model, indexApiName(index));
       return {
         ...member(changed, type, `Streams the changes to the results of \`${find}\`.`),
+        deprecation: aliasDeprecation(index),
         args: [...filterArguments(model, index), ...feedArguments],
       };
     }),

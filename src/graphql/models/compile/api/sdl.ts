@@ -1,3 +1,5 @@
+import { aliasDeprecation } from '../../../../models/aliases.ts';
+
 /** A field, an argument, an input field or an enum value. */
 export interface Member {
   readonly name: string;
@@ -10,6 +12,12 @@ export interface Member {
 
 export function member(name: string, type: string, description: string): Member {
   return { name, type, description };
+}
+
+/** Returns a member, and a deprecated copy for each of its earlier names. */
+export function andAliases(current: Member, aliases: readonly string[]): readonly Member[] {
+  const deprecation = aliasDeprecation({ aliasOf: current.name });
+  return [current, ...aliases.map((name) => ({ ...current, name, deprecation }))];
 }
 
 /**
