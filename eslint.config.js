@@ -126,6 +126,8 @@ export default defineConfig(
       '@graphql-eslint/naming-convention': [
         'error',
         {
+          // A schema file cannot declare a name that starts with "_", so a new built-in type with one takes no tenant's name.
+          allowLeadingUnderscore: true,
           types: 'PascalCase',
           FieldDefinition: 'camelCase',
           InputValueDefinition: 'camelCase',

@@ -970,7 +970,7 @@ export type Path = {
 export type PushedSchema = {
   readonly __typename?: 'PushedSchema';
   readonly cutOffLookups: ReadonlyArray<CutOffLookup>;
-  readonly history: ReadonlyArray<SchemaPushVersion>;
+  readonly history: ReadonlyArray<_SchemaPushVersion>;
   readonly preparing: ReadonlyArray<Scalars['String']['output']>;
   readonly sdl: Scalars['String']['output'];
   readonly version: Scalars['Int']['output'];
@@ -1387,14 +1387,6 @@ export type SchemaPushPayload = {
   readonly writes: ReadonlyArray<WritePlan>;
 };
 
-export type SchemaPushVersion = {
-  readonly __typename?: 'SchemaPushVersion';
-  readonly author?: Maybe<Scalars['String']['output']>;
-  readonly pushedAt?: Maybe<Scalars['DateTime']['output']>;
-  readonly sdl: Scalars['String']['output'];
-  readonly version: Scalars['Int']['output'];
-};
-
 export type SchemaPushWarning = {
   readonly __typename?: 'SchemaPushWarning';
   readonly column: Scalars['Int']['output'];
@@ -1488,27 +1480,11 @@ export type Tenant = Node & {
   readonly createdAt: Scalars['DateTime']['output'];
   readonly id: Scalars['ID']['output'];
   readonly identityProviders: ReadonlyArray<IdentityProvider>;
-  readonly jobs: ReadonlyArray<TenantJob>;
+  readonly jobs: ReadonlyArray<_TenantJob>;
   readonly name: Scalars['String']['output'];
   readonly quota: Quota;
   readonly usage: Usage;
 };
-
-export type TenantJob = {
-  readonly __typename?: 'TenantJob';
-  readonly description: Scalars['String']['output'];
-  readonly id: Scalars['String']['output'];
-  readonly keyspaces: ReadonlyArray<Scalars['String']['output']>;
-  readonly kind: TenantJobKind;
-  readonly obstacle?: Maybe<Scalars['String']['output']>;
-  readonly processed?: Maybe<Scalars['Float']['output']>;
-  readonly progress?: Maybe<Scalars['Float']['output']>;
-};
-
-export type TenantJobKind =
-  | 'CASCADE'
-  | 'INDEX_BUILD'
-  | 'SCHEMA_PUSH';
 
 export type TopologyChange = {
   readonly __typename?: 'TopologyChange';
@@ -1667,6 +1643,30 @@ export type WriteResolution =
   | 'APPLIED'
   | 'NEVER'
   | 'SUPERSEDED';
+
+export type _SchemaPushVersion = {
+  readonly __typename?: '_SchemaPushVersion';
+  readonly author?: Maybe<Scalars['String']['output']>;
+  readonly pushedAt?: Maybe<Scalars['DateTime']['output']>;
+  readonly sdl: Scalars['String']['output'];
+  readonly version: Scalars['Int']['output'];
+};
+
+export type _TenantJob = {
+  readonly __typename?: '_TenantJob';
+  readonly description: Scalars['String']['output'];
+  readonly id: Scalars['String']['output'];
+  readonly keyspaces: ReadonlyArray<Scalars['String']['output']>;
+  readonly kind: _TenantJobKind;
+  readonly obstacle?: Maybe<Scalars['String']['output']>;
+  readonly processed?: Maybe<Scalars['Float']['output']>;
+  readonly progress?: Maybe<Scalars['Float']['output']>;
+};
+
+export type _TenantJobKind =
+  | 'CASCADE'
+  | 'INDEX_BUILD'
+  | 'SCHEMA_PUSH';
 
 
 
@@ -1865,7 +1865,6 @@ export type ResolversTypes = {
   SchemaPushChange: ResolverTypeWrapper<SchemaPushChange>;
   SchemaPushIndex: ResolverTypeWrapper<SchemaPushIndex>;
   SchemaPushPayload: ResolverTypeWrapper<SchemaPushPayload>;
-  SchemaPushVersion: ResolverTypeWrapper<SchemaPushVersion>;
   SchemaPushWarning: ResolverTypeWrapper<SchemaPushWarning>;
   SeenEvents: ResolverTypeWrapper<SeenEvents>;
   SessionToken: ResolverTypeWrapper<Scalars['SessionToken']['output']>;
@@ -1878,8 +1877,6 @@ export type ResolversTypes = {
   String: ResolverTypeWrapper<Scalars['String']['output']>;
   Subscription: ResolverTypeWrapper<ConsistencyOptions>;
   Tenant: ResolverTypeWrapper<StoreTenant>;
-  TenantJob: ResolverTypeWrapper<TenantJob>;
-  TenantJobKind: TenantJobKind;
   TopologyChange: ResolverTypeWrapper<ChangeView>;
   TopologyPlan: ResolverTypeWrapper<PlannedTopology>;
   TopologyStage: TopologyStage;
@@ -1896,6 +1893,9 @@ export type ResolversTypes = {
   WritePlan: ResolverTypeWrapper<WritePlan>;
   WritePlanLevel: WritePlanLevel;
   WriteResolution: WriteResolution;
+  _SchemaPushVersion: ResolverTypeWrapper<_SchemaPushVersion>;
+  _TenantJob: ResolverTypeWrapper<_TenantJob>;
+  _TenantJobKind: _TenantJobKind;
 };
 
 /** Mapping between all available schema types and the resolvers parents */
@@ -1991,7 +1991,6 @@ export type ResolversParentTypes = {
   SchemaPushChange: SchemaPushChange;
   SchemaPushIndex: SchemaPushIndex;
   SchemaPushPayload: SchemaPushPayload;
-  SchemaPushVersion: SchemaPushVersion;
   SchemaPushWarning: SchemaPushWarning;
   SeenEvents: SeenEvents;
   SessionToken: Scalars['SessionToken']['output'];
@@ -2003,7 +2002,6 @@ export type ResolversParentTypes = {
   String: Scalars['String']['output'];
   Subscription: ConsistencyOptions;
   Tenant: StoreTenant;
-  TenantJob: TenantJob;
   TopologyChange: ChangeView;
   TopologyPlan: PlannedTopology;
   TransactPayload: TransactResult;
@@ -2017,6 +2015,8 @@ export type ResolversParentTypes = {
   UserToken: UserToken;
   ValueAtPath: ValueAtPath;
   WritePlan: WritePlan;
+  _SchemaPushVersion: _SchemaPushVersion;
+  _TenantJob: _TenantJob;
 };
 
 export type ConsistencyDirectiveArgs = {
@@ -2489,7 +2489,7 @@ export type PastVersionResolvers<ContextType = RequestContext, ParentType extend
 
 export type PushedSchemaResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['PushedSchema'] = ResolversParentTypes['PushedSchema']> = {
   cutOffLookups?: Resolver<ReadonlyArray<ResolversTypes['CutOffLookup']>, ParentType, ContextType>;
-  history?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushVersion']>, ParentType, ContextType, Partial<PushedSchemaHistoryArgs>>;
+  history?: Resolver<ReadonlyArray<ResolversTypes['_SchemaPushVersion']>, ParentType, ContextType, Partial<PushedSchemaHistoryArgs>>;
   preparing?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -2664,13 +2664,6 @@ export type SchemaPushPayloadResolvers<ContextType = RequestContext, ParentType 
   writes?: Resolver<ReadonlyArray<ResolversTypes['WritePlan']>, ParentType, ContextType>;
 };
 
-export type SchemaPushVersionResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SchemaPushVersion'] = ResolversParentTypes['SchemaPushVersion']> = {
-  author?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
-  pushedAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
-  sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
-  version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
-};
-
 export type SchemaPushWarningResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['SchemaPushWarning'] = ResolversParentTypes['SchemaPushWarning']> = {
   column?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   hint?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
@@ -2727,21 +2720,11 @@ export type TenantResolvers<ContextType = RequestContext, ParentType extends Res
   createdAt?: Resolver<ResolversTypes['DateTime'], ParentType, ContextType>;
   id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
   identityProviders?: Resolver<ReadonlyArray<ResolversTypes['IdentityProvider']>, ParentType, ContextType>;
-  jobs?: Resolver<ReadonlyArray<ResolversTypes['TenantJob']>, ParentType, ContextType>;
+  jobs?: Resolver<ReadonlyArray<ResolversTypes['_TenantJob']>, ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   quota?: Resolver<ResolversTypes['Quota'], ParentType, ContextType>;
   usage?: Resolver<ResolversTypes['Usage'], ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
-};
-
-export type TenantJobResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['TenantJob'] = ResolversParentTypes['TenantJob']> = {
-  description?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
-  id?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
-  keyspaces?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
-  kind?: Resolver<ResolversTypes['TenantJobKind'], ParentType, ContextType>;
-  obstacle?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
-  processed?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
-  progress?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
 };
 
 export type TopologyChangeResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['TopologyChange'] = ResolversParentTypes['TopologyChange']> = {
@@ -2821,6 +2804,23 @@ export type WritePlanResolvers<ContextType = RequestContext, ParentType extends 
   summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
+export type _SchemaPushVersionResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_SchemaPushVersion'] = ResolversParentTypes['_SchemaPushVersion']> = {
+  author?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  pushedAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
+  sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+};
+
+export type _TenantJobResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_TenantJob'] = ResolversParentTypes['_TenantJob']> = {
+  description?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  id?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  keyspaces?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  kind?: Resolver<ResolversTypes['_TenantJobKind'], ParentType, ContextType>;
+  obstacle?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  processed?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  progress?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+};
+
 export type Resolvers<ContextType = RequestContext> = {
   AccessCheck?: AccessCheckResolvers<ContextType>;
   AccessLookup?: AccessLookupResolvers<ContextType>;
@@ -2895,7 +2895,6 @@ export type Resolvers<ContextType = RequestContext> = {
   SchemaPushChange?: SchemaPushChangeResolvers<ContextType>;
   SchemaPushIndex?: SchemaPushIndexResolvers<ContextType>;
   SchemaPushPayload?: SchemaPushPayloadResolvers<ContextType>;
-  SchemaPushVersion?: SchemaPushVersionResolvers<ContextType>;
   SchemaPushWarning?: SchemaPushWarningResolvers<ContextType>;
   SeenEvents?: SeenEventsResolvers<ContextType>;
   SessionToken?: GraphQLScalarType;
@@ -2906,13 +2905,14 @@ export type Resolvers<ContextType = RequestContext> = {
   Snapshot?: SnapshotResolvers<ContextType>;
   Subscription?: SubscriptionResolvers<ContextType>;
   Tenant?: TenantResolvers<ContextType>;
-  TenantJob?: TenantJobResolvers<ContextType>;
   TopologyChange?: TopologyChangeResolvers<ContextType>;
   TopologyPlan?: TopologyPlanResolvers<ContextType>;
   TransactPayload?: TransactPayloadResolvers<ContextType>;
   Usage?: UsageResolvers<ContextType>;
   UserToken?: UserTokenResolvers<ContextType>;
   WritePlan?: WritePlanResolvers<ContextType>;
+  _SchemaPushVersion?: _SchemaPushVersionResolvers<ContextType>;
+  _TenantJob?: _TenantJobResolvers<ContextType>;
 };
 
 export type DirectiveResolvers<ContextType = RequestContext> = {
