@@ -4,6 +4,7 @@ import { objectText } from '../json/tree.ts';
 import { memoize } from '../runtime/memoize.ts';
 import { mapFields, memberName } from './aliases.ts';
 import type { Field, FieldType, RecordShape } from './model.ts';
+import { namedTypeOf } from './field-types.ts';
 
 /** A field of a stored record. `apiNames` are its current name and its aliases, if it was renamed. */
 export interface LabeledField extends Field {
@@ -53,6 +54,24 @@ export function objectWithCurrentNames(
       const field = fields.find((one) => one.name === name);
       if (field) return [[currentName(field), valueWithCurrentNames(shape, field.type, text)]];
       return taken.has(name) ? [] : [[name, text]];
+    }),
+  );
+}
+
+/** Converts a parsed record whose members may have current names or aliases to its stored form. */
+export function withStoredMembers(
+  shape: RecordShape,
+  value: unknown,
+  fields: readonly LabeledField[] = shape.fields,
+): unknown {
+  if (Array.isArray(value)) return value.map((item) => withStoredMembers(shape, item, fields));
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, member]: [string, unknown]) => {
+      const field = fields.find((one) => (one.apiNames ?? [one.name]).includes(name));
+      const type = field && namedTypeOf(field.type);
+      const inner = type?.kind === 'object' ? shape.objects[type.name] : undefined;
+      return [field?.name ?? name, inner ? withStoredMembers(shape, member, inner) : member];
     }),
   );
 }

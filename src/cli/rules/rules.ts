@@ -17,6 +17,9 @@ import {
   toRule,
 } from './format.ts';
 import { readRules, withRuleErrors } from './rules-file.ts';
+import { withStoredMembers } from '../../models/current-names.ts';
+import { fetchShape } from '../transfer/model-shape.ts';
+import { createDataClient } from '../data/data-client.ts';
 
 type Subcommand = (flags: Flags, ctx: CliContext, args: readonly string[]) => Promise<number>;
 
@@ -100,15 +103,19 @@ const checkQuery = `query ($keyspace: String!, $key: String!, $operation: Access
 async function checkAccess(
   flags: Flags,
   ctx: CliContext,
-  [keyspace = '', operationArg = '', keyArg]: readonly string[],
+  [name = '', operationArg = '', keyArg]: readonly string[],
 ): Promise<number> {
   const operation = parseOperation(operationArg);
   const key = keyArg ?? stringFlag(flags, 'key');
   if (key === undefined) throw new UsageError('Missing KEY.');
   const claims = parseClaims(flags);
-  const newValue = parseNewValue(flags, operation);
+  const given = parseNewValue(flags, operation);
   const file = stringFlag(flags, 'rules');
-  const draft = file === undefined ? undefined : await readRules(file, keyspace, flags, ctx);
+  const draft = file === undefined ? undefined : await readRules(file, name, flags, ctx);
+  // Rules use the stored names of a renamed model and its fields.
+  const shape = await fetchShape(createDataClient(flags, ctx), name);
+  const keyspace = shape?.name ?? name;
+  const newValue = shape ? withStoredMembers(shape, given) : given;
   const variables = { keyspace, key, operation, claims, newValue, rules: draft?.rules };
   const { checkAccess: result } = await withRuleErrors(draft, () =>
     queryGateway<{ checkAccess: { allowed: boolean; rules: readonly RuleResultData[] } }>(

@@ -45,7 +45,11 @@ beforeAll(async () => {
     return { results: input.items.map(resultOf), ...more };
   }
   const get = (_target, name) => (name === 'putMany' ? putMany : store[name]?.bind(store));
-  edge = await startMemoryEdge({ store: new Proxy({}, { get }), schemas });
+  const checkAccess = async (_caller, { keyspace, newValue }) => ({
+    allowed: keyspace === 'Store' && newValue === '{"title":"A"}',
+    rules: [],
+  });
+  edge = await startMemoryEdge({ store: new Proxy({}, { get }), schemas, rules: { checkAccess } });
 });
 afterEach(() => void (errorOf = undefined));
 afterAll(async () => {
@@ -77,6 +81,11 @@ test('a renamed model is imported by either name, and exported with the new ones
   expect(columns.match(/"name":"A","sites":\[{"town":"Oslo"}]/g)).toHaveLength(2);
   for (const file of [stored, columns, await exported('Shop', '--columns', '--format', 'csv')])
     expect((await load('Shop', file)).counts).toMatchObject({ kept: 2, replaced: 0, written: 0 });
+});
+
+test('rules check sends the stored names of a model and its fields', async () => {
+  const args = ['rules', 'check', 'Shop', 'create', 'c', '--new-value', '{"name":"A"}'];
+  expect((await runAt(edge, args)).out).toMatch(/^Allowed/);
 });
 
 describe('the check before the first write', () => {
