@@ -189,3 +189,34 @@ test.each(Object.entries(publicSchemas))(
     }
   },
 );
+
+test('renamed models keep their transactions and cascades, also after a return to the first file', async () => {
+  const strict = '@model(minimumWriteLevel: LINEARIZABLE)';
+  const file = ([list, item, field], from = () => '') => `
+    type ${list} ${strict} ${from('Shelf')} { id: ID!  name: String }
+    type ${item} ${strict} ${from('Book')} @index(name: "byParent", fields: ["${field}"]) {
+      id: ID!
+      ${field}: ID! ${from('shelfId')}
+      parent: ${list}! @belongsTo(field: "${field}", onDelete: CASCADE)
+    }`;
+  const first = file(['Shelf', 'Book', 'shelfId']);
+  await push(first);
+  await push(file(['Rack', 'Entry', 'rackId'], (old) => `@renamed(from: "${old}")`));
+  await must(
+    app,
+    `mutation @transaction {
+      a: createShelf(input: { id: "a" }) { id }
+      b: createRack(input: { id: "b" }) { id }
+      x: createEntry(input: { id: "x", rackId: "a" }) { id }
+      y: createBook(input: { id: "y", shelfId: "b" }) { id }
+    }`,
+  );
+  await must(app, 'mutation { deleteRack(id: "a") { id } }');
+  const left = { nodes: [{ id: 'y', parent: { id: 'b' } }] };
+  const list = async (field) =>
+    (await send(app, `{ list: ${field} { nodes { id parent { id } } } }`)).data?.list;
+  await eventually(async () => expect(await list('entries')).toEqual(left));
+  await push(first);
+  await eventually(async () => expect(await list('entries')).toBeUndefined());
+  expect(await list('books')).toEqual(left);
+});

@@ -1,0 +1,28 @@
+import { join } from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
+import { writeBackup } from '../../../src/cli/backup/backup.ts';
+import { connect } from '../../graphql/models/push/support.ts';
+import { temporaryFiles } from '../rules/files.ts';
+import { openSite, recorder, restore } from './cluster.ts';
+
+const file = join(temporaryFiles().directory, 'backup');
+const [from, to] = [openSite(), openSite()];
+afterAll(() => Promise.all([from, to].map(({ assembled }) => assembled.close())));
+
+test('a restore keeps the stored names that the schema file no longer mentions', async () => {
+  const [source, target] = [from, to].map(({ assembled }) => connect(assembled, 'shop'));
+  const latest = 'type Todo @model { id: ID! name: String }';
+  await source.push('type Task @model { id: ID! title: String }');
+  await source.put('Task', 't', { title: 'Kept' });
+  await source.push(
+    'type Todo @model @renamed(from: "Task") { id: ID! name: String @renamed(from: "title") }',
+  );
+  await source.push(latest, { force: true });
+  await writeBackup(file, { deployment: from, selection: {} }, recorder().ctx);
+
+  expect((await restore(file, to)).code).toBe(0);
+  expect(await target.push(latest)).toMatchObject({ applied: false });
+  const { models } = await target.run('{ models { models } }');
+  expect(models).toMatchObject([{ name: 'Task', names: { type: 'Todo' } }]);
+  expect(await target.value('Task', 't')).toEqual({ title: 'Kept' });
+});
