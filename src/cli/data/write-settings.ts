@@ -25,12 +25,17 @@ export interface WriteSettings {
   readonly singleVersionReason: string | undefined;
 }
 
-export async function fetchWriteSettings(client: DataClient, name: string): Promise<WriteSettings> {
+/** `findAdvice` can replace the advice to create a keyspace that does not exist. */
+export async function fetchWriteSettings(
+  client: DataClient,
+  name: string,
+  findAdvice?: () => Promise<string | undefined>,
+): Promise<WriteSettings> {
   const { keyspace } = await client.request<{ keyspace: KeyspaceData | null }>(query, { name });
-  if (!keyspace)
-    throw new Error(
-      `Keyspace "${name}" does not exist. Create it with "quorate keyspace create ${name}". (KEYSPACE_NOT_FOUND)`,
-    );
+  if (!keyspace) {
+    const advice = (await findAdvice?.()) ?? `Create it with "quorate keyspace create ${name}".`;
+    throw new Error(`Keyspace "${name}" does not exist. ${advice} (KEYSPACE_NOT_FOUND)`);
+  }
   const { defaultTtlSeconds, conflicts, defaultWriteLevel, maxValueBytes } = keyspace;
   const level = (client.commonVariables()['consistency'] ?? defaultWriteLevel) as LevelName;
   const reasons = [

@@ -35,9 +35,15 @@ export const transferCommands = {
         choices: ['reject', 'last'],
       },
       'dry-run': { help: 'Check the file, and write nothing' },
+      replace: {
+        help: 'Models: Reset the fields that the file lacks, instead of keeping their stored values',
+      },
+      'allow-orphans': {
+        help: 'Models: Import records whose parent was deleted, although onDelete may delete or detach them',
+      },
       'time-zone': {
         value: 'ZONE',
-        help: 'Models: Zone of times without an offset, such as UTC or Europe/Berlin',
+        help: 'Models: Zone of times without an offset, and of dates written as its midnight, such as UTC or Europe/Berlin',
         default: 'reject them',
       },
       dst: {

@@ -1,7 +1,9 @@
+import { editDistance } from '../../config/suggest.ts';
 import { toLabeledShape } from '../../models/current-names.ts';
 import type { RecordShape } from '../../models/model.ts';
 import { newField } from '../client/graphql-client.ts';
 import type { DataClient } from '../data/data-client.ts';
+import { looseName } from './columns.ts';
 
 interface ListedModel {
   readonly shape: RecordShape;
@@ -17,11 +19,28 @@ export async function fetchShape(
   client: DataClient,
   name: string,
 ): Promise<RecordShape | undefined> {
+  const models = await fetchModels(client);
+  const model =
+    models.find(({ declaredAs }) => declaredAs === name) ??
+    models.find(({ shape }) => shape.name === name);
+  return model && toLabeledShape(model.shape);
+}
+
+/** Returns a question that names the model that `name` is probably a misspelling of. */
+export async function suggestModel(client: DataClient, name: string): Promise<string | undefined> {
+  const names = (await fetchModels(client)).map(
+    ({ declaredAs, shape }) => declaredAs ?? shape.name,
+  );
+  const distance = (other: string): number => editDistance(looseName(name), looseName(other));
+  const [closest] = names
+    .filter((other) => distance(other) <= Math.min(3, Math.ceil(other.length / 3)))
+    .sort((a, b) => distance(a) - distance(b));
+  return closest && `Did you mean the model "${closest}"?`;
+}
+
+async function fetchModels(client: DataClient): Promise<readonly ListedModel[]> {
   const { models: catalog } = await client.request<{
     models?: { models: readonly ListedModel[] };
   }>(`{ __typename ${newField('models', 'models')} }`, {});
-  const model =
-    catalog?.models.find(({ declaredAs }) => declaredAs === name) ??
-    catalog?.models.find(({ shape }) => shape.name === name);
-  return model && toLabeledShape(model.shape);
+  return catalog?.models ?? [];
 }

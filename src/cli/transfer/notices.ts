@@ -7,6 +7,7 @@ export type NoticeKind =
   | 'possible totals'
   | 'columns with mixed types'
   | 'duplicate keys'
+  | 'members without a field'
   | 'unusual keys'
   | 'unusual values'
   | 'ignored expiry times'

@@ -1,7 +1,11 @@
 import { nestingDepth, rootSource } from '../../json/source.ts';
+import type { Field } from '../../models/model.ts';
 import { checkKey } from '../../service/request/validation.ts';
 import { truncate } from '../output/printable.ts';
 import { FileError } from './decode.ts';
+
+/** A field, after the embedded objects that contain it. */
+export type FieldPath = readonly Field[];
 
 /** One key of an import file, with its line number. */
 export interface Row {
@@ -17,6 +21,10 @@ export interface Row {
   readonly isPermanent?: boolean;
   /** The values that do not fit the model. Such a row is never written. */
   readonly problems?: readonly FileError[];
+  /** The fields for which a table's row has a column or member. Not set for the whole `value` of an export. */
+  readonly namedFields?: readonly FieldPath[];
+  /** The fields that the entire file lacks. An existing record keeps its values for them. */
+  readonly keptFields?: readonly FieldPath[];
 }
 
 /** The deepest nesting that the gateway accepts in a value. */

@@ -15,6 +15,15 @@ const sdl = `
   }
   type Shop @model @renamed(from: "Store") { id: ID!  name: String @renamed(from: "title")  sites: [Site!] }
   type Site { town: String @renamed(from: "city") }
+  type Venue @model(conflicts: SIBLINGS) {
+    id: ID!  name: String!  seats: Int  listed: Boolean! @default(value: true)  address: Address
+  }
+  type Address { city: String  zip: String }
+  type Gig @model @index(name: "byVenue", fields: ["venueId"]) @index(name: "byMain", fields: ["mainId"]) {
+    id: ID!  venueId: ID @renamed(from: "hallId")  mainId: ID
+    venue: Venue @belongsTo(field: "venueId", onDelete: CASCADE)
+    main: Gig @belongsTo(field: "mainId", onDelete: SET_NULL)
+  }
   type Note @model { id: ID!  authorId: ID! @createdBy  topic: String @immutable }`;
 const assembled = openOverMemory({ requestMs: 20_000 });
 let edge;
@@ -120,6 +129,104 @@ describe('the check before the first write', () => {
     expect(counts).toEqual({ checked: 2, replaced: 1, skipped: 0 });
     expect(await countOf('Song', 'dry')).toBe(0);
   });
+});
+
+const recordOf = async (keyspace, key) =>
+  JSON.parse(await exported(keyspace, '--prefix', key)).value;
+
+describe('a field that the file lacks', () => {
+  const address = { city: 'Ulm', zip: '1' };
+  const venue = { name: 'A', seats: 5, listed: false, address };
+  const reset = { name: 'B', listed: true };
+
+  test.each([
+    ['stays with CSV', 'id,seats\nv,6\n', { ...venue, seats: 6 }],
+    ['stays beside an empty cell', 'id,seats\nv,\n', { ...venue, seats: undefined }],
+    ['stays if ignored', 'id,name,seats\nv,B,6\n', { ...venue, name: 'B' }, ['--ignore', 'seats']],
+    ['stays in an embedded object', 'id,address_zip\nv,\n', { ...venue, address: { city: 'Ulm' } }],
+    ['stays with JSON', '{"id":"v","address":{"zip":"2"}}', { ...venue, address: { zip: '2' } }],
+    [
+      'is reset if a later row names it',
+      '{"id":"v","name":"B"}\n{"id":"w","name":"B","listed":false}',
+      { ...venue, ...reset },
+    ],
+    [
+      'is reset if a skipped row names it',
+      '{"id":"w","name":"B","listed":false}\n{"id":"v","name":"B"}',
+      { ...venue, ...reset },
+      ['--skip', '1'],
+    ],
+    ['is reset with --replace', 'id,name\nv,B\n', reset, ['--replace']],
+    ['is reset by an export', '{"key":"v","value":{"name":"B","listed":true}}', reset],
+  ])('%s', async (_name, file, expected, options = []) => {
+    await load('Venue', JSON.stringify({ key: 'v', value: venue }));
+    expect((await load('Venue', file, options)).message).toBeUndefined();
+    expect(await recordOf('Venue', 'v')).toEqual(expected);
+    expect((await load('Venue', file, options)).counts).toMatchObject({ written: 0 });
+  });
+
+  test.each([
+    ['in a new record', 'id,seats\nnew,1\n'],
+    ['if a later row names it', '{"id":"old","seats":1}\n{"id":"new","name":"B"}'],
+  ])('is still required %s', async (_name, file) => {
+    await load('Venue', 'id,name\nold,A\n');
+    const { counts, message } = await load('Venue', file);
+    expect([counts, message]).toEqual([undefined, expect.stringMatching(/"name" is required/)]);
+  });
+
+  test('is not guessed from versions that disagree', async () => {
+    const siblings = [5, 6].map((seats) => ({ value: { ...venue, seats } }));
+    await load('Venue', JSON.stringify({ key: 'split', siblings }));
+    expect((await load('Venue', 'id,name\nsplit,B\n')).message).toMatch(/in conflict.*\nNothing/);
+    await load('Venue', 'id,seats\nsplit,7\n');
+    expect(await recordOf('Venue', 'split')).toEqual({ ...venue, seats: 7 });
+  });
+});
+
+test('an export with the values of removed fields imports again, with one notice each', async () => {
+  const older = sdl.replace('seats: Int', '$& fax: ID').replace('zip: String', '$& floor: Int');
+  const { shape } = pushedSchema(older).compiled.models.find(({ name }) => name === 'Venue');
+  const value = JSON.stringify({ name: 'A', fax: '1', address: { zip: '1', floor: 2 } });
+  for (const key of ['r1', 'r2']) {
+    const write = { keyspace: 'Venue', key, value, record: { action: 'create', shape } };
+    await assembled.store.put(principalOf('ADMIN'), write, {});
+  }
+  const input = await exported('Venue', '--prefix', 'r');
+  await runAt(edge, ['delete', 'Venue', 'r1']);
+  const { out, err } = await runAt(edge, ['import', 'Venue'], { input });
+  expect(JSON.parse(out)).toMatchObject({ written: 1, kept: 1 });
+  expect(err.match(/member "[\w.]+"/g).sort()).toEqual(['member "address.floor"', 'member "fax"']);
+  expect(await recordOf('Venue', 'r1')).toEqual({ name: 'A', address: { zip: '1' } });
+  expect((await load('Venue', 'id,seats\nr2,1\n')).counts).toMatchObject({ written: 1 });
+});
+
+describe('a row with a parent', () => {
+  beforeAll(async () => {
+    await load('Venue', 'id,name\nhere,A\ngone,A\n');
+    await load('Gig', 'id\ngone\n');
+    for (const model of ['Venue', 'Gig']) await runAt(edge, ['delete', model, 'gone']);
+  });
+
+  test.each([
+    ['that is deleted', 'g,gone,', /^Line 2: .*"venueId".*Venue "gone".*delete this.*parent first/],
+    ['that a later row restores', 'g,,gone\ngone,,', /^Line 2: .*Gig "gone".*clear the field/],
+    ['whose ID another model restores', 'gone,,\ng,gone,', /^Line 3: .*Venue "gone"/],
+    ['that exists', 'g,here,', /^$/],
+    ['that never existed', 'g,never,""', /^$/],
+    ['that an earlier row restores', 'gone,,\ng,,gone', /^$/],
+    ['that is deleted, with --allow-orphans', 'g,gone,', /^$/, ['--allow-orphans']],
+  ])('%s', async (_name, rows, expected, options = []) => {
+    const file = `id,venueId,mainId\n${rows}\n`;
+    expect((await load('Gig', file, ['--dry-run', ...options])).message ?? '').toMatch(expected);
+  });
+});
+
+test.each([
+  ['Songs', /Did you mean the model "Song"/],
+  ['venue', /Did you mean the model "Venue"/],
+  ['other', /keyspace create other/],
+])('the unknown name %s gets advice', async (name, advice) => {
+  expect((await load(name, 'id\n')).message).toMatch(advice);
 });
 
 test('a table with counters and sets, and its exports, import again without a write', async () => {

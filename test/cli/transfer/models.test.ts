@@ -132,6 +132,13 @@ describe.each(kinds)('a model with $kind', ({ name, generated }) => {
     expect(anonymous).toMatch(/^Line 2: .*"authorId" is required. Only a signed-in user/);
   });
 
+  test('a table keeps the immutable and required fields that it lacks', async () => {
+    await load('WRITER', name, [{ key: 'partial', value: post }]);
+    expect(await load('ada', name, 'id,stars\npartial,3\n')).toMatchObject({ written: 1 });
+    const [{ value }] = await exported(name, 'partial');
+    expect(value).toEqual({ ...post, stars: 3, updatedAt: expect.any(String) });
+  });
+
   test('a row that fails its checks stops the import before any write', async () => {
     const rows = [post, { ...post, title: 'far too long', stars: 0 }].map((value, index) => ({
       key: `bad${index}`,
@@ -165,6 +172,13 @@ describe.each(kinds)('a model with $kind', ({ name, generated }) => {
     );
     const authors = (await exported(name, 'own')).map(({ value }) => value.authorId);
     expect(authors).toEqual(generated ? [] : ['ada']);
+  });
+
+  test("a user's edit during the import survives in a field that the table lacks", async () => {
+    await load('WRITER', name, [{ key: 'beside', value: post }]);
+    beforeWrite = () => mutate('bob', `update${name}(id: "beside", input: { title: "by Bob" })`);
+    await load('WRITER', name, 'id,stars\nbeside,3\n');
+    expect((await exported(name, 'beside'))[0].value.title).toBe('by Bob');
   });
 
   test("a user's edit during the import is kept and reported", async () => {

@@ -96,6 +96,11 @@ describe("the field's type decides how a value is read", () => {
     ['day', '31-JAN-26', '2026-01-31', { dates: 'dmy', 'first-year': '1970' }],
     ['day', '2026-02-30', /a date/],
     ['day', '2026-01-31 12:00', /time of day/],
+    ['day', '2026-01-30T23:00:00.000Z', /time of day.*--time-zone/],
+    ['day', '2026-01-30T23:00:00.000Z', '2026-01-31', berlin],
+    ['day', '2026-01-31T05:00:00.000Z', '2026-01-31', { 'time-zone': 'America/New_York' }],
+    ['day', '2018-11-04T03:00:00.000Z', '2018-11-04', { 'time-zone': 'America/Sao_Paulo' }],
+    ['day', '2026-07-30T23:00:00.000Z', /not midnight in Europe.Berlin/, berlin],
     ['day', '46053', /Format the column/],
     ...[
       '2026-01-31T12:00:00Z',
@@ -249,8 +254,23 @@ describe('variants of one table', () => {
     ['two columns for a field', 'id,zip,ZIP\n', /both fill field "zip"/],
     ['a bad value in a table', tables('orders').replace('true', '5'), /^Line 2: column "is_paid"/],
     ['an empty required cell', csv.replace('Bo', ''), /^Line 3: column "buyerName".*required/],
-  ])('%s is reported', async (_name, content, message) => {
-    expect(await read(order, content)).toMatch(message);
+    ['a short --header', copy, /only 2 columns. Name each .* --header/, { header: 'id,buyerName' }],
+    ['a long --header', copy, /header too long.* --header/, { header: `${header},rank` }],
+  ])('%s is reported', async (_name, content, message, flags = {}) => {
+    expect(await read(order, content, flags)).toMatch(message);
+  });
+
+  test.each([
+    'id\n" a"\n',
+    'id,ref\na,b \n',
+    'id\tref\na \t\\N\n',
+    '{"id":" a"}',
+    '{"id":"a","ref":"b "}',
+  ])('an ID with surrounding spaces causes a warning: %j', async (content) => {
+    const notices = [];
+    const notify = (_kind, _line, message) => notices.push(message);
+    await Array.fromAsync(createRowReader({})(chunksOf(content), notify, thing));
+    expect(notices).toEqual([expect.stringMatching(/^the key ".*spaces|the ID "b "/)]);
   });
 
   test.each([

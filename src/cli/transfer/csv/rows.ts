@@ -79,9 +79,13 @@ function createRecordReader(
   });
   const minCells = options.allowsShortRows ? 0 : names.findLastIndex((name) => name !== '') + 1;
   const isHeaderQuoted = syntax !== 'copy' && header.quoted.every(Boolean);
+  const widthAdvice =
+    options.header || syntax === 'copy'
+      ? `Name each column of the file in ${options.header ? '--header' : 'its header'}, in order`
+      : undefined;
   const toRow =
     model && isModelTable(names, model)
-      ? createModelRowReader(header, syntax, model)
+      ? createModelRowReader(header, syntax, { ...model, widthAdvice })
       : createUntypedReader(header, { ...options, isExport: isKeyValue }, model);
   return (record) => {
     const { line, cells, quoted } = record;
@@ -91,7 +95,7 @@ function createRecordReader(
     if (cells.length < minCells)
       throw new FileError(
         line,
-        `the row has ${cells.length} of the header's ${minCells} cells, so the file may be truncated or a line break may be unquoted. Pass --short-rows if rows omit their empty last cells`,
+        `the row has ${cells.length} of the header's ${minCells} cells, so the file may be truncated${widthAdvice ? ` or the header too long. ${widthAdvice}` : ' or a line break may be unquoted'}. Pass --short-rows if rows omit their empty last cells`,
       );
     // Postgres quotes "" and "null" to distinguish them from NULL. Quotes carry no meaning if every cell is quoted.
     return toRow(record, !isHeaderQuoted || !quoted.every(Boolean));

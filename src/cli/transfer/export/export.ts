@@ -19,7 +19,7 @@ import { scanPages } from '../../data/range.ts';
 import { exitCodes } from '../../exit-codes.ts';
 import { checkOutputFile } from '../../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../../output/progress.ts';
-import { fetchShape } from '../model-shape.ts';
+import { fetchShape, suggestModel } from '../model-shape.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { chooseFormat } from './choose-format.ts';
 import { currentName } from '../../../models/current-names.ts';
@@ -84,7 +84,9 @@ async function resolveSource(
   const shape = await fetchShape(client, name);
   if (flags['columns'] !== true) return { keyspace: shape?.name ?? name };
   if (shape) return { keyspace: shape.name, shape };
-  throw new UsageError(`--columns applies only to a model, and none is named "${name}".`);
+  const problem = `--columns applies only to a model, and none is named "${name}".`;
+  const advice = await suggestModel(client, name);
+  throw new UsageError(advice ? `${problem} ${advice}` : problem);
 }
 
 /**

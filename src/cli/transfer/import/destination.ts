@@ -7,7 +7,7 @@ import {
   fetchWriteSettings,
   type WriteSettings,
 } from '../../data/write-settings.ts';
-import { fetchShape } from '../model-shape.ts';
+import { fetchShape, suggestModel } from '../model-shape.ts';
 import type { ReadTarget } from '../stored-keys.ts';
 
 /**
@@ -37,7 +37,7 @@ export interface Destination extends ReadTarget {
 export async function resolveDestination(client: DataClient, name: string): Promise<Destination> {
   const shape = await fetchShape(client, name);
   const keyspace = shape?.name ?? name;
-  const settings = await fetchWriteSettings(client, keyspace);
+  const settings = await fetchWriteSettings(client, keyspace, () => suggestModel(client, name));
   const { merges, hasDefaultTtl, singleVersionReason, level, maxValueBytes } = settings;
   const isLinearizable = level === 'LINEARIZABLE';
   const isStrict = isLinearizable && (await hasStrictContext(client, keyspace));

@@ -5,11 +5,13 @@ import { isHumanOutput } from '../../data/entry-format.ts';
 import { exitCodes } from '../../exit-codes.ts';
 import { stopOnInterrupt } from '../../interrupt.ts';
 import { formatCount, formatQuantity, createProgressLine } from '../../output/progress.ts';
-import { Notices } from '../notices.ts';
+import { Notices, type Notify } from '../notices.ts';
 import { choiceFlag, createRowReader } from '../row-reader.ts';
 import type { Row } from '../row.ts';
+import { AbsentFields } from './absent-fields.ts';
 import { splitIntoBatches } from './batches.ts';
 import { checkFile, type CheckedFile } from './check-file.ts';
+import { DeletedParents } from './deleted-parents.ts';
 import { resolveDestination, type Destination } from './destination.ts';
 import { openSource } from './source.ts';
 import { Spool } from './spool.ts';
@@ -27,29 +29,39 @@ export async function importCommand(
   const source = openSource(file, ctx, spool);
   const read = createRowReader(flags);
   const destination = await resolveDestination(createDataClient(flags, ctx), keyspace);
-  const { shape } = destination;
+  const { shape, client } = destination;
   const display = createProgressLine(ctx);
   const notices = new Notices((text) => {
     display.clear();
     ctx.printErr(text);
   });
+  const absent = shape && flags['replace'] !== true ? new AbsentFields(shape) : undefined;
+  const readRows = (notify?: Notify): AsyncIterable<Row> => {
+    const rows = read(source(), notify, shape);
+    return skipRows(skip, absent?.mark(rows) ?? rows);
+  };
+  const checksParents = shape?.cascades && flags['allow-orphans'] !== true;
+  const check = (to: Notices): Promise<CheckedFile> =>
+    checkFile(readRows(to.notify), {
+      destination,
+      rejectsDuplicates: duplicates === 'reject',
+      parents: checksParents ? new DeletedParents(shape, client, ctx.clock) : undefined,
+      spool,
+      clock: ctx.clock,
+      notices: to,
+      onProgress: (rows) => display.show({ rows }),
+    }).finally(() => display.clear());
   try {
     // Reading is much faster than writing, so a first pass finds all file errors, including a bad gzip checksum, before
     // any write.
-    const checked = await checkFile(skipRows(skip, read(source(), notices.notify, shape)), {
-      destination,
-      rejectsDuplicates: duplicates === 'reject',
-      spool,
-      clock: ctx.clock,
-      notices,
-      onProgress: (rows) => display.show({ rows }),
-    }).finally(() => display.clear());
+    const checked = await check(notices);
+    // The first rows were checked as if they kept a field that a later row names.
+    if (absent?.hasShrunk) await check(new Notices(() => undefined));
     if (flags['dry-run'] === true) {
       ctx.print(formatCheck(checked, notices, isHumanOutput(flags, ctx)));
       return exitCodes.ok;
     }
-    const rows = skipRows(skip, read(source(), undefined, shape));
-    return await writeFile({ rows, checked, skip, destination, notices }, flags, ctx);
+    return await writeFile({ rows: readRows(), checked, skip, destination, notices }, flags, ctx);
   } finally {
     notices.printTotals();
     spool.close();

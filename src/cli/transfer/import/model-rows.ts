@@ -13,13 +13,14 @@ import {
 } from '../../../service/records/protected-write.ts';
 import { FileError } from '../decode.ts';
 import type { Row } from '../row.ts';
+import { withoutStrayMembers } from '../typed/stray-members.ts';
 import type { Destination } from './destination.ts';
 import { memberName } from '../../../models/aliases.ts';
 
-/** Returns whether `json` differs from the stored record only in its spelling, or in what the gateway sets itself. */
+/** Returns whether `json` differs from the stored record only in its spelling, in removed fields, or in what the gateway sets. */
 export function leavesUnchanged(shape: RecordShape, json: string, stored: string): boolean {
   if (json === stored) return true;
-  const before = normalize(shape, stored);
+  const before = normalize(shape, withoutStrayMembers(shape, stored));
   const after = completeRecord(shape, normalize(shape, json), { before, sub: undefined, nowMs: 0 });
   return sameJson(after, before);
 }

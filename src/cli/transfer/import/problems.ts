@@ -1,5 +1,5 @@
 import { formatQuantity } from '../../output/progress.ts';
-import type { FileError } from '../decode.ts';
+import { FileError } from '../decode.ts';
 
 const maxListed = 20;
 /** One wrong column can fail every row, and must not hide the problems of the others. */
@@ -20,6 +20,17 @@ export class Problems {
     if (this.#listed.length < maxListed && alike.length < maxListedPerColumn)
       this.#listed.push(error);
     this.#count += 1;
+  }
+
+  /** Runs a check, and adds the problem that it throws. */
+  attempt<T>(check: () => T): T | undefined {
+    try {
+      return check();
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      this.add(error);
+      return undefined;
+    }
   }
 
   addUnlisted(count: number): void {

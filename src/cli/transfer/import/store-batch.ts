@@ -4,6 +4,7 @@ import type { Notify } from '../notices.ts';
 import { excerpt, type Row } from '../row.ts';
 import { readKeys, type StoredState } from '../stored-keys.ts';
 import { retryTimeoutMs, retryTransient, retryDelay } from '../transient-errors.ts';
+import { withKeptFields } from './absent-fields.ts';
 import type { Batch } from './batches.ts';
 import type { Destination } from './destination.ts';
 import { sendWrites, type Failure, type Outcome, type Write } from './send-writes.ts';
@@ -61,17 +62,18 @@ export async function storeBatch(
   let writesByRow: (readonly Pending[])[] = [];
   try {
     const nowMs = context.clock.nowMs();
-    const live = batch.rows
-      .map((row) => ({ row, versions: liveVersions(row, context, nowMs) }))
-      .filter(({ versions }) => versions.length > 0);
+    const live = batch.rows.filter((row) => liveVersions(row, context, nowMs).length > 0);
     counts.expired = batch.rows.length - live.length;
     const stateOf = await read(
-      live.map(({ row }) => row.key),
+      live.map(({ key }) => key),
       context,
     );
-    writesByRow = live.map(({ row, versions }) =>
-      planWrites(row, versions, stateOf(row.key), context),
-    );
+    writesByRow = live.map((row) => {
+      const state = stateOf(row.key);
+      // The kept values come from the read whose context the write carries.
+      const whole = withKeptFields(row, storedVersions(state), context.shape);
+      return planWrites(whole, liveVersions(whole, context, nowMs), state, context);
+    });
     await writeAll(writesByRow.flat(), ledger, context);
   } catch (error) {
     ledger.errors.push(error as Error);

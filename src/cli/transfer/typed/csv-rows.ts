@@ -27,7 +27,7 @@ function idColumn(names: readonly string[], options: ModelOptions): number {
 export function createModelRowReader(
   header: CsvRecord,
   syntax: Syntax,
-  modelOptions: ModelOptions,
+  modelOptions: ModelOptions & { readonly widthAdvice: string | undefined },
 ): (record: CsvRecord, hasLiterals: boolean) => Row {
   // An unnamed column goes by its position, so that options can refer to it.
   const names = header.cells.map((cell, index) => cell.trim() || `#${index + 1}`);
@@ -44,7 +44,7 @@ export function createModelRowReader(
     if (extra >= 0)
       throw new FileError(
         line,
-        `cell ${extra + 1} has ${excerpt(cells[extra] ?? '')}, but the header has only ${names.length} columns. Quote cells that contain the delimiter`,
+        `cell ${extra + 1} has ${excerpt(cells[extra] ?? '')}, but the header has only ${names.length} columns. ${modelOptions.widthAdvice ?? 'Quote cells that contain the delimiter'}`,
       );
     const inputs = cells.map((cell, index): Input => {
       const isQuoted = quoted[index] === true;

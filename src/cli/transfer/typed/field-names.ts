@@ -1,9 +1,7 @@
 import type { Field, RecordShape } from '../../../models/model.ts';
 import { looseName } from '../columns.ts';
 import { currentName, type LabeledField } from '../../../models/current-names.ts';
-
-/** A field, after the embedded objects that contain it. */
-export type FieldPath = readonly Field[];
+import type { FieldPath } from '../row.ts';
 
 /** Returns the items with this name, or else those that differ from it only in letter case and punctuation. */
 export function matchName<T>(

@@ -1,6 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { memberTexts } from '../../../json/source.ts';
 import { findRecordMisfit } from '../../../models/validation/check-record.ts';
+import { isNamed, looseName } from '../columns.ts';
 import type { FileError } from '../decode.ts';
 import {
   exportedRow,
@@ -9,9 +10,10 @@ import {
   type FileObject,
   type JsonOptions,
 } from '../json/rows.ts';
-import { checkDepth, maxDepth, type Row } from '../row.ts';
-import { matchFields } from './field-names.ts';
+import { checkDepth, excerpt, maxDepth, type Row } from '../row.ts';
+import { matchFields, matchPaths } from './field-names.ts';
 import { ModelTable, findKeyColumns, type ModelOptions } from './model-table.ts';
+import { withoutStrayMembers, type StrayMember } from './stray-members.ts';
 import { currentName } from '../../../models/current-names.ts';
 
 /** Objects that omit their nulls have many sets of members, and each set needs a table. */
@@ -73,11 +75,14 @@ export function createExportFitter(options: ModelOptions): (row: Row) => Row {
     const field = shape.fields.find(({ name }) => name === member);
     return field && matchFields(shape.fields, member)[0] !== field ? currentName(field) : member;
   };
+  const prune = createPruner(options);
   return (row) => {
     const problems: FileError[] = [];
-    const versions = row.versions.map((json) => {
-      if (!json.startsWith('{')) return json;
-      checkDepth(json, row.line, maxDepth);
+    const versions = row.versions.map((original) => {
+      if (!original.startsWith('{')) return original;
+      checkDepth(original, row.line, maxDepth);
+      if (!isReshaped && !findRecordMisfit(shape, original)) return original;
+      const json = prune(original, row.line);
       if (!isReshaped && !findRecordMisfit(shape, json)) return json;
       const members = memberTexts(json);
       const fitted = tableFor([...members.keys()].map(columnOf)).toRow(
@@ -90,6 +95,24 @@ export function createExportFitter(options: ModelOptions): (row: Row) => Row {
     });
     return { ...row, versions, ...(problems.length > 0 && { problems }) };
   };
+}
+
+/** Returns a function that leaves the values of removed fields out of a record, with one notice for each field. */
+function createPruner(options: ModelOptions): (json: string, line: number) => string {
+  const { shape, renames, ignored, notify } = options;
+  const reported = new Set<string>();
+  const isRead = ({ name, path, fields, members }: StrayMember): boolean =>
+    looseName(path) === 'id' ||
+    [...renames.keys(), ...ignored].some((column) => isNamed(path, column)) ||
+    matchPaths({ ...shape, fields }, name).some(([field]) => field && !members.has(field.name));
+  return (json, line) =>
+    withoutStrayMembers(shape, json, (stray) => {
+      if (isRead(stray)) return true;
+      const message = `leaving out the member ${excerpt(stray.path)} here and below, because ${shape.name} has no such field.`;
+      if (!reported.has(stray.path)) notify('members without a field', line, message);
+      reported.add(stray.path);
+      return false;
+    });
 }
 
 function toInputs(members: ReadonlyMap<string, string>): readonly { readonly json: string }[] {

@@ -17,8 +17,8 @@ import { CellError, type DateOrder } from '../csv/dates.ts';
 import { FileError } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
-import { excerpt, shellQuote, type Row } from '../row.ts';
-import { matchPaths, printPath, type FieldPath } from './field-names.ts';
+import { excerpt, shellQuote, type FieldPath, type Row } from '../row.ts';
+import { matchPaths, printPath } from './field-names.ts';
 import { ValueReader, idOfNumber, isText, type ValueFormat } from './values.ts';
 import { memberName } from '../../../models/aliases.ts';
 import { currentName } from '../../../models/current-names.ts';
@@ -88,6 +88,7 @@ export class ModelTable {
   readonly #expiryIndex: number;
   readonly #expiryReader: ValueReader;
   readonly #columns: Column[] = [];
+  readonly #namedFields: readonly FieldPath[];
   /** The line of the row that is being read, for warnings. */
   #line = 0;
 
@@ -99,6 +100,7 @@ export class ModelTable {
     this.#expiryReader = this.#createReader(names[this.#expiryIndex] ?? '');
     for (const [index, target] of targetNames(names, options).entries())
       if (target !== undefined && target !== exportedExpiry) this.#addColumn(index, target);
+    this.#namedFields = this.#columns.map(({ path }) => path);
   }
 
   /** Returns a row, which has `problems` if values do not fit. Without `givenKey`, the key columns supply the key. */
@@ -130,9 +132,10 @@ export class ModelTable {
       if (text !== '' && !(isId && text === key)) problems.push(new FileError(line, problem, name));
     }
     const expiry = attempt(this.#names[this.#expiryIndex] ?? '', () => this.#readExpiry(inputs));
-    if (problems.length > 0) return { line, key, versions: [], expiresAt: undefined, problems };
+    const row = { line, key, expiresAt: undefined, namedFields: this.#namedFields };
+    if (problems.length > 0) return { ...row, versions: [], problems };
     const json = this.#toJson(record, this.#options.shape.fields) ?? '{}';
-    return { line, key, versions: [json], expiresAt: undefined, ...expiry };
+    return { ...row, versions: [json], ...expiry };
   }
 
   #addColumn(index: number, target: string): void {
@@ -179,7 +182,7 @@ export class ModelTable {
       );
     const key = this.#isNull(name, idType, input) ? '' : plainText(input);
     if (key === '') throw new CellError('the key is empty');
-    if (input && 'text' in input && !input.isLiteral)
+    if (key !== key.trim() || (input && 'text' in input && !input.isLiteral))
       warnAboutKey(key, this.#line, this.#options.notify);
     return key;
   }

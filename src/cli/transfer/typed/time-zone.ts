@@ -40,6 +40,15 @@ export class TimeZone {
     return { instants: valid.length === 0 ? both : valid, isGap: valid.length === 0 };
   }
 
+  /** Returns the day, in ISO 8601, whose local midnight is this instant. */
+  dayStartingAt(instantMs: number): string | undefined {
+    const earlier = Math.floor(instantMs / dayMs) * dayMs;
+    const midnight = [earlier, earlier + dayMs].find((localMs) =>
+      this.instantsOf(localMs).instants.includes(instantMs),
+    );
+    return midnight === undefined ? undefined : new Date(midnight).toISOString().split('T')[0];
+  }
+
   #offsetAt(instantMs: number): number {
     return parseOffset(this.#format.format(instantMs).split('GMT')[1] ?? '');
   }

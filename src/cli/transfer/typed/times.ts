@@ -31,7 +31,18 @@ const monthNames =
 export function readDate(text: string, format: TimeFormat): string | undefined {
   const written = parseWritten(fromUnixTime(text) ?? text, format);
   if (!written || written.msOfDay === 0) return written?.day;
-  throw new CellError(`${excerpt(text)} has a time of day, which a Date cannot store`);
+  const problem = `${excerpt(text)} has a time of day, which a Date cannot store`;
+  const { day, msOfDay, offsetMs } = written;
+  const { timeZone } = format;
+  if (offsetMs === undefined) throw new CellError(problem);
+  // node-postgres turns a date into midnight in the zone of its process, which JSON then shows in UTC.
+  const midnightOf = timeZone?.dayStartingAt(Date.parse(day) + msOfDay - offsetMs);
+  if (midnightOf !== undefined) return midnightOf;
+  throw new CellError(
+    timeZone
+      ? `${problem}, and is not midnight in ${timeZone.name}`
+      : `${problem}. If it is midnight in another zone, pass --time-zone with that zone, such as Europe/Berlin`,
+  );
 }
 
 /** Like `readDate`, for an instant. Digits beyond milliseconds are dropped. */

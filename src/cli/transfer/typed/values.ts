@@ -67,8 +67,7 @@ export class ValueReader {
     if (isText(type)) {
       if (isRounded(cell))
         this.#warn(`${excerpt(cell)} looks like a long number that a spreadsheet has rounded`);
-      else if (type.kind === 'scalar' && type.name === 'ID' && /^\s|\s$|^\d+\.0$/.test(cell))
-        this.#warn(`the ID ${excerpt(cell)} is stored exactly as it is written`);
+      else if (/^\s|\s$|^\d+\.0$/.test(cell)) this.#warnAboutId(type, cell);
       return JSON.stringify(cell);
     }
     const text = cell.trim();
@@ -81,12 +80,21 @@ export class ValueReader {
   /** Reads valid JSON. Exports often hold numbers, lists and objects as strings, and IDs as numbers. */
   fromJson(type: FieldType, json: string, isNested = false): string {
     if (json === 'null' || (type.kind === 'scalar' && type.name === 'JSON')) return json;
-    if (json.startsWith('"'))
-      return isText(type) ? json : this.fromText(type, JSON.parse(json) as string, isNested);
+    if (json.startsWith('"')) {
+      const text = JSON.parse(json) as string;
+      if (!isText(type)) return this.fromText(type, text, isNested);
+      if (text !== text.trim()) this.#warnAboutId(type, text);
+      return json;
+    }
     if (json.startsWith('[') && type.kind === 'list')
       return listText(elementTexts(json).map((item) => this.fromJson(type.item, item, true)));
     if (json.startsWith('{') && type.kind === 'object') return this.#readObject(type.name, json);
     return this.#fromLiteral(type, json);
+  }
+
+  #warnAboutId(type: FieldType, text: string): void {
+    if (type.kind === 'scalar' && type.name === 'ID')
+      this.#warn(`the ID ${excerpt(text)} is stored exactly as it is written`);
   }
 
   /** Reads a JSON number or boolean. */

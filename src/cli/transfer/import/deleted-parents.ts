@@ -1,0 +1,104 @@
+import { memberTexts } from '../../../json/source.ts';
+import { memberName } from '../../../models/aliases.ts';
+import { currentName } from '../../../models/current-names.ts';
+import type { Cascade, RecordShape } from '../../../models/model.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { checkKey } from '../../../service/request/validation.ts';
+import { RejectedError } from '../../client/graphql-client.ts';
+import type { DataClient } from '../../data/data-client.ts';
+import { FileError } from '../decode.ts';
+import { excerpt, type Row } from '../row.ts';
+import { retryTransient } from '../transient-errors.ts';
+
+const query = `query ($keyspace: String!, $keys: [String!]!, $consistency: ConsistencyLevel, $session: SessionToken) {
+  getMany(keyspace: $keyspace, keys: $keys, consistency: $consistency, session: $session) {
+    entries { key current { exists updatedAt } } } }`;
+
+interface Response {
+  readonly getMany: {
+    readonly entries: readonly {
+      readonly key: string;
+      readonly current: { readonly exists: boolean; readonly updatedAt: string | null };
+    }[];
+  };
+}
+
+/**
+ * Finds the rows that `onDelete` would delete or detach soon after they are written.
+ *
+ * A read shows only that a parent was written and no longer exists. This includes one that has expired or was deleted
+ * before the relation had `onDelete`, although a cascade ignores those.
+ */
+export class DeletedParents {
+  readonly #shape: RecordShape;
+  readonly #client: DataClient;
+  readonly #clock: Clock;
+  /** The deleted records that earlier rows create again, if the model is its own parent. */
+  readonly #restored = new Set<string>();
+
+  constructor(shape: RecordShape, client: DataClient, clock: Clock) {
+    this.#shape = shape;
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  /** Checks the next batch of rows that will be written, in the order of the file. */
+  async check(rows: readonly Row[]): Promise<readonly FileError[]> {
+    const problems: FileError[] = [];
+    for (const cascade of this.#shape.cascades ?? [])
+      problems.push(...(await this.#checkCascade(cascade, rows)));
+    return problems;
+  }
+
+  async #checkCascade(cascade: Cascade, rows: readonly Row[]): Promise<readonly FileError[]> {
+    const { name: model, fields } = this.#shape;
+    const field = fields.find((one) => memberName(one) === cascade.field);
+    if (!field) return [];
+    const parentsOf = ({ versions }: Row): readonly string[] =>
+      versions
+        .map((json) => memberTexts(json).get(cascade.field) ?? field.defaultValue ?? 'null')
+        .map((json): unknown => JSON.parse(json))
+        .filter(isKey);
+    const isOwnParent = cascade.parent === model;
+    const deleted = await this.#findDeleted(cascade.parent, rows.flatMap(parentsOf));
+    const restored = await this.#findDeleted(model, isOwnParent ? rows.map(({ key }) => key) : []);
+    const name = currentName(field);
+    const effect = cascade.action === 'CASCADE' ? 'delete this record' : 'clear the field';
+    return rows.flatMap((row) => {
+      if (restored.has(row.key)) this.#restored.add(row.key);
+      const id = parentsOf(row).find(
+        (one) => deleted.has(one) && !(isOwnParent && this.#restored.has(one)),
+      );
+      if (id === undefined) return [];
+      const problem = `field "${name}" refers to ${cascade.parent} ${excerpt(id)}, which was deleted, so onDelete would ${effect}. Import the parent first, or pass --allow-orphans if it has only expired`;
+      return [new FileError(row.line, problem, name)];
+    });
+  }
+
+  async #findDeleted(keyspace: string, keys: readonly string[]): Promise<ReadonlySet<string>> {
+    if (keys.length === 0) return new Set();
+    const variables = { keyspace, keys: [...new Set(keys)], ...this.#client.commonVariables() };
+    const { getMany } = await retryTransient(this.#clock, () =>
+      this.#client.request<Response>(query, variables),
+    ).catch((error: unknown) => {
+      if (!(error instanceof RejectedError) || error.code !== 'FORBIDDEN') throw error;
+      throw new Error(
+        `Cannot check for deleted parents in ${keyspace}: ${error.message}\nUse a credential that can read them, or pass --allow-orphans. Nothing was written.`,
+        { cause: error },
+      );
+    });
+    const gone = getMany.entries.filter(({ current }) => !current.exists && current.updatedAt);
+    return new Set(gone.map(({ key }) => key));
+  }
+}
+
+/** An ID that is not a valid key has no record, and would make the read fail. */
+function isKey(id: unknown): id is string {
+  if (typeof id !== 'string') return false;
+  try {
+    checkKey(id);
+    return true;
+  } catch {
+    return false;
+  }
+}
