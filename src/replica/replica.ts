@@ -1,4 +1,5 @@
 import { emptyCell, type Cell } from '../causality/cell.ts';
+import type { BarrierSource } from './barrier.ts';
 import type { CallOptions, CellRef } from './cell-ref.ts';
 import type { ChangePoller } from './change-poller.ts';
 import type { HintStore } from './hint-store.ts';
@@ -26,6 +27,7 @@ export interface Replica
   extends
     CellStore,
     Acceptor,
+    BarrierSource,
     ChangePoller,
     HintStore,
     IndexStore,

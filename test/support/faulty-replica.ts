@@ -1,3 +1,4 @@
+import { routeBarrier } from './memory-replica/memory-barriers.ts';
 import { MemoryReplica } from './memory-replica/memory-replica.ts';
 import type { BucketDigest } from '../../src/replica/buckets.ts';
 import type {
@@ -57,6 +58,7 @@ export type CallName =
   | 'ledger'
   | 'retire'
   | 'fence'
+  | 'barrier'
   | 'copy'
   | 'history'
   | 'readIndexes'
@@ -261,6 +263,18 @@ export class FaultyReplica implements Replica {
   raiseFence(epoch: number, options: CallOptions): Promise<void> {
     return this.#act('fence', undefined, options, () => this.inner.raiseFence(epoch));
   }
+  openBarrier: Replica['openBarrier'] = async (options) => {
+    const names = {
+      hold: 'barrier',
+      release: 'barrier',
+      keyDigests: 'digests',
+      readMany: 'read',
+    } as const;
+    const barrier = await this.#act('barrier', undefined, options, () => this.inner.openBarrier());
+    return routeBarrier(barrier, (call, times, run, key) =>
+      this.#act(names[call], key, times, run),
+    );
+  };
   close(): Promise<void> {
     return this.inner.close();
   }

@@ -5,6 +5,7 @@ import { majority } from '../../placement/quorum.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { usesNewerConditions } from '../../rules/compile.ts';
+import { computeCoverage, type Coverage } from '../../service/cuts/coverage.ts';
 import { usesRegionFeatures, withCopies } from '../../service/keyspaces/keyspace-regions.ts';
 import {
   toSettings,
@@ -26,7 +27,7 @@ import { foldsCase, hasModelEvolution, indexesOf, usesIndexes } from './backup-i
 import { usesRegions } from './backup-regions.ts';
 import { hasWriteDirectives, withSchemas } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
-import { computeCoverage, scanCells, type Coverage } from './cell-scan.ts';
+import { scanCells } from './cell-scan.ts';
 import {
   createHeader,
   hasClaimRestrictions,

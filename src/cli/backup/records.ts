@@ -1,11 +1,12 @@
 import { createHash, type Hash } from 'node:crypto';
 import { decodeCell, encodeCell, type CellText } from '../../causality/cell-codec.ts';
 import { restrictsClaims } from '../../config/claim-restrictions.ts';
+import type { Coverage } from '../../service/cuts/coverage.ts';
 import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
 import type { KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
-import type { Coverage, KeyedCell } from './cell-scan.ts';
+import type { KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
 export const format = 11;

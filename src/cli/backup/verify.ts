@@ -1,3 +1,4 @@
+import type { Coverage } from '../../service/cuts/coverage.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import type { CliContext } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -7,7 +8,6 @@ import { alignRight, formatTable } from '../output/table.ts';
 import { readRecords } from './backup-file.ts';
 import { checkIndexes } from './backup-indexes.ts';
 import { inputName, openInput } from './backup-source.ts';
-import type { Coverage } from './cell-scan.ts';
 import type { BackupRecord } from './records.ts';
 import { checkUserFeatures } from './user-features.ts';
 

@@ -222,6 +222,8 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   catalogOf: CellIndexer['catalogOf'] = (keyspace) => this.#indexer.catalogOf(keyspace);
   /** Bypasses the circuit breaker: a replica that may have lost data must be fenced before it counts as up. */
   raiseFence: Replica['raiseFence'] = (epoch, options) => this.inner.raiseFence(epoch, options);
+  /** Bypasses the failure detector, because a lock that is not granted in time is no sign of a fault. */
+  openBarrier: Replica['openBarrier'] = (options) => this.inner.openBarrier(options);
 
   close(): Promise<void> {
     return this.inner.close();

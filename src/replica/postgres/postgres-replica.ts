@@ -36,7 +36,7 @@ import type { Hint, HintClaim, HintRemoval, NewHint } from '../hint-store.ts';
 import { deleteKeyspace } from './delete-keyspace.ts';
 import { raiseFence, waitForEarlierWriters } from './fence.ts';
 import { copyInKind, copyOutKind } from './calls/row-copy-calls.ts';
-import type { Connection } from './connection/connection.ts';
+import { connect, type Connection } from './connection/connection.ts';
 import { hintKinds } from './calls/hint-calls.ts';
 import * as indexCalls from './calls/index-calls.ts';
 import * as digestCalls from './calls/digest-calls.ts';
@@ -45,6 +45,7 @@ import { historyKind } from './calls/history-calls.ts';
 import { pollKind } from './calls/poll-calls.ts';
 import { deadCellsKind, retireKind } from './calls/retirement-calls.ts';
 import { MigrationGate } from './migration-gate.ts';
+import { PostgresBarrier } from './postgres-barrier.ts';
 import { PostgresIdentity } from './postgres-identity.ts';
 import { scanKind, pageDigestKind } from './calls/scan-calls.ts';
 import { claimNumber } from './statements/statements.ts';
@@ -309,6 +310,13 @@ export class PostgresReplica implements Replica {
   raiseFence: Replica['raiseFence'] = (epoch, options) =>
     raiseFence(epoch, this.#fenceOptions(options));
 
+  openBarrier: Replica['openBarrier'] = (options) =>
+    PostgresBarrier.open(this.#connectReader(), {
+      ...options,
+      id: this.id,
+      clock: this.#options.clock,
+    });
+
   history: Replica['history'] = (ref, request, { deadlineMs }) =>
     this.#reads.call(historyKind(), { ref, request }, deadlineMs);
 
@@ -320,7 +328,12 @@ export class PostgresReplica implements Replica {
   #createBatcher(lane: 'read' | 'write', connections: number): Batcher {
     const { id, clock, metrics, url, connectMs, weightOf, isRemote } = this.#options;
     return new Batcher({
-      ...{ replica: id, clock, metrics, connections, weightOf, isDistant: isRemote },
+      replica: id,
+      clock,
+      metrics,
+      connections,
+      weightOf,
+      isDistant: isRemote,
       maxBatchSize: 256,
       maxQueueSize: 20_000,
       connect: { url, clock, connectMs, lane },
@@ -333,6 +346,25 @@ export class PostgresReplica implements Replica {
 
   #read(refs: readonly CellRef[], { deadlineMs, shared }: ReadOptions, digestOnly: boolean) {
     return this.#reads.call(readKind, { refs, shared, digestOnly }, deadlineMs);
+  }
+
+  /** Opens a connection outside the pools, and verifies its database as they do. */
+  async #connectReader(): Promise<Connection> {
+    const { url, clock, connectMs } = this.#options;
+    const connection = await connect({
+      url,
+      clock,
+      connectMs,
+      lane: 'read',
+      onLost: () => undefined,
+    });
+    try {
+      await this.#onConnected(connection);
+      return connection;
+    } catch (error) {
+      connection.destroy();
+      throw error;
+    }
   }
 
   #fenceOptions({ deadlineMs }: CallOptions) {

@@ -91,6 +91,11 @@ export class Cluster {
     this.#refresh = refresh;
   }
 
+  /** Reloads the topology, if it can be read. */
+  async refresh(): Promise<void> {
+    await this.#refresh();
+  }
+
   /** All connected replicas, including those that store no data. */
   get replicas(): readonly GuardedReplica[] {
     return [...this.#replicas.values()];

@@ -162,6 +162,7 @@ export class PassingLink implements Replica {
   raiseFence(epoch: number, options: CallOptions): Promise<void> {
     return this.inner.raiseFence(epoch, options);
   }
+  openBarrier: Replica['openBarrier'] = (options) => this.inner.openBarrier(options);
   close(): Promise<void> {
     return this.inner.close();
   }

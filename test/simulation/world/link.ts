@@ -26,6 +26,7 @@ import {
   type SwapResult,
 } from '../../../src/replica/replica.ts';
 import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
+import { routeBarrier } from '../../support/memory-replica/memory-barriers.ts';
 import { pollLog } from './change-log.ts';
 import type { ReplicaIdentity } from '../../../src/replica/identity.ts';
 import type { DeadCell, DeadCellRequest } from '../../../src/replica/retirement.ts';
@@ -322,6 +323,17 @@ export class Link implements Replica {
     const call = { name: 'closeBefore', key: '', writes: false, lane: this.#lane, act };
     return this.#wire.send(this.#capDeadline({ ...call, deadlineMs }));
   }
+  openBarrier: Replica['openBarrier'] = async (options) => {
+    const send = <T>(name: string, { deadlineMs }: CallOptions, act: Call<T>['act']) =>
+      this.#plain(name, deadlineMs, act);
+    const barrier = await send('openBarrier', options, (to) => to.openBarrier(options));
+    // Closing a socket is a message too. If it is lost, the barrier stands until it expires.
+    const close = (): void => {
+      const deadlineMs = this.#process.clock.monotonicMs() + maxCallMs;
+      send('closeBarrier', { deadlineMs }, async () => barrier.close()).catch(() => undefined);
+    };
+    return { ...routeBarrier(barrier, (call, times, run) => send(call, times, run)), close };
+  };
   async close(): Promise<void> {
     // Nothing to close.
   }

@@ -123,6 +123,7 @@ export class Server {
     this.#boot += 1;
     this.log.crash();
     this.#abort();
+    this.replica.barriers.closeAll();
     this.replica.identityStore.boot = this.#boot;
     // Queued requests see the new boot number and fail with a broken connection.
     for (const request of this.#waiting.splice(0)) request();
@@ -189,7 +190,9 @@ export class Server {
     const { key, xid, work } = transaction;
     const holders = this.#locks.get(key);
     if (holders?.[0] !== transaction) return; // it was aborted
-    const { identityStore } = this.replica;
+    const { identityStore, barriers } = this.replica;
+    if (barriers.isHeld)
+      return barriers.pass(() => this.arrive(() => this.#commit(transaction, seq)));
     identityStore.epochAtStatementStart = transaction.epoch;
     work();
     identityStore.epochAtStatementStart = undefined;

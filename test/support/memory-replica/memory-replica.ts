@@ -8,6 +8,8 @@ import type {
   HintRemoval,
   NewHint,
 } from '../../../src/replica/hint-store.ts';
+import type { Barrier } from '../../../src/replica/barrier.ts';
+import { MemoryBarriers } from './memory-barriers.ts';
 import { MemoryHints } from './memory-hints.ts';
 import type { BucketDigest } from '../../../src/replica/buckets.ts';
 import type {
@@ -103,6 +105,7 @@ export class MemoryReplica implements Replica {
   readonly region: string | undefined;
   readonly zone: string | undefined;
   readonly identityStore: MemoryIdentity;
+  readonly barriers: MemoryBarriers;
   readonly changes: MemoryChange[] = [];
   readonly #options: MemoryReplicaOptions;
   readonly #rows = new Map<string, MemoryRow>();
@@ -115,6 +118,7 @@ export class MemoryReplica implements Replica {
     this.region = options.region;
     this.zone = options.zone;
     this.#options = options;
+    this.barriers = new MemoryBarriers(options.clock);
     this.#hints = new MemoryHints(options.clock);
     this.identityStore = new MemoryIdentity(options);
     this.identityStore.getMaxBallot = async () =>
@@ -144,6 +148,7 @@ export class MemoryReplica implements Replica {
   }
 
   async swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(ref);
     this.#assertBeforeDeadline(options);
     const requiredIncarnation = request.mintedBy ?? request.acceptedBy;
@@ -173,6 +178,7 @@ export class MemoryReplica implements Replica {
   }
 
   async keepNewest(...[ref, next, options]: Parameters<Replica['keepNewest']>) {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(ref);
     this.#assertBeforeDeadline(options);
     this.#assertCurrentTerms(ref, next.terms);
@@ -185,6 +191,7 @@ export class MemoryReplica implements Replica {
   }
 
   async prepare(ref: CellRef, ballot: number, options: CallOptions): Promise<PrepareResult> {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(ref);
     this.#assertBeforeDeadline(options);
     const row = this.#rows.get(refName(ref)) ?? { ref, cell: emptyCell, stamp: '', promised: 0 };
@@ -239,6 +246,7 @@ export class MemoryReplica implements Replica {
   }
 
   async deleteKeyspace(keyspace: { tenant: string; storageName: string }): Promise<void> {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     for (const [name, { ref }] of this.#rows)
       if (ref.tenant === keyspace.tenant && ref.storageName === keyspace.storageName)
         this.#rows.delete(name);
@@ -282,6 +290,7 @@ export class MemoryReplica implements Replica {
   }
 
   async collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(ref);
     this.#assertBeforeDeadline(options);
     return purgeRow(this.#rows, ref, expected, options);
@@ -291,6 +300,7 @@ export class MemoryReplica implements Replica {
     return findDeadCells(this.#rows.values(), request);
   }
   async retire(dead: DeadCell, options: CallOptions): Promise<boolean> {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(dead.ref);
     this.#assertBeforeDeadline(options);
     const isRetired = retireRow(dead, { rows: this.#rows, changes: this.changes });
@@ -314,6 +324,7 @@ export class MemoryReplica implements Replica {
     return exportRows(this.#rows, request);
   }
   async copyIn(rows: CopiedRows, options: CopyInOptions): Promise<number> {
+    if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(options);
     this.#assertBeforeDeadline(options);
     this.#assertCurrentTerms(rows, options.terms);
@@ -322,6 +333,9 @@ export class MemoryReplica implements Replica {
   }
   async raiseFence(epoch: number): Promise<void> {
     this.identityStore.raiseFence(epoch);
+  }
+  async openBarrier(): Promise<Barrier> {
+    return this.barriers.open(this);
   }
   async history(ref: CellRef, request: HistoryRequest): Promise<LoggedWrites> {
     const versions = loggedVersions(changesOf(this.changes, ref), request);
@@ -369,6 +383,7 @@ export class MemoryReplica implements Replica {
     this.#indexes.load(copy.indexes);
     this.#hints.clear();
     this.#repairLeases = new MemoryRepairLeases();
+    this.barriers.closeAll();
   }
 
   /** Applies rule A. The simulator overrides this to check that its absence is detected. */

@@ -20,6 +20,8 @@ export interface Connection {
   readonly clockOffsetMs: number;
   observeClock(reading: ClockReading): void;
   run(statement: Statement, values: readonly unknown[]): Promise<readonly Row[]>;
+  /** Sends several statements in one message, and returns the rows of the last. */
+  runScript(text: string): Promise<readonly Row[]>;
   /** Closes the socket immediately, without waiting for the server. */
   destroy(): void;
   close(): Promise<void>;
@@ -208,6 +210,8 @@ function wrapClient(
       clockOffsetMs = updateClockOffset(clockOffsetMs, reading);
     },
     run: (statement, values) => statements.run(statement, values),
+    runScript: async (text) =>
+      [await client.query({ text, rowMode: 'array' })].flat().at(-1)?.rows ?? [],
     destroy: () => destroySession(client),
     async close() {
       // A frozen server would never complete a clean close.

@@ -1,0 +1,151 @@
+import { spawn } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import pg from 'pg';
+import { emptyCell, seenOf, write } from '../../src/causality/cell.ts';
+import { barrierLimits } from '../../src/replica/barrier.ts';
+import { fullRing } from '../../src/replica/buckets.ts';
+import { ReplicaError } from '../../src/replica/replica.ts';
+import { systemClock as clock } from '../../src/runtime/clock.ts';
+import { startTestCluster } from '../support/cluster.ts';
+import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
+import { eventually, openReplica } from '../support/store.ts';
+
+const inTime = () => ({ deadlineMs: clock.monotonicMs() + 20_000 });
+const replicas = { memory: new MemoryReplica({ id: 'replica-1', incarnation: 'one', clock }) };
+const cleanups = [];
+let cluster;
+let counter = 0;
+
+beforeAll(async () => {
+  cluster = await startTestCluster({ replicas: 1 });
+  replicas.postgres = openReplica(cluster.replicas[0]);
+  await replicas.postgres.ping(inTime());
+}, 60_000);
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0)) await cleanup();
+});
+afterAll(async () => {
+  await replicas.postgres.close();
+  await cluster.stop();
+});
+
+const newRef = () => ({ tenant: 't', storageName: `s${(counter += 1)}`, key: 'k' });
+function store(replica, ref) {
+  const version = { dot: { actor: 'a', counter: 1 }, writeId: 'w', writtenAtUs: 1, value: '1' };
+  const next = write(emptyCell, seenOf(emptyCell), version);
+  return replica.swap(ref, { expected: 0n, next }, inTime());
+}
+async function open(replica, maintenanceWaitMs = 5_000) {
+  const barrier = await replica.openBarrier({ ...inTime(), maintenanceWaitMs });
+  cleanups.push(() => barrier.close());
+  return barrier;
+}
+
+describe.each(['memory', 'postgres'])('a barrier in %s', (name) => {
+  test('gives a snapshot with the writes before it, and none after it', async () => {
+    const replica = replicas[name];
+    const barrier = await open(replica);
+    const before = newRef();
+    const after = { ...before, key: 'later' };
+    await store(replica, before);
+    const position = await barrier.hold(inTime());
+    const writing = store(replica, after);
+    const snapshot = await barrier.release(inTime());
+    await writing;
+    expect(position).toMatchObject({ incarnation: replica.incarnation, fence: 0 });
+    const cells = await snapshot.readMany([before, after], inTime());
+    expect(cells.map(({ cell }) => cell.siblings.length)).toEqual([1, 0]);
+    const page = await snapshot.keyDigests({ ...before, tokens: [fullRing], limit: 9 }, inTime());
+    expect(page.keys.map(({ key }) => key)).toEqual(['k']);
+  });
+
+  test('blocks a write until it expires, and then cannot be released', async () => {
+    const barrier = await open(replicas[name]);
+    await barrier.hold(inTime());
+    await store(replicas[name], newRef());
+    await expect(barrier.release(inTime())).rejects.toBeInstanceOf(ReplicaError);
+  });
+});
+
+describe('in Postgres', () => {
+  const query = (sql) => cluster.query('replica-1', sql);
+  const shareLocks = () =>
+    query(`select granted from pg_locks where relation = 'cells'::regclass and mode = 'ShareLock'`);
+  async function begin(sql) {
+    const client = new pg.Client(cluster.url('replica-1'));
+    await client.connect();
+    cleanups.push(() => client.end());
+    await client.query(`begin; ${sql}`);
+    return client;
+  }
+  /** The holder's session is the only one that has sent `hold`, and it may have ended already. */
+  async function holdUntil(signal) {
+    const script = fileURLToPath(new URL('barrier-holder.ts', import.meta.url));
+    const child = spawn(process.execPath, [script, cluster.url('replica-1'), signal]);
+    cleanups.push(() => child.kill('SIGKILL'));
+    const sent = `select from pg_stat_activity where pid <> pg_backend_pid() and query like '%in share mode%'`;
+    await eventually(async () => {
+      expect(child.signalCode === signal || (await query(sent)).length > 0).toBe(true);
+    }, 30_000);
+  }
+
+  test('its limits add up to less than a second', () => {
+    expect(barrierLimits.drainMs + barrierLimits.holdMs).toBeLessThan(1_000);
+  });
+
+  test.each([
+    ['SIGSTOP', 'holds the barrier', 'select'],
+    ['SIGSTOP', 'waits for a slow writer', 'lock table cells in row exclusive mode'],
+    ['SIGKILL', 'waits for a slow writer', 'lock table cells in row exclusive mode'],
+  ])(
+    'writes continue after %s of a process that %s',
+    async (signal, _state, slowWriter) => {
+      await begin(slowWriter);
+      await holdUntil(signal);
+      expect(await store(replicas.postgres, newRef())).toEqual({ status: 'swapped' });
+      expect(await shareLocks()).toEqual([]);
+    },
+    40_000,
+  );
+
+  test('it stops plain SQL, and so the gateways of every release', async () => {
+    const client = await begin('set local lock_timeout = 1');
+    await (await open(replicas.postgres)).hold(inTime());
+    await expect(client.query('delete from cells where false')).rejects.toThrow('lock timeout');
+  });
+
+  test('waiting for a vacuum blocks no writer', async () => {
+    const vacuum = await begin('lock table cells in share update exclusive mode');
+    await expect(open(replicas.postgres, 1)).rejects.toThrow('lock timeout');
+    const opening = open(replicas.postgres, 15_000);
+    await eventually(async () => {
+      expect(await query('select from pg_locks where not granted')).toHaveLength(1);
+    });
+    await store(replicas.postgres, newRef());
+    await vacuum.query('commit');
+    await (await opening).hold(inTime());
+  });
+
+  test('an open snapshot holds back neither vacuum locks nor the cursors of the log', async () => {
+    const barrier = await open(replicas.postgres);
+    await barrier.hold(inTime());
+    await barrier.release(inTime());
+    await store(replicas.postgres, newRef());
+    await begin('lock table cells in share update exclusive mode nowait');
+    const sql = 'select max(xid) < pg_snapshot_xmin(pg_current_snapshot()) as passed from changes';
+    await eventually(async () => expect(await query(sql)).toEqual([{ passed: true }]));
+  });
+
+  test('it works in a read-only database', async () => {
+    await query('alter database postgres set default_transaction_read_only = on');
+    cleanups.push(() =>
+      begin('set transaction read write; alter database postgres reset all; commit').then(
+        (client) => client.end(),
+      ),
+    );
+    const barrier = await open(replicas.postgres);
+    await barrier.hold(inTime());
+    await expect(barrier.release(inTime())).resolves.toBeDefined();
+  });
+});
