@@ -24,6 +24,7 @@ import {
 import { withoutReadOnlyMembers, withoutTypenames } from './read-only-members.ts';
 import {
   correctionOf,
+  draftIdsOf,
   fitIds,
   refusesChosenId,
   renamed,
@@ -48,6 +49,15 @@ export interface MutationContext {
    * createBoard({ variables: { input }, context: { onRecordId: setBoardId } });
    */
   readonly onRecordId?: (id: string, details: { model: string; replaces?: string }) => void;
+  /**
+   * Random UUIDs that stand for new records, so that one field can refer to the record that an earlier field creates.
+   * Pass each as its record's `input.id`. If the model has `@generated` IDs, the client replaces it everywhere.
+   *
+   * @example
+   * const boardId = crypto.randomUUID();
+   * createBoardWithTask({ variables: { boardId }, context: { draftIds: [boardId] } });
+   */
+  readonly draftIds?: readonly string[];
 }
 
 /** A mutation that the application has just made. */
@@ -138,10 +148,14 @@ export class ModelWrites {
     const models = this.#models;
     const current = { ...request, variables: renamed(request.variables, this.#renamings) };
     const variables = withoutReadOnlyMembers(models, current);
-    const planned = planMutation({ ...request, variables }, context['headers']);
+    const draftIds = renamed(draftIdsOf(context), this.#renamings);
+    const planned = planMutation({ ...request, variables }, context['headers'], draftIds);
     const fitted = fitIds(models.catalog, models.author.id, planned);
     // The second pass reaches the IDs that are literals of the document.
     const renamings = [...this.#renamings, ...(fitted?.renamings ?? [])];
+    this.#renamings.push(
+      ...(fitted?.renamings ?? []).filter(({ from }) => draftIds.includes(from)),
+    );
     return renamed(
       { ...planned, ...fitted?.request, ...(models.api === 'app' && { api: models.api }) },
       renamings,

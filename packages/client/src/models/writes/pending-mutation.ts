@@ -101,9 +101,13 @@ export function looksGenerated(request: Request, api: Api = 'main'): boolean {
 
 /**
  * Gives a mutation its record IDs and idempotency keys, so that every attempt is the same request. It needs no models,
- * and so treats none as `@generated`; see `fitIds`.
+ * and so treats none as `@generated`; see `fitIds`. An ID in `draftIds` counts as one that the client chose.
  */
-export function planMutation(request: Request, headers: unknown): PendingMutation {
+export function planMutation(
+  request: Request,
+  headers: unknown,
+  draftIds: readonly string[] = [],
+): PendingMutation {
   const variables = parseExact(JSON.stringify(request.variables)) as Values;
   const bindings = new Bindings(variables);
   const transaction = transactionOf(request.query);
@@ -118,7 +122,8 @@ export function planMutation(request: Request, headers: unknown): PendingMutatio
       string | number | null | undefined;
     const id = String(given ?? timeOrderedId());
     if (!transaction) bindings.addKey(node, key, kind === 'create' ? timeOrderedKey : randomId);
-    if (kind === 'create' && (given ?? undefined) === undefined && args['input'])
+    const isDraft = (given ?? undefined) === undefined || draftIds.includes(id);
+    if (kind === 'create' && isDraft && args['input'])
       bindings.set(key, 'input', `Create${model}Input!`, { ...input, id });
     return { kind, model, id, input: JSON.parse(JSON.stringify(input)) as Values, madeAt };
   });

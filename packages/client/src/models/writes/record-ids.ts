@@ -44,7 +44,8 @@ export function fitIds(catalog: Catalog, user: string, update: Update): Fitted |
     if (edit?.kind !== 'create' || !model || !isBound(node, 'input')) continue;
     const isGenerated = model.shape.isGenerated === true;
     if (isGenerated === isBound(node, 'expectedId')) continue;
-    const { id: _id, ...input } = membersOf(args['input']);
+    // The input may name a record that an earlier field creates, and the hash must cover that record's final ID.
+    const { id: _id, ...input } = renamed(membersOf(args['input']), renamings);
     const type = `Create${model.name}Input!`;
     bindings.set(key, 'input', type, isGenerated ? input : { ...input, id: edit.id });
     if (!isGenerated) {
@@ -59,6 +60,16 @@ export function fitIds(catalog: Catalog, user: string, update: Update): Fitted |
   if (bindings.isEmpty) return undefined;
   const text = print(bindings.applyTo(query));
   return { request: { text, variables: bindings.variables }, renamings };
+}
+
+/** Returns the `draftIds` of a mutation's context. Throws unless they are UUIDs, which `renamed` can replace safely. */
+export function draftIdsOf({ draftIds = [] }: Values): readonly string[] {
+  const isUuid = (id: unknown): id is string =>
+    typeof id === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(id);
+  if (Array.isArray(draftIds) && draftIds.every(isUuid)) return draftIds;
+  throw new TypeError(
+    `"context.draftIds" must be a list of UUIDs, such as [crypto.randomUUID()]; got ${JSON.stringify(draftIds)}.`,
+  );
 }
 
 /** A gateway's correction of an ID that the client computed. */
