@@ -313,7 +313,19 @@ export interface TransactionCheck extends KeyRef {
 }
 export type TransactionWrite = KeyRef &
   WriteContent &
-  Omit<WriteOptions, 'strictContext' | 'sloppy' | 'idempotencyKey'>;
+  Omit<WriteOptions, 'strictContext' | 'sloppy' | 'idempotencyKey'> & {
+    readonly order?: WriteOrder | undefined;
+  };
+/** Lets the guards of a transaction see the results of its earlier writes. Set on all of its writes, or on none. */
+export interface WriteOrder {
+  /** True if the write's guard may wait for those results in `refresh`. */
+  readonly followsEarlier: boolean;
+  /**
+   * Called whenever the transaction starts to evaluate the write, before it starts any later one. `after` resolves to
+   * the state that a commit would leave, or to undefined if the write was refused or not reached.
+   */
+  onEvaluation(after: Promise<Cell | undefined>): void;
+}
 export interface TransactArguments {
   readonly checks: readonly TransactionCheck[];
   readonly writes: readonly TransactionWrite[];
