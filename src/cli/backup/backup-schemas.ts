@@ -34,6 +34,14 @@ export function hasWriteDirectives(record: BackupRecord): boolean {
   return models.some(({ shape }) => usesWriteDirectives({ model: shape }));
 }
 
+/** A tenant's published schema and its keyspaces. */
+export interface PublishedSchema {
+  readonly schema: PushedSchema | null;
+  readonly keyspaces: readonly Keyspace[];
+  /** True if a push may have changed some of the keyspaces. */
+  readonly isChanging: boolean;
+}
+
 /**
  * Returns the schemas of the tenants whose `listed` keyspaces have models, and the keyspaces to back up with them. If a
  * push is changing a tenant, its keyspaces get the settings, rules and indexes of its published schema.
@@ -41,6 +49,7 @@ export function hasWriteDirectives(record: BackupRecord): boolean {
 export async function withSchemas(
   assembled: AssembledStore,
   listed: readonly Keyspace[],
+  publishedOf = (tenant: string) => readPublished(assembled, tenant),
 ): Promise<{ records: readonly BackupRecord[]; keyspaces: readonly Keyspace[] }> {
   const tenants = [...Map.groupBy(listed, ({ tenant }) => tenant)].map(([tenant, keyspaces]) => ({
     tenant,
@@ -49,7 +58,7 @@ export async function withSchemas(
   }));
   await forEachLimited(tenants, maxConcurrentTenants, async (entry) => {
     if (entry.keyspaces.some(({ model }) => model))
-      Object.assign(entry, await readPublished(assembled, entry.tenant));
+      Object.assign(entry, asPublished(await publishedOf(entry.tenant), assembled));
   });
   return {
     records: tenants.flatMap(({ tenant, schema }) =>
@@ -59,7 +68,10 @@ export async function withSchemas(
   };
 }
 
-async function readPublished(assembled: AssembledStore, tenant: string) {
+export async function readPublished(
+  assembled: AssembledStore,
+  tenant: string,
+): Promise<PublishedSchema> {
   const { directory } = assembled;
   const schemas = openSchemas(assembled);
   // A push changes the head after it has stored its target, and before it changes a keyspace.
@@ -67,14 +79,21 @@ async function readPublished(assembled: AssembledStore, tenant: string) {
   const unfinished = await schemas.unfinished.list(tenant);
   const schema = await schemas.reload(tenant);
   const keyspaces = await directory.list(tenant);
-  if (unfinished.length === 0 && isSameJson(head, await schemas.readHead(tenant)))
-    return { schema, keyspaces };
+  const isChanging = unfinished.length > 0 || !isSameJson(head, await schemas.readHead(tenant));
+  return { schema, keyspaces, isChanging };
+}
+
+function asPublished(
+  { schema, keyspaces, isChanging }: PublishedSchema,
+  { directory }: AssembledStore,
+) {
+  if (!isChanging) return { schema, keyspaces };
   const targets = targetsFor(schema?.compiled.models ?? [], keyspaces, directory);
-  const asPublished = (keyspace: Keyspace): Keyspace => {
+  const reverted = (keyspace: Keyspace): Keyspace => {
     const target = targets.find(({ existing }) => existing === keyspace);
     return target ? atTarget(keyspace, target) : keyspace;
   };
-  return { schema, keyspaces: keyspaces.map(asPublished) };
+  return { schema, keyspaces: keyspaces.map(reverted) };
 }
 
 function atTarget(keyspace: Keyspace, target: KeyspaceTarget): Keyspace {

@@ -27,7 +27,9 @@ import { foldsCase, hasModelEvolution, indexesOf, usesIndexes } from './backup-i
 import { usesRegions } from './backup-regions.ts';
 import { hasWriteDirectives, withSchemas } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
-import { scanCells } from './cell-scan.ts';
+import { readCatalogAt, readLiveCatalog, type Catalog } from './backup-catalog.ts';
+import { fillTokens, scanCells, type KeyedCell } from './cell-scan.ts';
+import { MomentReader } from './moment-reader.ts';
 import {
   createHeader,
   hasClaimRestrictions,
@@ -36,7 +38,13 @@ import {
   type BackupRecord,
 } from './records.ts';
 import { hasRules, usesUserFeatures } from './user-features.ts';
-import { BackupSummary, isIncomplete, reportCoverage, verifyCommand } from './verify.ts';
+import {
+  BackupSummary,
+  describeMoment,
+  isIncomplete,
+  reportBackup,
+  verifyCommand,
+} from './verify.ts';
 
 /** Direct connections to the cluster that is being backed up or restored. */
 export interface Deployment {
@@ -61,7 +69,8 @@ export async function backupCommand(
   ctx: CliContext,
   [first = '', second]: readonly string[],
 ): Promise<number> {
-  if (first === 'verify' && second !== undefined) return verifyCommand(second, ctx);
+  const json = flags['json'] === true;
+  if (first === 'verify' && second !== undefined) return verifyCommand(second, ctx, { json });
   if (first === 'verify')
     throw new UsageError(
       'Missing FILE after "verify". To back up to a file named verify, use ./verify.',
@@ -77,7 +86,7 @@ export async function backupCommand(
       ctx.printErr(
         `Warning: the backup will not include writes stored only on these unavailable replicas: ${unavailable.join(', ')}.\n`,
       );
-    return await writeBackup(first, { deployment, selection }, ctx);
+    return await writeBackup(first, { deployment, selection, json }, ctx);
   } finally {
     await deployment.assembled.close();
   }
@@ -94,7 +103,11 @@ function checkDestination(file: string, { streams }: CliContext): void {
 /** Writes the backup to a file, or to standard output for `-`, and reports what it contains. Returns the exit code. */
 export async function writeBackup(
   file: string,
-  { deployment, selection }: { readonly deployment: Deployment; readonly selection: Selection },
+  {
+    deployment,
+    selection,
+    json,
+  }: { readonly deployment: Deployment; readonly selection: Selection; readonly json?: boolean },
   ctx: CliContext,
 ): Promise<number> {
   const progress = createProgressLine(ctx);
@@ -114,10 +127,13 @@ export async function writeBackup(
     summary.keyspaces.some(isIncomplete) && existsSync(file) ? `${file}.incomplete` : file;
   const name = output ? 'standard output' : await writeRecords(file, records(), finalName);
   progress.clear();
-  (output ? ctx.printErr : ctx.print)(`Backed up ${formatQuantity(cells, 'key')} to ${name}.\n`);
+  const report = json
+    ? `${JSON.stringify({ file: output ? '-' : name, ...summary.toJSON() })}\n`
+    : `Backed up ${formatQuantity(cells, 'key')} to ${name}.\n${describeMoment(summary)}`;
+  (output ? ctx.printErr : ctx.print)(report);
   if (!output && name !== file)
     ctx.printErr(`Did not overwrite ${file}, because this backup is incomplete.\n`);
-  return reportCoverage(summary.keyspaces, ctx);
+  return reportBackup(summary, ctx);
 }
 
 const pollIntervalMs = 50;
@@ -154,28 +170,80 @@ export function isSelected(
   return selectedTenant === tenantNameOf(tenant) && keyspace === name;
 }
 
-/** Yields all records of a backup in file order, reading the cluster as it goes. */
+/**
+ * Yields all records of a backup in file order. They come from one cut as far as it covers them, and from the live
+ * replicas otherwise. The last record says which.
+ */
 export async function* backupRecords(
-  { assembled, tenants, apiKeys }: Deployment,
+  deployment: Deployment,
   selection: Selection,
   onCell: () => void,
 ): AsyncGenerator<BackupRecord, void, void> {
-  const { directory, deps } = assembled;
-  const { clock } = deps;
-  const now = (): string => new Date(clock.nowMs()).toISOString();
+  const { assembled } = deployment;
+  const now = (): string => new Date(assembled.deps.clock.nowMs()).toISOString();
   const startedAt = now();
-  const tenantRecords = new Map((await tenants.list('')).map(({ key, record }) => [key, record]));
+  const opened = await MomentReader.open(assembled);
+  const reader = opened instanceof MomentReader ? opened : undefined;
+  try {
+    let uncovered: string | undefined;
+    const onUncovered = (part: string): void => void (uncovered ??= part);
+    let contents =
+      reader &&
+      (await selectContents(await readCatalogAt(reader.cut, assembled), assembled, selection));
+    if (!contents || !reader?.coversCatalog()) {
+      onUncovered('the list of keyspaces');
+      contents = await selectContents(await readLiveCatalog(deployment), assembled, selection);
+    }
+    const { keyspaces, records } = contents;
+    checkSelected(keyspaces);
+    yield createHeader(startedAt, contentsOf(keyspaces, records, assembled.cluster));
+    yield* records;
+    let cells = 0;
+    // A keyspace of the live catalog may be newer than the cut.
+    const options = { assembled, reader: uncovered ? undefined : reader, onCell, onUncovered };
+    for (const keyspace of keyspaces) cells += yield* keyspaceRecords(keyspace, options);
+    const partial = uncovered && { reason: `too few replicas had a snapshot of ${uncovered}` };
+    const moment =
+      opened instanceof MomentReader ? partial || opened.moment : { reason: opened.reason };
+    yield { end: { cells, endedAt: now(), moment } };
+  } finally {
+    reader?.cut.close();
+  }
+}
+
+/** Returns the selected keyspaces, and the records of their tenants, API keys and schemas. */
+async function selectContents(
+  catalog: Catalog,
+  assembled: AssembledStore,
+  selection: Selection,
+): Promise<{ keyspaces: readonly Keyspace[]; records: readonly BackupRecord[] }> {
+  const tenantRecords = new Map(catalog.tenants.map(({ key, record }) => [key, record]));
   // A dropped tenant's keyspaces and API keys remain until the background cleanup deletes them.
   const isLive = (name: string, storedName: string): boolean => {
     const record = tenantRecords.get(name);
     return !record || (!record.isDropped && storedNameOf(name, record.generation) === storedName);
   };
-  const listed = (await directory.all()).filter(
+  const listed = catalog.keyspaces.filter(
     (keyspace) =>
       isSelected(selection, keyspace) && isLive(tenantNameOf(keyspace.tenant), keyspace.tenant),
   );
-  const schemas = await withSchemas(assembled, listed);
+  const schemas = await withSchemas(assembled, listed, catalog.publishedOf);
   const keyspaces = schemas.keyspaces.filter((keyspace) => isSelected(selection, keyspace));
+  const tenantNames = new Set(keyspaces.map(({ tenant }) => tenantNameOf(tenant)));
+  const isIncluded = (name: string): boolean =>
+    selection.keyspace === undefined ? (selection.tenant ?? name) === name : tenantNames.has(name);
+  const records: BackupRecord[] = [];
+  for (const [name, record] of tenantRecords)
+    if (isIncluded(name) && !record.isDropped) records.push({ tenant: { name, record } });
+  for (const { key: prefix, record } of catalog.apiKeys) {
+    const { tenant, generation } = record;
+    if (isIncluded(tenant) && isLive(tenant, storedNameOf(tenant, generation)))
+      records.push({ apiKey: { prefix, record } });
+  }
+  return { keyspaces, records: [...records, ...schemas.records] };
+}
+
+function checkSelected(keyspaces: readonly Keyspace[]): void {
   if (keyspaces.length === 0)
     throw new Error('No matching keyspace found. Check --tenant and --keyspace.');
   const restoring = keyspaces.find(({ isBeingRestored }) => isBeingRestored);
@@ -183,33 +251,60 @@ export async function* backupRecords(
     throw new Error(
       `Cannot back up ${restoring.tenant}/${restoring.name} while it is being restored. Finish the restore, drop the keyspace, or select others with --tenant and --keyspace.`,
     );
-  const tenantNames = new Set(keyspaces.map(({ tenant }) => tenantNameOf(tenant)));
-  const isIncluded = (name: string): boolean =>
-    selection.keyspace === undefined ? (selection.tenant ?? name) === name : tenantNames.has(name);
-  const records: BackupRecord[] = [];
-  for (const [name, record] of tenantRecords)
-    if (isIncluded(name) && !record.isDropped) records.push({ tenant: { name, record } });
-  for (const { key: prefix, record } of await apiKeys.list('')) {
-    const { tenant, generation } = record;
-    if (isIncluded(tenant) && isLive(tenant, storedNameOf(tenant, generation)))
-      records.push({ apiKey: { prefix, record } });
-  }
-  records.push(...schemas.records);
-  yield createHeader(startedAt, contentsOf(keyspaces, records, assembled.cluster));
-  yield* records;
-  let cells = 0;
-  for (const keyspace of keyspaces) cells += yield* keyspaceRecords(keyspace, assembled, onCell);
-  yield { end: { cells, endedAt: now() } };
 }
 
-/** Yields the records of one keyspace from the available replicas. Returns the number of cells. */
+interface KeyspaceOptions {
+  readonly assembled: AssembledStore;
+  readonly reader: MomentReader | undefined;
+  readonly onCell: () => void;
+  /** Called if some of the keyspace must be read from the live replicas. */
+  readonly onUncovered: (keyspace: string) => void;
+}
+
+/** Yields the records of one keyspace. Returns the number of cells. */
 async function* keyspaceRecords(
   keyspace: Keyspace,
-  assembled: AssembledStore,
-  onCell: () => void,
+  { assembled, reader, onCell, onUncovered }: KeyspaceOptions,
 ): AsyncGenerator<BackupRecord, number, void> {
-  const { cluster, deps } = assembled;
   const { tenant, name } = keyspace;
+  const settings = currentSettings(keyspace, assembled.cluster.topology);
+  const indexes = indexesOf(keyspace);
+  yield { keyspace: { tenant, name, settings, ...(indexes.length > 0 && { indexes }) } };
+  let cells = 0;
+  let after: string | undefined;
+  const toRecords = async function* (source: AsyncIterable<KeyedCell>) {
+    for await (const keyed of source) {
+      onCell();
+      cells += 1;
+      after = keyed.key;
+      yield toCellRecord(keyed);
+    }
+  };
+  if (reader) yield* toRecords(reader.cells(keyspace));
+  if (reader?.covers(keyspace)) {
+    const { cluster, snapshots } = reader.cut;
+    yield {
+      keyspaceEnd: { cells, coverage: computeCoverage(cluster.repairView(keyspace), snapshots) },
+    };
+    return cells;
+  }
+  onUncovered(`${tenantNameOf(tenant)}/${name}`);
+  const live = await openLiveScan(keyspace, assembled, after);
+  yield* toRecords(live.cells);
+  yield { keyspaceEnd: { cells, coverage: live.coverage() } };
+  return cells;
+}
+
+/** Reads the keys behind `after` from the available replicas, each at another time. Throws without a majority. */
+async function openLiveScan(
+  keyspace: Keyspace,
+  assembled: AssembledStore,
+  after: string | undefined,
+): Promise<{ cells: AsyncIterable<KeyedCell>; coverage(): Coverage }> {
+  const {
+    cluster,
+    deps: { clock },
+  } = assembled;
   const { members } = cluster;
   const view = cluster.repairView(keyspace);
   const replicas = new Set<Replica>(members.filter(({ votes }) => votes));
@@ -223,24 +318,16 @@ async function* keyspaceRecords(
       .map(({ id, reason }) => `${id} (${reason || 'a read failed'})`)
       .join(', ');
     throw new Error(
-      `Cannot back up ${tenant}/${name}: too many replicas are unavailable: ${reasons}.`,
+      `Cannot back up ${keyspace.tenant}/${keyspace.name}: too many replicas are unavailable: ${reasons}.`,
     );
   };
   checkedCoverage();
-  const settings = currentSettings(keyspace, cluster.topology);
-  const indexes = indexesOf(keyspace);
-  yield { keyspace: { tenant, name, settings, ...(indexes.length > 0 && { indexes }) } };
-  let cells = 0;
+  await fillTokens(replicas, clock);
   const onUnresolved = (key: string, missing: readonly string[]): void =>
     void unresolved.set(view.partitionOf(key), missing);
-  const scanned = scanCells(view, replicas, deps.clock);
-  for await (const keyed of committedCells(scanned, { assembled, keyspace, onUnresolved })) {
-    onCell();
-    cells += 1;
-    yield toCellRecord(keyed);
-  }
-  yield { keyspaceEnd: { cells, coverage: checkedCoverage() } };
-  return cells;
+  const scanned = scanCells(view, { replicas, clock, after });
+  const cells = committedCells(scanned, { assembled, keyspace, onUnresolved });
+  return { cells, coverage: checkedCoverage };
 }
 
 /**

@@ -2,6 +2,7 @@ import { emptyCell, type Cell } from '../../causality/cell.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { tokenOf } from '../../placement/token.ts';
 import { refIn, type RepairKeyspace } from '../../repair/anti-entropy/repair-keyspace.ts';
+import type { CellSource } from '../../replica/barrier.ts';
 import { fullRing } from '../../replica/buckets.ts';
 import { ReplicaError, StaleTopologyError, type Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -12,49 +13,70 @@ export interface KeyedCell {
   readonly cell: Cell;
 }
 
-const callTimeoutMs = 20_000;
+export interface ScanSources {
+  /** Snapshots or live replicas. One that fails is removed. */
+  readonly replicas: Set<CellSource>;
+  readonly clock: Clock;
+  /** The key after which a scan resumes. */
+  readonly after?: string | undefined;
+}
+
+export const callTimeoutMs = 20_000;
 const digestPageSize = 1_000;
 const fillPageSize = 500;
 /** Keys per read. Kept small, because a cell may hold several values of a megabyte each. */
 const readBatchSize = 100;
 
 /**
- * Yields every cell of a keyspace, including tombstones, joined across `replicas`. Each key reflects the moment it is
- * read. A replica that fails is removed from `replicas`.
+ * Yields every cell of a keyspace, including tombstones, joined across the sources. Call `fillTokens` first.
  *
  * All replicas list keys in the same order, so the scan is a k-way merge that holds one page per replica in memory.
  */
 export async function* scanCells(
   keyspace: RepairKeyspace,
-  replicas: Set<Replica>,
-  clock: Clock,
+  sources: ScanSources,
 ): AsyncGenerator<KeyedCell, void, void> {
   let keys: string[] = [];
-  for await (const key of mergeKeys(keyspace, replicas, clock)) {
+  for await (const key of mergeKeys(keyspace, sources)) {
     keys.push(key);
     if (keys.length < readBatchSize) continue;
-    yield* readCells(keyspace, keys, { replicas, clock });
+    yield* readCells(keyspace, keys, sources);
     keys = [];
   }
-  yield* readCells(keyspace, keys, { replicas, clock });
+  yield* readCells(keyspace, keys, sources);
+}
+
+/** Gives a token to the rows of the earliest releases, which a scan would miss. A replica that fails is removed. */
+export async function fillTokens(replicas: Set<Replica>, clock: Clock): Promise<void> {
+  const fill = async (replica: Replica): Promise<void> => {
+    try {
+      while ((await replica.fillTokens(fillPageSize, deadlineIn(clock, callTimeoutMs))) > 0);
+    } catch (error) {
+      dropFailedReplica(replica, replicas, error);
+    }
+  };
+  await Promise.all([...replicas].map(fill));
 }
 
 /** Removes a failed replica from the set. Rethrows any other error, which aborts the backup. */
-function dropFailedReplica(replica: Replica, replicas: Set<Replica>, error: unknown): void {
+export function dropFailedReplica<Source>(
+  replica: Source,
+  replicas: Set<Source>,
+  error: unknown,
+): void {
   if (!(error instanceof ReplicaError) || error instanceof StaleTopologyError) throw error;
   replicas.delete(replica);
 }
 
 async function* mergeKeys(
   keyspace: RepairKeyspace,
-  replicas: Set<Replica>,
-  clock: Clock,
+  sources: ScanSources,
 ): AsyncGenerator<string, void, void> {
-  const streams = [...replicas].map(async function* (replica) {
+  const streams = [...sources.replicas].map(async function* (replica) {
     try {
-      yield* listKeys(keyspace, replica, clock);
+      yield* listKeys(keyspace, replica, sources);
     } catch (error) {
-      dropFailedReplica(replica, replicas, error);
+      dropFailedReplica(replica, sources.replicas, error);
     }
   });
   const heads = await Promise.all(streams.map((stream) => stream.next()));
@@ -72,12 +94,11 @@ async function* mergeKeys(
 
 async function* listKeys(
   { tenant, storageName }: RepairKeyspace,
-  replica: Replica,
-  clock: Clock,
+  replica: CellSource,
+  { clock, after: start }: ScanSources,
 ): AsyncGenerator<string, void, void> {
   const scope = { tenant, storageName, tokens: [fullRing], limit: digestPageSize };
-  while ((await replica.fillTokens(fillPageSize, deadlineIn(clock, callTimeoutMs))) > 0);
-  for (let after: string | undefined; ;) {
+  for (let after = start; ;) {
     const page = await replica.keyDigests({ ...scope, after }, deadlineIn(clock, callTimeoutMs));
     for (const { key } of page.keys) yield key;
     if (page.exhausted) return;
@@ -90,10 +111,11 @@ function compareByToken(a: string, b: string): number {
   return tokenOf(a) - tokenOf(b) || compareKeys(a, b);
 }
 
-async function* readCells(
+/** Yields the joined cells of those keys that exist. */
+export async function* readCells(
   keyspace: RepairKeyspace,
   keys: readonly string[],
-  { replicas, clock }: { readonly replicas: Set<Replica>; readonly clock: Clock },
+  { replicas, clock }: ScanSources,
 ): AsyncGenerator<KeyedCell, void, void> {
   const joined = new Map(keys.map((key) => [key, emptyCell]));
   await Promise.all(

@@ -14,6 +14,7 @@ import { StoreError } from '../../errors.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { majorityPlanFor } from '../../service/transactions/chosen-cell.ts';
 import type { Intents } from '../../service/transactions/intents.ts';
+import { committedView } from '../../transactions/committed-view.ts';
 import { printable } from '../output/printable.ts';
 import type { KeyedCell } from './cell-scan.ts';
 
@@ -26,7 +27,7 @@ export interface CommittedCellsOptions {
   readonly onUnresolved: (key: string, missing: readonly string[]) => void;
 }
 
-/** Yields each key's committed state, without intents or placeholders. It never waits for or aborts a transaction. */
+/** Yields each key's committed state in the live cluster, without intents. It never waits for or aborts a transaction. */
 export async function* committedCells(
   scanned: AsyncIterable<KeyedCell>,
   options: CommittedCellsOptions,
@@ -58,11 +59,19 @@ async function resolveOrReport(
 }
 
 async function resolve(intents: Intents, key: PlacedKey, cell: Cell): Promise<Cell> {
-  const outcome = intentOf(cell)?.write?.outcome;
   const startMs = intents.coordinator.clock.monotonicMs();
   const plan = majorityPlanFor(key, { startMs, deadlineMs: startMs + timeoutMs });
   // The scan did not write back, so its cell may hold a proposal that was never chosen.
-  const resolved = await intents.resolve(key, cell, { ...plan, writeBack: false });
+  return toStored(cell, await intents.resolve(key, cell, { ...plan, writeBack: false }));
+}
+
+/** Returns the cell without its intent or placeholder, and with the intent's value if its attempt committed. */
+export function settledCell(cell: Cell, isCommitted: boolean): Cell {
+  return toStored(cell, isCommitted ? committedView(cell) : cell);
+}
+
+function toStored(cell: Cell, resolved: Cell): Cell {
+  const outcome = intentOf(cell)?.write?.outcome;
   const register = registerOf(resolved);
   if (!register?.isUnfinished || !outcome) return withoutIntent(resolved);
   // A retry with the same idempotency key must not apply the write again after a restore.

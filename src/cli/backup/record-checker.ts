@@ -19,6 +19,7 @@ const coverage = z.object({
   partitions: count,
   incompletePartitions: count,
 });
+const moment = z.union([z.object({ at: z.string() }), z.object({ reason: z.string() })]);
 const settings = z.object({ conflicts: z.string(), replicationFactor: z.int() });
 const cell = z.object({
   siblings: z.string(),
@@ -42,7 +43,7 @@ const recordSchema = z.union([
   z.strictObject({ keyspace: z.object({ tenant: z.string(), name: z.string(), settings }) }),
   z.strictObject({ keyspaceEnd: z.object({ cells: count, coverage }), sha256: z.string() }),
   z.strictObject({
-    end: z.object({ cells: count, endedAt: z.string() }),
+    end: z.object({ cells: count, endedAt: z.string(), moment: moment.optional() }),
     sha256: z.string().optional(),
   }),
 ]);

@@ -11,6 +11,10 @@ import type { KeyedCell } from './cell-scan.ts';
 /** The newest backup format. Increment it only for a change that older readers would misread. */
 export const format = 11;
 
+/** The instant that a backup shows, or a clause that says why its keys were read at different times. */
+export type Moment =
+  { readonly at: string; readonly pausedMs?: number } | { readonly reason: string };
+
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =
   | {
@@ -42,7 +46,12 @@ export type BackupRecord =
     }
   /** The last line. A file without it is truncated. */
   | {
-      readonly end: { readonly cells: number; readonly endedAt: string };
+      readonly end: {
+        readonly cells: number;
+        readonly endedAt: string;
+        /** Absent in older backups. Older releases ignore it. */
+        readonly moment?: Moment;
+      };
       readonly sha256?: string;
     };
 

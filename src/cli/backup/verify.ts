@@ -6,9 +6,9 @@ import { printable } from '../output/printable.ts';
 import { formatCount, formatQuantity } from '../output/progress.ts';
 import { alignRight, formatTable } from '../output/table.ts';
 import { readRecords } from './backup-file.ts';
-import { checkIndexes } from './backup-indexes.ts';
 import { inputName, openInput } from './backup-source.ts';
-import type { BackupRecord } from './records.ts';
+import type { BackupRecord, Moment } from './records.ts';
+import { UniqueChecker, type UniqueFinding } from './unique-checker.ts';
 import { checkUserFeatures } from './user-features.ts';
 
 /** One keyspace of a backup. Older backups have no `coverage` or `sha256`. */
@@ -20,9 +20,12 @@ export interface KeyspaceSummary {
   sha256?: string | undefined;
 }
 
+const unknownMoment = 'an earlier release wrote it';
+
 export class BackupSummary {
   startedAt = '';
   hasChecksums = false;
+  moment: Moment | undefined;
   readonly tenants: string[] = [];
   readonly keyspaces: KeyspaceSummary[] = [];
   /** The tenant, API key and keyspace records. */
@@ -44,7 +47,22 @@ export class BackupSummary {
       last.coverage = record.keyspaceEnd.coverage;
       last.sha256 = record.sha256;
     }
-    if ('end' in record) this.hasChecksums = record.sha256 !== undefined;
+    if (!('end' in record)) return;
+    this.hasChecksums = record.sha256 !== undefined;
+    this.moment = record.end.moment;
+  }
+
+  /** The output of `--json`. */
+  toJSON() {
+    const { startedAt, cells, moment = { reason: unknownMoment } } = this;
+    const keyspaces = this.keyspaces.map((keyspace) => ({
+      tenant: tenantNameOf(keyspace.tenant),
+      name: keyspace.name,
+      keys: keyspace.cells,
+      complete: !isIncomplete(keyspace),
+      unavailable: keyspace.coverage?.unavailable ?? [],
+    }));
+    return { startedAt, keys: cells, oneMoment: 'at' in moment, moment, keyspaces };
   }
 }
 
@@ -60,11 +78,29 @@ export async function verifyRecords(records: AsyncIterable<BackupRecord>): Promi
 }
 
 /** Runs `quorate backup verify`, which checks a file as a restore would, without a database. */
-export async function verifyCommand(file: string, ctx: CliContext): Promise<number> {
+export async function verifyCommand(
+  file: string,
+  ctx: CliContext,
+  { json = false } = {},
+): Promise<number> {
   const name = inputName(file);
-  const summary = await verifyRecords(readRecords(name, openInput(file, ctx)));
+  const summary = new BackupSummary();
+  const unique = new UniqueChecker(ctx.clock.nowMs());
+  for await (const record of readRecords(name, openInput(file, ctx))) {
+    summary.add(record);
+    unique.add(record);
+  }
   summary.definitions.forEach(checkUserFeatures);
-  summary.definitions.forEach(checkIndexes);
+  const { findings } = unique;
+  if (json) ctx.print(`${JSON.stringify({ ...summary.toJSON(), uniqueIndexes: findings })}\n`);
+  else printContents(name, summary, ctx);
+  for (const finding of findings) ctx.printErr(describeFinding(finding));
+  const code = reportBackup(summary, ctx);
+  const hasDuplicates = findings.some(({ duplicates }) => duplicates > 0);
+  return code === exitCodes.ok && hasDuplicates ? exitCodes.noMatch : code;
+}
+
+function printContents(name: string, summary: BackupSummary, ctx: CliContext): void {
   const { keyspaces, startedAt, cells, hasChecksums } = summary;
   const rows = keyspaces.map((keyspace) => [
     keyspaceLabel(keyspace),
@@ -79,7 +115,40 @@ export async function verifyCommand(file: string, ctx: CliContext): Promise<numb
   ctx.print(
     `${name} ${verdict}: ${keyCount(cells)}, from a backup started at ${printable(startedAt)}.\n`,
   );
-  return reportCoverage(keyspaces, ctx);
+  ctx.print(describeMoment(summary));
+}
+
+function describeFinding(finding: UniqueFinding): string {
+  const { duplicates, keys, unchecked } = finding;
+  const index = `Unique index ${printable(finding.index)} of ${keyspaceLabel(finding)}`;
+  return duplicates > 0
+    ? `${index} is VIOLATED by ${keyCount(duplicates)}, such as ${printable(keys.join(', '))}. After a restore, it is not enforced.\n`
+    : `${index} is too large to check completely: ${formatQuantity(unchecked, 'value')} could repeat each other. A restore checks all.\n`;
+}
+
+/** Returns '' unless the backup is one moment. */
+export function describeMoment({ moment }: Pick<BackupSummary, 'moment'>): string {
+  if (!moment || !('at' in moment)) return '';
+  return `It shows the cluster at one moment, ${printable(moment.at)}.\n`;
+}
+
+/** Warns if the backup is incomplete, or may not be one moment. Returns the exit code. */
+export function reportBackup(
+  {
+    keyspaces,
+    moment,
+  }: Pick<BackupSummary, 'moment'> & { readonly keyspaces: readonly KeyspaceSummary[] },
+  ctx: Pick<CliContext, 'printErr'>,
+): number {
+  const code = reportCoverage(keyspaces, ctx);
+  if (moment && 'at' in moment) return code;
+  const verdict = moment
+    ? `is NOT one moment of the cluster: ${printable(moment.reason)}`
+    : `is not known to be one moment of the cluster, because ${unknownMoment}`;
+  ctx.printErr(
+    `The backup ${verdict}. It can hold part of a transaction, or a unique value twice.\n`,
+  );
+  return code;
 }
 
 function describeIndexes(record: BackupRecord): string {

@@ -57,6 +57,7 @@ class CutAttempt {
   readonly #options: CutOptions;
   /** Fixed before the barriers, so that its epoch had started at the cut. */
   readonly #cluster: Cluster;
+  readonly #members: readonly GuardedReplica[];
   /** The reason for each member that is left out, by ID. */
   readonly #failures = new Map<string, string>();
   readonly #barriers: Barrier[] = [];
@@ -65,6 +66,7 @@ class CutAttempt {
     this.#deps = deps;
     this.#options = options;
     this.#cluster = new Cluster(deps.cluster.topology, deps.cluster.replicas);
+    this.#members = deps.cluster.members;
   }
 
   async run({ needsAll }: { readonly needsAll: boolean }): Promise<CutResult> {
@@ -78,7 +80,9 @@ class CutAttempt {
 
   async #take(needsAll: boolean): Promise<CutResult> {
     const { clock } = this.#deps;
-    const opened = await this.#open();
+    const voters = this.#members.filter(({ votes }) => votes);
+    for (const { id, votes, reason } of this.#members) if (!votes) this.#failures.set(id, reason);
+    const opened = this.#isEnough(voters) ? await this.#open(voters) : [];
     if (!this.#isEnough(opened.map(({ replica }) => replica))) return this.#failed();
     const startMs = clock.monotonicMs();
     const held = await this.#each(opened, async ({ replica, barrier }) => {
@@ -103,12 +107,11 @@ class CutAttempt {
     return { status: 'taken', cut: new Cut(parts, this.#cluster, { atMs, pausedMs }) };
   }
 
-  #open(): Promise<readonly Opened[]> {
+  #open(replicas: readonly GuardedReplica[]): Promise<readonly Opened[]> {
     const { maintenanceWaitMs } = this.#options;
     const options = deadlineIn(this.#deps.clock, connectMs + maintenanceWaitMs);
-    const members = this.#cluster.members.map((replica) => ({ replica }));
+    const members = replicas.map((replica) => ({ replica }));
     return this.#each(members, async ({ replica }) => {
-      if (!replica.votes) throw new ReplicaError('DOWN', replica.reason, false);
       const barrier = await replica.openBarrier({ ...options, maintenanceWaitMs });
       this.#barriers.push(barrier);
       return { replica, barrier };

@@ -17,6 +17,10 @@ export interface UnfinishedPush extends SchemaBody {
 /** No tenant's name starts with "$", so these keys form one range that holds nothing else. */
 const prefix = '$unfinished/';
 
+export function unfinishedKey(tenant: string): string {
+  return prefix + tenant;
+}
+
 /**
  * The targets of unfinished pushes, at most one per tenant.
  *
@@ -40,7 +44,7 @@ export class UnfinishedPushes {
   /** Reads by consensus, which decides a write that a dead gateway left half accepted. */
   async read({ tenant }: PushLease): Promise<UnfinishedPush | undefined> {
     let latest: SchemaBody | undefined;
-    await this.#records.change(prefix + tenant, (before) => void (latest = before));
+    await this.#records.change(unfinishedKey(tenant), (before) => void (latest = before));
     return toPush(tenant, latest);
   }
 
@@ -65,7 +69,7 @@ export class UnfinishedPushes {
     { tenant, fence }: UnfinishedPush,
     modify: (before: Preparation) => Preparation | undefined,
   ): Promise<Preparation | undefined> {
-    const changed = await this.#records.change(prefix + tenant, (before) => {
+    const changed = await this.#records.change(unfinishedKey(tenant), (before) => {
       if (before?.fence !== fence || !before.progress?.isWaiting) return undefined;
       const preparation = modify(before.progress.preparation ?? {});
       return preparation && { ...before, progress: { ...before.progress, preparation } };
@@ -75,7 +79,7 @@ export class UnfinishedPushes {
 
   /** Keeps a target whose fencing token is higher than `fence`. */
   async remove({ tenant, fence }: Pick<PushLease, 'tenant' | 'fence'>): Promise<void> {
-    await this.#records.change(prefix + tenant, (before) =>
+    await this.#records.change(unfinishedKey(tenant), (before) =>
       before && before.fence <= fence ? 'REMOVED' : undefined,
     );
   }
@@ -84,7 +88,7 @@ export class UnfinishedPushes {
     { tenant, fence }: PushLease,
     modify: (before: SchemaBody | undefined) => SchemaBody | undefined,
   ): Promise<void> {
-    const changed = await this.#records.change(prefix + tenant, (before) =>
+    const changed = await this.#records.change(unfinishedKey(tenant), (before) =>
       before && before.fence > fence ? undefined : modify(before),
     );
     if (!changed) throw pushOvertaken();

@@ -3,6 +3,7 @@ import { assembleStore } from '../../../src/assembly/store.ts';
 import { openRecords } from '../../../src/assembly/tenancy.ts';
 import { openBackup } from '../../../src/cli/backup/backup-source.ts';
 import { restoreBackup } from '../../../src/cli/backup/restore.ts';
+import { routeBarrier } from '../../support/memory-replica/memory-barriers.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import { ReplicaError } from '../../../src/replica/replica.ts';
 import { systemClock as clock } from '../../../src/runtime/clock.ts';
@@ -16,13 +17,14 @@ const shop = { tenant: 'shop' };
 export function memoryReplicas(fails = (_id, _call) => false) {
   return ['r1', 'r2', 'r3'].map((id) => {
     const replica = new MemoryReplica({ id, incarnation: `of-${id}`, clock });
+    const send = (call, run) =>
+      fails(id, call) ? Promise.reject(new ReplicaError('DOWN', 'stopped', false)) : run();
     for (const call of ['ping', 'read', 'readMany', 'keyDigests', 'scan', 'swap', 'prepare']) {
       const real = replica[call].bind(replica);
-      replica[call] = (...args) =>
-        fails(id, call)
-          ? Promise.reject(new ReplicaError('DOWN', 'stopped', false))
-          : real(...args);
+      replica[call] = (...args) => send(call, () => real(...args));
     }
+    replica.openBarrier = async () =>
+      routeBarrier(replica.barriers.open(replica), (call, _options, run) => send(call, run));
     return replica;
   });
 }

@@ -118,6 +118,7 @@ describe('if the outcome of a transaction cannot be read', () => {
   test('for any other reason, the backup fails', async () => {
     const bank = await unsweptBank();
     await stall(bank, 'committed');
+    for (const replica of bank.bench.replicas) replica.only('barrier', 'refuse');
     const deployment = deploymentOf(bank.bench);
     deployment.assembled.intents.records.read = () =>
       Promise.reject(new StoreError('CONTENDED', 'Too much contention.'));
