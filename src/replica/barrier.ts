@@ -41,7 +41,7 @@ export interface SnapshotPosition {
   readonly isAdmitted: boolean;
   /** The oldest topology epoch that the replica accepted. */
   readonly fence: number;
-  /** The changes that the snapshot includes: a `pg_snapshot`, or their number in a memory replica. */
+  /** The changes that the snapshot includes: see `ChangePosition`. It is their number in a memory replica. */
   readonly seen: string;
 }
 

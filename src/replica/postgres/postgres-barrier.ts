@@ -11,8 +11,10 @@ import { ReplicaError, type CallOptions, type StoredCell } from '../replica.ts';
 import type { CallKind } from './batching/call-kind.ts';
 import { missingIdentityError, readKind } from './calls/cell-calls.ts';
 import { keysKind } from './calls/digest-calls.ts';
+import { positionOfHead } from './changes/log-position.ts';
 import type { Connection } from './connection/connection.ts';
 import { toReplicaError } from './connection/errors.ts';
+import { headOfChanges } from './statements/change-statements.ts';
 
 /** Ends the snapshot of a frozen caller, which would hold back vacuum forever. */
 const snapshotIdleMs = 3_600_000;
@@ -41,7 +43,7 @@ const holdSql = `
   set local lock_timeout = ${barrierLimits.drainMs};
   set local idle_in_transaction_session_timeout = ${barrierLimits.holdMs};
   lock table cells in share mode;
-  select incarnation::text, state = 'admitted', epoch, pg_current_snapshot()::text from replica`;
+  select state = 'admitted', epoch, head.* from replica, (${headOfChanges.text}) head`;
 
 /** Drops the locks and their timeouts, and keeps the snapshot. A barrier that expired has ended the session. */
 const releaseSql = 'rollback to savepoint barrier';
@@ -83,8 +85,8 @@ export class PostgresBarrier implements Barrier, CellSource {
   async hold(options: CallOptions): Promise<SnapshotPosition> {
     const [row] = await this.#await(this.#connection.runScript(holdSql), options);
     if (!row) throw missingIdentityError();
-    const [incarnation, isAdmitted, fence, seen] = row as [string, boolean, string, string];
-    return { incarnation, isAdmitted, fence: Number(fence), seen };
+    const [isAdmitted, fence, ...head] = row;
+    return { ...positionOfHead(head), isAdmitted: isAdmitted === true, fence: Number(fence) };
   }
 
   async release(options: CallOptions): Promise<CellSource> {
