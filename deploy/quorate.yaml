@@ -76,6 +76,9 @@ repair:
 # Change log retention. A subscriber that resumes from an older cursor receives a FeedGap.
 changeLogHours: 24
 
+# Interval between the marks that "quorate backup --at" can return to. Each one briefly pauses all writes; 0 disables them.
+markEverySeconds: 0
+
 # How long a gateway that is cut off from the other regions trusts the credentials and access rules it knows.
 maxCutOffMinutes: 4320
 

@@ -8,6 +8,7 @@ import { assembleSchemas } from './schemas.ts';
 import { bootstrap, configuredKeyspaces, type Bootstrap } from './bootstrap.ts';
 import { startCascades } from './cascades.ts';
 import { Connections } from './connections.ts';
+import { startMarks } from './marks.ts';
 import { Mirrors } from './mirrors.ts';
 import { readinessDetails, whyNotReady } from './readiness.ts';
 import { ReplicaFollower, type ReadReplicas } from './follow-replicas.ts';
@@ -157,6 +158,7 @@ function openComponents(
   const finishing = schemas.startFinishing();
   const sources = () => connections.sources;
   const cascades = startCascades(assembled, { sources, onWork: scheduler.onRequest });
+  const marks = startMarks(assembled, tenancy.entries, config);
   return {
     ...{ assembled, follower, mirrors },
     services: {
@@ -166,12 +168,14 @@ function openComponents(
       audit,
       schemas,
       jobs: assembled.jobs,
+      marker: marks?.marker,
       ...quotas.services,
       ...{ store: access.store, changes: access.protectFeed(changes.feed), rules: access.rules },
     },
     async close() {
       finishing.stop();
       cascades.stop();
+      marks?.loop.stop();
       outages.stop();
       follower.stop();
       mirrors.stop();

@@ -16,6 +16,8 @@ export interface Tenancy {
   readonly tenants: TenantAdministration;
   readonly authenticator: Authenticator;
   readonly audit: AuditLog;
+  /** The storage of the audit log and of marks. */
+  readonly entries: SystemLog;
   /** The records that authentication reads. */
   readonly records: readonly Mirrorable[];
   close(): Promise<void>;
@@ -75,6 +77,7 @@ export function openTenancy(options: {
     tenants,
     authenticator: auditedAuthenticator(authenticator, audit),
     audit,
+    entries,
     records: Object.values(records),
     async close() {
       sweeping.stop();

@@ -6,6 +6,8 @@ import { migrate } from '../replica/postgres/migrate.ts';
 import { PostgresReplica } from '../replica/postgres/postgres-replica.ts';
 import { createLog } from '../runtime/log.ts';
 import { createMetrics } from '../runtime/metrics.ts';
+import { MarkLog } from '../service/marks/mark-log.ts';
+import { Marker } from '../service/marks/marker.ts';
 import type { EntryLog } from '../service/system/system-log.ts';
 import type { Records } from '../service/system/system-records.ts';
 import type { ApiKeyRecord, IssuerRecord, TenantRecord } from '../tenancy/tenant-record.ts';
@@ -24,6 +26,8 @@ export interface Databases {
   readonly partitions: number;
   readonly replicationFactor?: number | undefined;
   readonly auditDays?: number;
+  readonly changeLogHours?: number;
+  readonly markEverySeconds?: number;
   /** Tenants that gateways create at startup. */
   readonly tenants: ReadonlySet<string>;
 }
@@ -31,14 +35,19 @@ export interface Databases {
 export interface OpenDatabases {
   readonly assembled: AssembledStore;
   readonly audit: EntryLog;
+  readonly marks: MarkLog;
+  readonly marker: Marker;
   readonly tenants: Records<TenantRecord>;
   readonly apiKeys: Records<ApiKeyRecord>;
   readonly issuers: Records<IssuerRecord>;
 }
 
 const migrationTimeoutMs = 60_000;
-/** Matches the configuration's default. */
+/** These match the configuration's defaults. */
 const auditDays = 30;
+const changeLogHours = 24;
+/** A command retries, and waits until Postgres cancels an autovacuum. */
+const cutOptions = { attempts: 3, maintenanceWaitMs: 2_500 };
 
 /** Returns the databases of the configuration, or of the local cluster if there is no configuration. */
 export function resolveDatabases(flags: Flags, { env }: CliContext): Databases {
@@ -95,8 +104,12 @@ export async function openDatabases(
     assembled,
     databases.auditDays ?? auditDays,
   );
+  const marks = new MarkLog(entries, databases.changeLogHours ?? changeLogHours);
+  const { deps: coordinator, cluster } = assembled;
   return {
     assembled,
+    marks,
+    marker: new Marker({ coordinator, cluster, marks, cutOptions }),
     audit: entries,
     tenants: tenantRecords,
     apiKeys: apiKeyRecords,

@@ -160,6 +160,14 @@ export const configSchema = z
       .max(8_760)
       .default(24)
       .describe('Change log retention. A subscriber with an older cursor receives a `FeedGap`.'),
+    markEverySeconds: z
+      .int()
+      .min(0)
+      .max(86_400)
+      .default(0)
+      .describe(
+        "Interval between the marks that `quorate backup --at` can return to. Each mark briefly pauses all writes. 0 disables them, including those before an administrator's destructive requests.",
+      ),
     maxCutOffMinutes: count(525_600)
       .default(4_320)
       .describe(

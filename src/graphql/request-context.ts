@@ -1,5 +1,6 @@
 import type { ReadHorizon, ResponseSizeMeter, Store } from '../service/store.ts';
 import type { JobReporter } from '../service/jobs/job.ts';
+import type { Marker } from '../service/marks/marker.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
 import type { LevelName } from '../service/levels.ts';
 import type { Feed } from '../feed/feed.ts';
@@ -27,6 +28,8 @@ export interface Services {
   readonly rules: RuleAdministration;
   readonly schemas: SchemaService;
   readonly jobs: JobReporter;
+  /** Undefined if marks are off. Only resolvers call it, because an extension may serve a USER with a higher role. */
+  readonly marker?: Pick<Marker, 'before'> | undefined;
   readonly tenants: TenantAdministration;
   readonly topology: TopologyAdmin;
   /** The keyspaces that the configuration lists, as `tenant/name`. */
@@ -118,6 +121,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     rules: services.rules,
     schemas: services.schemas,
     jobs: services.jobs,
+    marker: services.marker,
     tenants: services.tenants,
     topology: services.topology,
     configuredKeyspaces: services.configuredKeyspaces,

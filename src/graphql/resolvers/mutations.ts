@@ -73,7 +73,9 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
     },
     deleteMany: (consistency, { keyspace, keys }, { store, principal }) =>
       store.deleteMany(principal, { keyspace, keys }, consistency),
-    deleteRange: async (consistency, args, { store, principal }) => {
+    deleteRange: async (consistency, args, { store, principal, marker }) => {
+      // A later page continues a deletion that has started.
+      if (!args.after) await marker?.before(principal, 'deleteRange');
       const result = await store.deleteRange(principal, rangeArguments(args), consistency);
       return { ...result, endCursor: result.endCursor ?? null };
     },
@@ -96,7 +98,10 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
       await topology.setCopies(principal.tenant, name, { ...changes, ...copies });
       return updated ?? update();
     },
-    dropKeyspace: (_root, { name }, { store, principal }) => store.dropKeyspace(principal, name),
+    dropKeyspace: async (_root, { name }, { store, principal, marker }) => {
+      await marker?.before(principal, 'dropKeyspace');
+      return store.dropKeyspace(principal, name);
+    },
     resolveWrite: ({ timeoutMs, waitedMs }, { keyspace, key, writeId }, { store, principal }) =>
       store.resolveWrite(principal, { keyspace, key, writeId }, { timeoutMs, waitedMs }),
     awaitReplication: ({ timeoutMs, waitedMs }, args, { store, principal }) => {

@@ -95,7 +95,10 @@ export const tenantMutations: Required<Pick<MutationResolvers, TenantMutationNam
     tenants.create(input.name, input.quota ?? {}, providersOf(input)),
   updateTenant: (_root, { name, input }, { tenants }) =>
     tenants.update(name, input.quota ? { ...input.quota } : undefined, providersOf(input)),
-  dropTenant: (_root, { name }, { tenants }) => tenants.drop(name),
+  dropTenant: async (_root, { name }, { tenants, principal, marker }) => {
+    await marker?.before(principal, 'dropTenant');
+    return tenants.drop(name);
+  },
   createApiKey: (_root, { tenant, name, role, keyspaces, expiresAt }, { tenants }) =>
     tenants.createKey({
       tenant,

@@ -7,7 +7,7 @@ import { computeCoverage } from './coverage.ts';
 
 /** One replica's part of a cut. */
 export interface CutPart {
-  readonly barrier: Barrier;
+  readonly barrier: Pick<Barrier, 'close'>;
   readonly position: SnapshotPosition;
   readonly snapshot: CellSource;
 }

@@ -17,8 +17,11 @@ export type EntrySlot = (text: string | null) => Promise<void>;
 
 /** A log shared by all gateways, with one stream per tenant. */
 export interface EntryLog {
-  /** Resolves when a majority has stored the entry. Throws QUORUM_UNAVAILABLE or WRITE_UNCERTAIN. */
-  append(stream: string, text: string): Promise<void>;
+  /**
+   * Resolves when a majority has stored the entry. Throws QUORUM_UNAVAILABLE or WRITE_UNCERTAIN. `retentionMs` overrides
+   * the log's retention.
+   */
+  append(stream: string, text: string, retentionMs?: number): Promise<void>;
   /** Reserves the next position, for an entry that will be revised. Makes no replica call. */
   reserve(stream: string): EntrySlot;
   /** Returns entries older than `before`, newest first. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
@@ -53,11 +56,11 @@ export class SystemLog implements EntryLog {
     this.#keyspace = registerSystemKeyspace(cluster, name, 'LAST_WRITE_WINS');
   }
 
-  append(stream: string, text: string): Promise<void> {
-    return this.reserve(stream)(text);
+  append(stream: string, text: string, retentionMs?: number): Promise<void> {
+    return this.reserve(stream, retentionMs)(text);
   }
 
-  reserve(stream: string): EntrySlot {
+  reserve(stream: string, retentionMs = this.#retentionMs): EntrySlot {
     const { clock, hybridClock, random, gatewayId } = this.#deps;
     // The hybrid clock never repeats a value, so no extra counter is needed.
     const position = `${String(hybridClock.tick()).padStart(17, '0')}-${gatewayId}`;
@@ -66,7 +69,7 @@ export class SystemLog implements EntryLog {
         writeId: random.uuid(),
         value,
         seen: seenNothing,
-        ...(value !== null && { expiresAtMs: clock.nowMs() + this.#retentionMs }),
+        ...(value !== null && { expiresAtMs: Math.ceil(clock.nowMs() + retentionMs) }),
         maxSiblings: 1,
       };
       const placed = this.#cluster.placeKey(this.#keyspace, `${stream}/${position}`);

@@ -15,7 +15,8 @@ export function pushMutations(
   baseSchema: () => GraphQLSchema,
 ): Pick<MutationResolvers, 'pushSchema'> {
   return {
-    pushSchema: async (_root, { sdl, expectedVersion, dryRun, force }, { schemas, principal }) => {
+    pushSchema: async (_root, { sdl, expectedVersion, dryRun, force }, context) => {
+      const { schemas, principal, marker } = context;
       const published = await schemas.reload(principal.tenant);
       // A problem can name the models and fields of the published schema.
       for (const { name } of published?.compiled.models ?? []) authorizeKeyspace(principal, name);
@@ -25,6 +26,7 @@ export function pushMutations(
       });
       if ('problems' in result) throw schemaRefused(result.problems);
       const { compiled, warnings } = result;
+      if (force && !dryRun) await marker?.before(principal, 'a forced push');
       const pushed = await schemas.push(principal, {
         sdl,
         compiled,
