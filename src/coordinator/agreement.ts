@@ -21,9 +21,16 @@ export interface ConsensusRequest<Result> {
   readonly alwaysAccepts?: true;
   /** A known promise that the round's ballot must exceed. */
   readonly above?: number | undefined;
+  /** Returns true for a result that a write will follow. If the round needed no accept, that write skips its prepare. */
+  readonly precedesWrite?: (result: Result) => boolean;
 }
 
 /** Runs linearizable operations on single keys. See `ConsensusCoordinator`. */
 export interface Consensus {
   run<Result>(key: PlacedKey, request: ConsensusRequest<Result>): Promise<ConsensusResult<Result>>;
+  /**
+   * Starts the prepare of the key's next round in the background, so that a write which follows needs only its accept.
+   * It locks nothing and never fails. The key must be written only by consensus.
+   */
+  prepareEarly(key: PlacedKey, plan: Plan): void;
 }

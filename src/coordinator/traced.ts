@@ -47,6 +47,7 @@ function withSpan<T>(
 /** Wraps each consensus operation in a span. A shared round is traced under the operation that started it. */
 export function tracedConsensus(inner: Consensus, tracing: Tracing): Consensus {
   return {
+    prepareEarly: (key, plan) => inner.prepareEarly(key, plan),
     run: (key, request) =>
       traced({ tracing }, { name: 'consensus', plan: request.plan }, () => inner.run(key, request)),
   };

@@ -86,6 +86,8 @@ export interface ConsensusRules {
   readonly singleUsePromise: boolean;
   /** An operation that changes nothing always prepares, because a cached promise does not prove the state current. */
   readonly prepareForNoOp: boolean;
+  /** A proposal that builds on an early prepare has that prepare's ballot, so any round in between defeats it. */
+  readonly keepEarlyBallot: boolean;
   /** The leader accepts a reserved ballot before any follower. */
   readonly leaderFirst: boolean;
   /** A reserved ballot is used only once a majority holds the version that reserved it. */
@@ -97,6 +99,7 @@ export const consensusRules: ConsensusRules = {
   acceptOnDisagreement: true,
   singleUsePromise: true,
   prepareForNoOp: true,
+  keepEarlyBallot: true,
   leaderFirst: true,
   catchUp: true,
 };

@@ -62,12 +62,12 @@ export class Ballots {
 
   /**
    * Returns a ballot above `floor` and above all earlier ones for this key. Rejects with QUORUM_UNAVAILABLE if no
-   * proposer number can be claimed.
+   * proposer number can be claimed. Within those limits, the ballot's time is `backdateMs` before now.
    */
-  async next(ref: CellRef, floor: number): Promise<number> {
+  async next(ref: CellRef, floor: number, { backdateMs = 0 } = {}): Promise<number> {
     const number = await this.number();
     const group = groupOf(ref);
-    const nowMs = this.#options.clock.nowMs();
+    const nowMs = this.#options.clock.nowMs() - backdateMs;
     const ballot = nextBallot(Math.max(floor, this.#last[group] ?? 0), { number, nowMs });
     this.#last[group] = ballot;
     return ballot;

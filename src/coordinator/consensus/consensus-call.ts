@@ -13,10 +13,13 @@ export interface PendingOperation extends ProposedOperation {
   plan: Plan;
   readonly writeId: string | undefined;
   readonly above: number;
+  readonly precedesWrite: (result: unknown) => boolean;
   readonly resolve: (result: ConsensusResult<unknown>) => void;
   readonly reject: (error: StoreError) => void;
   settled: boolean;
   wrote: boolean;
+  /** True if `precedesWrite` holds for the operation's result. */
+  willWrite: boolean;
   attempts: readonly Attempt<unknown>[];
   /** The replica error that failed the last round. Undefined if it lost to another proposer. */
   error: StoreError | undefined;
@@ -38,6 +41,7 @@ export function resolveAll(
     if (pending.settled || !cell) return;
     pending.settled = true;
     pending.wrote = plan.wrote[index] === true;
+    pending.willWrite = pending.precedesWrite(plan.results[index]);
     pending.cancelTimeout();
     pending.resolve({
       result: plan.results[index],

@@ -1,11 +1,13 @@
 import type { Cell } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
+import { promiseGraceMs } from '../../paxos/acceptor.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { ConsensusResult, Consensus, ConsensusRequest } from '../agreement.ts';
 import { rejectOperation, type PendingOperation } from './consensus-call.ts';
 import { PromiseCache } from './promise-cache.ts';
-import { majorityPlan, type PlacedKey } from '../plan.ts';
+import { EarlyPromises, prepare } from './promises.ts';
+import { majorityPlan, type PlacedKey, type Plan } from '../plan.ts';
 import { withKeyPlacement } from '../topology-retry.ts';
 import { CellCache } from '../write/cell-cache.ts';
 import { runProposal } from './run-proposal.ts';
@@ -47,7 +49,12 @@ export class ConsensusCoordinator implements Consensus {
   constructor(deps: ConsensusDeps) {
     const { clock, rules } = deps;
     const promiseCache = new PromiseCache({ clock, singleUse: rules.singleUsePromise });
-    this.#deps = { ...deps, promiseCache, reservationCache: new CellCache(reservationCacheBytes) };
+    this.#deps = {
+      ...deps,
+      promiseCache,
+      earlyPromises: new EarlyPromises(clock),
+      reservationCache: new CellCache(reservationCacheBytes),
+    };
   }
 
   /** Rejects with WRITE_UNCERTAIN, or with CONTENDED, QUORUM_UNAVAILABLE or READ_TIMEOUT if nothing was written. */
@@ -55,6 +62,21 @@ export class ConsensusCoordinator implements Consensus {
     return withKeyPlacement(this.#deps, { key, plan: request.plan }, (current, plan) =>
       this.#enqueue(withEpochFence(current), { ...request, plan: majorityPlan(current, plan) }),
     );
+  }
+
+  prepareEarly(placed: PlacedKey, plan: Plan): void {
+    const { ballots, clock, earlyPromises } = this.#deps;
+    // The prepare would fence the key's leader, or preempt this gateway's current round.
+    if (placed.lead || this.#queues.get(refName(placed.ref))) return;
+    const key = withEpochFence(placed);
+    // An older ballot has no grace period left, so a promise that is never used delays nobody.
+    const preparing = ballots
+      .next(key.ref, 0, { backdateMs: promiseGraceMs + 1 })
+      .then((ballot) => prepare(clock, key, { ballot, plan: majorityPlan(key, plan) }))
+      .then(({ promises }) => promises)
+      // The round then prepares again, and reports the error.
+      .catch(() => undefined);
+    earlyPromises.store(key, preparing);
   }
 
   #enqueue<Result>(
@@ -80,6 +102,8 @@ export class ConsensusCoordinator implements Consensus {
         writeId: request.writeId,
         alwaysAccepts: request.alwaysAccepts === true,
         above: request.above ?? 0,
+        precedesWrite: (result) =>
+          !(result instanceof StoreError) && request.precedesWrite?.(result as Result) === true,
         resolve: (outcome) => {
           queue.latest = outcome.cell;
           if (outcome.result instanceof StoreError) reject(outcome.result);
@@ -88,6 +112,7 @@ export class ConsensusCoordinator implements Consensus {
         reject,
         settled: false,
         wrote: false,
+        willWrite: false,
         proposed: false,
         attempts: [],
         error: undefined,
@@ -189,8 +214,8 @@ export class ConsensusCoordinator implements Consensus {
   }
 }
 
-function wasRejected({ writeId, wrote }: PendingOperation): boolean {
-  return writeId !== undefined && !wrote;
+function wasRejected({ writeId, wrote, willWrite }: PendingOperation): boolean {
+  return writeId !== undefined && !wrote && !willWrite;
 }
 
 /**

@@ -17,16 +17,35 @@ export interface CachedPromise {
   readonly by: ReadonlyMap<string, string>;
 }
 
-interface Entry {
-  /** Undefined if the entry marks contention. */
-  readonly promise: CachedPromise | undefined;
+/** Says who promised a ballot, and when. */
+export interface PromiseOrigin extends Pick<CachedPromise, 'ballot' | 'by'> {
   /**
    * The promise is used only in this epoch. This is a precaution: safety already follows from requiring a majority of
    * the current replicas, each with an unchanged row.
    */
   readonly epoch: number;
-  readonly chars: number;
+  /** On the monotonic clock. */
   readonly atMs: number;
+}
+
+/** Returns false if a promise has expired, or does not come from a majority of the key's current voters. */
+export function isUsable(
+  clock: Clock,
+  key: PlacedKey,
+  { ballot, by, epoch, atMs }: PromiseOrigin,
+): boolean {
+  const ageMs = Math.max(clock.monotonicMs() - atMs, clock.nowMs() - ballotTimeUs(ballot) / 1_000);
+  if (ageMs > cachedPromiseTtlMs || epoch !== key.epoch) return false;
+  const voters = key.targets.filter(
+    ({ replica }) => replica.votes && by.get(replica.id) === replica.incarnation,
+  );
+  return voters.length >= majorityOf(key);
+}
+
+interface Entry extends Pick<PromiseOrigin, 'epoch' | 'atMs'> {
+  /** Undefined if the entry marks contention. */
+  readonly promise: CachedPromise | undefined;
+  readonly chars: number;
   /** A used entry is not deleted; see `CellCache.take`. */
   isTaken: boolean;
 }
@@ -54,22 +73,14 @@ export class PromiseCache {
     this.#singleUse = singleUse;
   }
 
-  /**
-   * Consumes the key's promise. Returns undefined if there is none, if it has expired, or if it does not come from a
-   * majority of the current voters.
-   */
+  /** Consumes the key's promise. Returns undefined if there is no usable one. */
   take(key: PlacedKey): CachedPromise | undefined {
     const entry = this.#entries.get(refName(key.ref));
     if (!entry?.promise || entry.isTaken) return undefined;
     entry.isTaken = this.#singleUse;
     const { promise, atMs, epoch } = entry;
-    const issuedMs = ballotTimeUs(promise.ballot) / 1_000;
-    const ageMs = Math.max(this.#clock.monotonicMs() - atMs, this.#clock.nowMs() - issuedMs);
-    if (ageMs > cachedPromiseTtlMs || epoch !== key.epoch) return undefined;
-    const voters = key.targets.filter(
-      ({ replica }) => replica.votes && promise.by.get(replica.id) === replica.incarnation,
-    );
-    return voters.length >= majorityOf(key) ? promise : undefined;
+    const { ballot, by } = promise;
+    return isUsable(this.#clock, key, { ballot, by, epoch, atMs }) ? promise : undefined;
   }
 
   store(key: PlacedKey, promise: CachedPromise): void {

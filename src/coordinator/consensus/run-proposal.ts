@@ -1,16 +1,17 @@
+import type { Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import { StoreError } from '../../errors.ts';
 import { Proposal } from '../../paxos/proposal.ts';
 import { stateOf } from '../../paxos/proposer.ts';
 import { reserve } from '../../paxos/reservation.ts';
-import type { PrepareResult } from '../../replica/replica.ts';
 import { readError } from '../errors.ts';
-import { planForKey, type PlacedKey, type Plan } from '../plan.ts';
-import { scatter, type Round } from '../scatter.ts';
+import { planForKey, type PlacedKey } from '../plan.ts';
+import type { Round } from '../scatter.ts';
 import { hasStaleTopology } from '../topology-retry.ts';
-import { accept, rejectionGraceMs, type AcceptRequest } from './accept.ts';
+import { accept, type AcceptRequest } from './accept.ts';
 import { resolveAll, rejectOperation, type PendingOperation } from './consensus-call.ts';
 import { adoptLeaderTerm, cacheReservation, runAtLeader } from './leader-round.ts';
+import { prepare, type PrepareReply, type Promises } from './promises.ts';
 import {
   handleAccepted,
   handleAcceptFailure,
@@ -19,11 +20,6 @@ import {
   type Run,
   type RunDeps,
 } from './run.ts';
-
-/** `by` is the incarnation that responded. */
-interface PrepareReply extends PrepareResult {
-  readonly by: string | undefined;
-}
 
 const maxRounds = 50;
 const maxRetryDelayMs = 100;
@@ -47,9 +43,7 @@ export async function runProposal(
     if (!proposal.dropSettled()) return proposal.metRival;
     for (const pending of proposal.group) pending.rounds = round;
     try {
-      const withoutPrepare = run.key.lead
-        ? runAtLeader(deps, run)
-        : runWithCachedPromise(deps, run);
+      const withoutPrepare = runWithoutPrepare(deps, run, { isFirstRound: round === 1 });
       if ((await withoutPrepare) || (await runRound(deps, run))) return proposal.metRival;
       if (run.isStale) await relocateRun(run);
     } catch (error) {
@@ -66,6 +60,19 @@ export async function runProposal(
   }
   for (const pending of proposal.group) rejectOperation(key, pending);
   return proposal.metRival;
+}
+
+/** Uses a reservation or an earlier promise, if there is one. Returns true if every operation is settled. */
+function runWithoutPrepare(
+  deps: RunDeps,
+  run: Run,
+  { isFirstRound }: { readonly isFirstRound: boolean },
+): Promise<boolean> {
+  if (run.key.lead) return runAtLeader(deps, run);
+  const early = isFirstRound ? deps.earlyPromises.take(run.key) : undefined;
+  return early
+    ? early.then((promises) => runWithEarlyPromises(deps, run, promises))
+    : runWithCachedPromise(deps, run);
 }
 
 /** Returns the round trip to the farthest replica that responds, or 0 if all are in the gateway's region. */
@@ -92,28 +99,60 @@ async function runRound(deps: RunDeps, run: Run): Promise<boolean> {
   if (!proposal.dropSettled()) return true;
   if (key.lead) deps.metrics.leaderRounds.inc({ result: 'prepared' });
   const ballot = await ballots.next(key.ref, proposal.above);
-  const promises = await prepare(deps, key, { ballot, plan: planOf(run) });
-  run.isStale = hasStaleTopology(promises.attempts);
-  if (promises.verdict !== 'met') return handlePrepareFailure(deps, run, promises);
+  const { round, promises } = await prepare(clock, key, { ballot, plan: planOf(run) });
+  run.isStale = hasStaleTopology(round.attempts);
+  if (!promises) return handlePrepareFailure(deps, run, round);
   // Operations that timed out during the prepare have reported that nothing was written, so they must not be proposed.
   proposal.dropSettled();
-  const acceptors = promises.replies.flatMap(({ target, reply }) =>
-    reply ? [{ id: target.replica.id, stored: reply.stored, by: reply.by }] : [],
-  );
-  const cells = acceptors.map(({ stored }) => stored.cell);
+  const cells = cellsOf(promises);
   const leaderTerm = key.lead && adoptLeaderTerm(run, stateOf(cells));
   const reserves = leaderTerm && reserve(leaderTerm, { ballot, nowMs: clock.nowMs() });
   const { lost, step } = proposal.onPromised(ballot, cells, reserves);
   for (const pending of lost) rejectOperation(key, pending);
   if (!step) return true;
-  if (step.kind === 'answer')
-    return resolveAll(clock, run.key, { ...step.planned, attempts: promises.attempts });
-  const [first] = acceptors;
-  // Guess that replicas that have not responded hold the same cell as the first one.
-  const stateOfReplica = (id: string) =>
-    acceptors.find((acceptor) => acceptor.id === id) ??
-    (first && { stored: first.stored, by: undefined });
-  return sendAccept(deps, run, { step, usesCachedPromise: false, stateOfReplica });
+  if (step.kind === 'accept') {
+    const stateOfReplica = acceptorsOf(promises);
+    return sendAccept(deps, run, { step, usesCachedPromise: false, stateOfReplica });
+  }
+  resolveAll(clock, run.key, { ...step.planned, attempts: round.attempts });
+  if (proposal.group.some(({ willWrite }) => willWrite) && key.isConsensusOnly && !key.lead)
+    deps.earlyPromises.store(key, Promise.resolve(promises));
+  return true;
+}
+
+/**
+ * Completes a round whose prepare ran early. Returns true if every operation is settled.
+ *
+ * The promised cells may be outdated, and only a successful accept proves that they are not. Operations that need no
+ * accept are therefore left to a full round.
+ */
+async function runWithEarlyPromises(
+  deps: RunDeps,
+  run: Run,
+  promises: Promises | undefined,
+): Promise<boolean> {
+  const { key, proposal } = run;
+  if (!proposal.dropSettled()) return true;
+  if (!promises || promises.ballot <= proposal.above) return false;
+  const { keepEarlyBallot } = deps.rules;
+  const ballot = keepEarlyBallot ? promises.ballot : await deps.ballots.next(key.ref, 0);
+  const { step } = proposal.onPromised(ballot, cellsOf(promises));
+  if (step?.kind !== 'accept') return false;
+  const stateOfReplica = acceptorsOf(promises);
+  return sendAccept(deps, run, { step, usesCachedPromise: keepEarlyBallot, stateOfReplica });
+}
+
+function cellsOf({ cells }: Promises): readonly Cell[] {
+  return [...cells.values()].map(({ cell }) => cell);
+}
+
+/** Guesses that replicas that have not responded hold the same cell as the first one. */
+function acceptorsOf({ cells, by }: Promises): AcceptRequest['stateOfReplica'] {
+  const [first] = cells.values();
+  return (id) => {
+    const stored = cells.get(id) ?? first;
+    return stored && { stored, by: by.get(id) };
+  };
 }
 
 /** Skips the prepare if this gateway's last accept carried a promise. Returns true if every operation is settled. */
@@ -160,24 +199,6 @@ async function sendAccept(
   }
   if (key.lead) cacheReservation(deps, run, round);
   return handleAccepted(deps, run, step, round);
-}
-
-function prepare(
-  { clock }: RunDeps,
-  { ref, targets }: PlacedKey,
-  { ballot, plan }: { ballot: number; plan: Pick<Plan, 'need' | 'deadlineMs'> },
-): Promise<Round<PrepareReply>> {
-  return scatter(targets, {
-    clock,
-    plan,
-    initialCalls: targets.length,
-    rejectionGraceMs,
-    call: async ({ replica }) => {
-      const result = await replica.prepare(ref, ballot, plan);
-      return { ...result, by: replica.incarnation };
-    },
-    accepts: ({ promised }) => promised,
-  });
 }
 
 /** Returns true if no operation is left to retry. */

@@ -10,6 +10,7 @@ import type { CellCache, CachedCell } from '../write/cell-cache.ts';
 import type { Ballots } from './ballots.ts';
 import { resolveAll, type PendingOperation } from './consensus-call.ts';
 import type { PromiseCache } from './promise-cache.ts';
+import type { EarlyPromises } from './promises.ts';
 
 export interface ConsensusDeps extends Pick<
   Deps,
@@ -21,6 +22,7 @@ export interface ConsensusDeps extends Pick<
 
 export interface RunDeps extends ConsensusDeps {
   readonly promiseCache: PromiseCache;
+  readonly earlyPromises: EarlyPromises;
   /** Cells whose reservation a majority has promised. */
   readonly reservationCache: CellCache<CachedCell & Pick<PlacedKey, 'epoch' | 'settingsVersion'>>;
 }

@@ -1,6 +1,7 @@
 import { intentOf } from '../../causality/cell.ts';
 import { attemptName, isSameAttempt } from '../../causality/intent.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
+import { refName } from '../../replica/cell-ref.ts';
 import { committedView } from '../../transactions/committed-view.ts';
 import { finishIntent, prepareIntent, type Lock } from '../../transactions/operations.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
@@ -12,6 +13,8 @@ import type { TransactionDeps } from './transaction-deps.ts';
 
 /** The time for finishing intents after the response. What remains is left to writers and the sweeper. */
 const releaseTimeoutMs = 2_000;
+/** Limits the work for an attempt that then fails. Further keys prepare when they are locked. */
+const maxEarlyPrepares = 500;
 
 /** Places and finishes the intents of one attempt. The caller must end it with `release`. */
 export class Attempt {
@@ -21,6 +24,8 @@ export class Attempt {
   readonly #plan: RequestTimes;
   /** The keys that hold an intent of this attempt, or may after a failed round. */
   readonly #held = new Set<PlacedKey>();
+  /** The keys whose Paxos prepare was started early, by `refName`. */
+  readonly #preparedEarly = new Set<string>();
   #isReleasing = false;
 
   constructor(deps: TransactionDeps, lock: Lock, plan: RequestTimes) {
@@ -53,7 +58,7 @@ export class Attempt {
     const { coordinator, rules } = this.#deps;
     const { key } = participant;
     const plan = majorityPlanFor(key, this.#plan);
-    const operation = prepareIntent(participant.operation, this.lock, rules);
+    const operation = prepareIntent(this.#withEarlyPrepares(participant), this.lock, rules);
     do {
       this.#held.add(key);
       const { result, cell, receipt } = await coordinator.consensus.run(key, { plan, operation });
@@ -67,6 +72,26 @@ export class Attempt {
       await clearIntent(this.#deps, key, blocked);
     } while (this.local.state === 'preparing');
     return undefined;
+  }
+
+  /** Prepares the next keys only for a draft, which means that the access rules have allowed the write. */
+  #withEarlyPrepares({ operation, nextKeys }: Participant): Participant['operation'] {
+    if (!nextKeys) return operation;
+    return {
+      decide: (state) => {
+        const decision = operation.decide(state);
+        if (decision.kind === 'write' && this.local.state === 'preparing')
+          for (const key of nextKeys(state, decision.draft)) this.#prepareEarly(key);
+        return decision;
+      },
+    };
+  }
+
+  #prepareEarly(key: PlacedKey): void {
+    const name = refName(key.ref);
+    if (this.#preparedEarly.has(name) || this.#preparedEarly.size >= maxEarlyPrepares) return;
+    this.#preparedEarly.add(name);
+    this.#deps.coordinator.consensus.prepareEarly(key, majorityPlanFor(key, this.#plan));
   }
 
   /**

@@ -2,7 +2,7 @@ import type { Cell } from '../../causality/cell.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
-import type { Operation } from '../../paxos/proposer.ts';
+import type { Draft, Operation } from '../../paxos/proposer.ts';
 import type { Evaluation } from '../../transactions/operations.ts';
 import type { WriteGuard } from '../store.ts';
 
@@ -16,6 +16,11 @@ export interface Participant {
   readonly operation: Pick<Operation<Evaluation>, 'decide'>;
   /** True if the operation can be evaluated early, on an unlocked key, to find out that its check fails. */
   readonly hasCheck?: boolean | undefined;
+  /**
+   * Returns the keys that the transaction's dependents will probably lock if `draft` is written over `state`. Their
+   * Paxos prepares then run while this key stores its intent. A wrong guess costs only time.
+   */
+  readonly nextKeys?: ((state: Cell, draft: Draft) => readonly PlacedKey[]) | undefined;
   /** Refreshed when the operation is rejected, as for a single write. */
   readonly guard?: Pick<WriteGuard, 'refresh'> | undefined;
 }

@@ -26,17 +26,23 @@ export type Prepared =
   | { readonly kind: 'aborted' };
 
 /**
- * Prepares the participants, and then their dependents. Throws the most definite error of any key.
+ * Prepares the participants, and then their dependents. The record's Paxos prepare runs beside them. Throws the most
+ * definite error of any key.
  *
  * The attempt's time is the moment at which it holds all participants. Each of them was evaluated a little earlier, so
  * the attempt is aborted if one has expired since it started.
  */
 export async function prepareWaves(
-  { coordinator: { clock }, rules }: TransactionDeps,
+  { coordinator: { clock }, records, rules }: TransactionDeps,
   attempt: Attempt,
-  request: { participants: readonly Participant[]; dependents?: Dependents | undefined },
+  request: {
+    participants: readonly Participant[];
+    dependents?: Dependents | undefined;
+    plan: RequestTimes;
+  },
 ): Promise<Prepared> {
   const startedMs = clock.nowMs();
+  records.prepareEarly(attempt.lock.intent.transaction, request.plan);
   let keys = valuesOf(await attempt.prepareAll(request.participants));
   if (keys.some((key) => key?.result.applied === false)) return { kind: 'failed', keys };
   const nowMs = clock.nowMs();

@@ -41,6 +41,12 @@ export class TransactionRecords {
     return decode((await readChosen(this.#deps, this.#place(transaction), times)).cell);
   }
 
+  /** Starts the prepare of the next `change`, which then needs only one round trip. */
+  prepareEarly(transaction: string, times: RequestTimes): void {
+    const key = this.#place(transaction);
+    this.#deps.consensus.prepareEarly(key, majorityPlanFor(key, times));
+  }
+
   /** Changes the record in one consensus round, and returns it. Undefined removes it. */
   async change<Changed extends TransactionRecord | undefined>(
     transaction: string,

@@ -36,7 +36,8 @@ export async function waitForLock(
 /** Returns a `Consensus` whose operations never see an intent: they wait for it, and then run again. */
 export function waitingForIntents(deps: TransactionDeps): Consensus {
   return {
-    async run(key, request) {
+    prepareEarly: (key, plan) => deps.coordinator.consensus.prepareEarly(key, plan),
+    async run(key, { precedesWrite: _, ...request }) {
       const unlocked = { ...request, operation: unlessLocked(request.operation) };
       for (;;) {
         const round = await deps.coordinator.consensus.run(key, unlocked);

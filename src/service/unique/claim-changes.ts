@@ -33,6 +33,12 @@ export function changesClaims(change: KeyChange, horizonMs: number): boolean {
   return gained.length > 0 || lost.length > 0 || skipped !== undefined;
 }
 
+/** Returns the keys of the claims that one write takes or releases. Unlike `claimChangesOf`, it checks nothing. */
+export function changedClaimKeys(change: KeyChange, horizonMs: number): readonly string[] {
+  const { gained, lost } = compareTerms(change, horizonMs);
+  return [...gained, ...lost].map((held) => claimKey(change.keyspace, held));
+}
+
 /**
  * Returns the claims that these writes need together. Throws UNIQUE_VIOLATION if two of them gain the same term, and
  * BAD_USER_INPUT if a value cannot be indexed or there are too many claims.

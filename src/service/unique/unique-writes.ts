@@ -9,7 +9,7 @@ import type { Intents } from '../transactions/intents.ts';
 import type { Participant } from '../transactions/participant.ts';
 import type { Dependents } from '../transactions/prepare.ts';
 import { runTransaction } from '../transactions/run-transaction.ts';
-import { changesClaims, claimChangesOf } from './claim-changes.ts';
+import { changedClaimKeys, changesClaims, claimChangesOf } from './claim-changes.ts';
 import { claimDependents, deleteIfExpired, type DependentsDeps } from './claim-dependents.ts';
 import { KnownCatalog } from './known-catalog.ts';
 
@@ -34,6 +34,17 @@ export function needsClaims(
   return changesClaims(catalog.changeOf(state, cellOf(draft)), horizonMs);
 }
 
+function claimsOf(
+  { claims, coordinator }: UniqueDeps,
+  catalog: KnownCatalog,
+  { state, draft }: { state: Cell; draft: Draft },
+): readonly PlacedKey[] {
+  if (!catalog.hasUniqueIndex) return [];
+  const horizonMs = claims.horizonAt(coordinator.clock.nowMs());
+  const names = changedClaimKeys(catalog.changeOf(state, cellOf(draft)), horizonMs);
+  return names.map((name) => claims.place(name));
+}
+
 /** Returns the participants and dependents of a transaction that enforces the unique indexes of its keyspaces. */
 export function withClaims(
   deps: UniqueDeps,
@@ -43,7 +54,11 @@ export function withClaims(
   const participants = steps.map((step): Participant => {
     const known = new KnownCatalog(step.keyspace, step.key);
     catalogs.push(known);
-    return { ...step, operation: { decide: (state) => known.mark(step.operation.decide(state)) } };
+    return {
+      ...step,
+      operation: { decide: (state) => known.mark(step.operation.decide(state)) },
+      nextKeys: (state, draft) => claimsOf(deps, known, { state, draft }),
+    };
   });
   const dependents: Dependents = (locked, nowMs) => {
     const changes = locked.flatMap(({ before, after }, position) => {

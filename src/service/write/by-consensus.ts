@@ -105,7 +105,12 @@ async function runRounds(
   // An earlier attempt may be accepted by a minority. Only a round that a majority accepts rules it out.
   let alwaysAccepts = false;
   for (;;) {
-    const request = { plan, operation: operationOf(deps, write), writeId: change.writeId };
+    const request = {
+      plan,
+      operation: operationOf(deps, write),
+      writeId: change.writeId,
+      precedesWrite: ({ kind }: Outcome) => kind === 'claims',
+    };
     const round = await intents.coordinator.consensus.run(
       key,
       alwaysAccepts ? { ...request, alwaysAccepts } : request,

@@ -1,3 +1,4 @@
+import { consensusRules } from '../../../src/paxos/proposer.ts';
 import { transactionRules, type TransactionRules } from '../../../src/transactions/rules.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -22,6 +23,13 @@ export const transactionControls: readonly Control[] = [
     name: 'an intent is dropped before the abort is recorded',
     ...{ scenario: 'bank', within: 30, violation: /^wrong total: the final state/ },
     defects: without('recordAborts'),
+  },
+  {
+    name: 'a commit takes a new ballot after its early prepare',
+    scenario: 'bank',
+    within: 30,
+    violation: /^wrong total/,
+    defects: () => ({ parts: { rules: { ...consensusRules, keepEarlyBallot: false } } }),
   },
   {
     name: 'a snapshot reads its keys once',
