@@ -63,6 +63,8 @@ export interface Draft {
 export interface Operation<Result> {
   /** A version under the round's `ballot` comes from an earlier operation of the same round. */
   readonly decide: (state: Cell, ballot?: number) => Decision<Result>;
+  /** An operation to apply just before this one, in the same round. Its result is dropped. */
+  readonly first?: Pick<Operation<unknown>, 'decide'> | undefined;
   /** Evaluates the condition of a conditional write. Used only for scheduling. */
   readonly expects?: ((state: Cell) => boolean) | undefined;
   /** Returns the idempotency record for a result that writes no value, such as a failed CAS. */
@@ -166,9 +168,10 @@ export function planRound<Result>(
   let hasNewRecord = false;
   let decidedFor: number | undefined;
   for (const operation of operations) {
-    const step = applyOperation(operation, state, round);
+    const first = operation.first && applyOperation(operation.first, state, round);
+    const step = applyOperation(operation, first?.state ?? state, round);
     results.push(step.result);
-    wrote.push(step.wrote);
+    wrote.push(step.wrote || first?.wrote === true);
     hasNewRecord ||= step.hasNewRecord;
     if (step.decidedFor !== undefined)
       decidedFor = Math.min(decidedFor ?? Infinity, step.decidedFor);

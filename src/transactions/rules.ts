@@ -6,6 +6,8 @@ export interface TransactionRules {
   readonly readIntents: boolean;
   /** A gateway records an abort before it drops another gateway's intent. */
   readonly recordAborts: boolean;
+  /** A prepare applies the committed intent that it replaces. */
+  readonly finishFirst: boolean;
   /** A snapshot reads its keys until two passes agree. */
   readonly readTwice: boolean;
   /** A reader that finds no commit reads the key again, because the record may have been removed in the meantime. */
@@ -20,6 +22,7 @@ export const transactionRules: TransactionRules = {
   lockChecked: true,
   readIntents: true,
   recordAborts: true,
+  finishFirst: true,
   readTwice: true,
   confirmIntent: true,
   oneTime: true,

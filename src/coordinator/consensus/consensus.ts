@@ -232,8 +232,9 @@ function withEpochFence(key: PlacedKey): PlacedKey {
 
 /** Turns a `StoreError` from the operation into its result, so that it does not fail the others in the round. */
 function catchingStoreErrors(operation: Operation<unknown>): Operation<unknown> {
-  const { outcomeFor, settlementFor, expects } = operation;
+  const { outcomeFor, settlementFor, expects, first } = operation;
   return {
+    first,
     expects,
     decide: (state, ballot) => {
       try {

@@ -6,7 +6,7 @@ import { committedView } from '../../transactions/committed-view.ts';
 import { finishIntent, prepareIntent, type Lock } from '../../transactions/operations.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
 import { majorityPlanFor } from './chosen-cell.ts';
-import { clearIntent, learnVerdict } from './clear-intent.ts';
+import { learnVerdict, waitForVerdict } from './clear-intent.ts';
 import { LocalAttempt } from './local-attempt.ts';
 import { untilGuardDecides, type LockedKey, type Participant } from './participant.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
@@ -58,7 +58,7 @@ export class Attempt {
     const { coordinator, rules } = this.#deps;
     const { key } = participant;
     const plan = majorityPlanFor(key, this.#plan);
-    const operation = prepareIntent(this.#withEarlyPrepares(participant), this.lock, rules);
+    let operation = prepareIntent(this.#withEarlyPrepares(participant), this.lock, rules);
     do {
       this.#held.add(key);
       const { result, cell, receipt } = await coordinator.consensus.run(key, { plan, operation });
@@ -69,7 +69,11 @@ export class Attempt {
       }
       const { startedUs, transaction } = this.lock.intent;
       const blocked = { intent: result.intent, plan, startedUs, transaction, attempt: this.local };
-      await clearIntent(this.#deps, key, blocked);
+      const verdict = await waitForVerdict(this.#deps, key, blocked);
+      if (!verdict) continue;
+      // The finished value stays beside the new intent, so one round can store both.
+      const first = finishIntent(result.intent, rules.finishFirst ? verdict : 'aborted');
+      operation = { ...operation, first };
     } while (this.local.state === 'preparing');
     return undefined;
   }

@@ -66,33 +66,35 @@ export interface BlockedWrite extends Contender {
 }
 
 /**
- * Waits until an intent is likely to be gone, so that the write can try again. Finishes the intent if it is decided, and
- * aborts it once the writer's patience is over. Throws CONTENDED at the deadline.
+ * Waits until an intent is decided, and aborts it once the writer's patience is over. The writer must then finish it as
+ * the verdict says. Returns undefined if the intent is likely to be gone. Throws CONTENDED at the deadline.
  */
-export async function clearIntent(
+export async function waitForVerdict(
   deps: TransactionDeps,
   key: PlacedKey,
   blocked: BlockedWrite,
-): Promise<void> {
+): Promise<Verdict | undefined> {
   const { clock, random, metrics } = deps.coordinator;
   const { intent, plan, attempt } = blocked;
   const abortAtMs = clock.monotonicMs() + patienceMs(blocked, intent, clock.nowMs());
   const untilMs = Math.min(abortAtMs, plan.deadlineMs);
-  if (await waitForLocalHolder(deps, blocked, untilMs)) return;
+  if (await waitForLocalHolder(deps, blocked, untilMs)) return undefined;
   for (let poll = 0; attempt?.state !== 'aborted'; poll += 1) {
     const nowMs = clock.monotonicMs();
     if (nowMs >= plan.deadlineMs) throw lockedError(key);
-    if (await finishIfDecided(deps, key, { intent, plan, abort: nowMs >= abortAtMs })) {
+    const verdict = await learnVerdict(deps, intent, { plan, abort: nowMs >= abortAtMs });
+    if (verdict) {
       metrics.intents.inc({ by: 'writer' });
-      return;
+      return verdict;
     }
     const leftMs = Math.max(1, untilMs - clock.monotonicMs());
     await clock.sleep(Math.min(leftMs, backoffMs(pollBackoff, poll, random)));
     if (clock.monotonicMs() >= plan.deadlineMs) throw lockedError(key);
     // An attempt that fails a check drops its intents without writing a record.
     const { cell } = await readChosen(deps.coordinator, key, plan);
-    if (!isSameAttempt(intentOf(cell), intent)) return;
+    if (!isSameAttempt(intentOf(cell), intent)) break;
   }
+  return undefined;
 }
 
 /** Returns true if the wait is over, and false if the holder runs elsewhere or is still there at `untilMs`. */

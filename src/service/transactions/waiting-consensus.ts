@@ -3,7 +3,9 @@ import type { Intent } from '../../causality/intent.ts';
 import type { Consensus } from '../../coordinator/agreement.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import type { Operation } from '../../paxos/proposer.ts';
-import { clearIntent } from './clear-intent.ts';
+import { finishIntent } from '../../transactions/operations.ts';
+import { majorityPlanFor } from './chosen-cell.ts';
+import { waitForVerdict } from './clear-intent.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
 
 /** The outcome of an operation that cannot run yet, because of a transaction. */
@@ -28,9 +30,13 @@ export async function waitForLock(
   { intent, plan }: Wait & { readonly plan: Plan },
 ): Promise<void> {
   if (!intent) return;
-  const { clock } = deps.coordinator;
+  const { clock, consensus } = deps.coordinator;
   const startedUs = (clock.nowMs() - (clock.monotonicMs() - plan.startMs)) * 1_000;
-  await clearIntent(deps, key, { intent, plan, startedUs });
+  const verdict = await waitForVerdict(deps, key, { intent, plan, startedUs });
+  if (!verdict) return;
+  // The write cannot share this round, because it would replace the finished value before that is logged.
+  const operation = finishIntent(intent, verdict);
+  await consensus.run(key, { plan: majorityPlanFor(key, plan), operation });
 }
 
 /** Returns a `Consensus` whose operations never see an intent: they wait for it, and then run again. */

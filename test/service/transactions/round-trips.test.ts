@@ -4,6 +4,7 @@ import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
 import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
 import { baseSchema, clientOf, compile, servicesOf } from '../../graphql/models/support.ts';
 import { me } from '../../support/bench.ts';
+import { hold } from '../../support/intents.ts';
 import { RegionBench } from '../../support/region-bench.ts';
 
 const ownerRules = `
@@ -73,6 +74,25 @@ describe.each([
       typedUnique: 4,
     });
   });
+});
+
+test.each([
+  ['committed', 'new'],
+  ['aborted', 'old'],
+])('a transaction finishes a %s intent in the round that locks its key', async (stage, name) => {
+  const { bench, send } = await open();
+  const home = bench.gateways.get('eu');
+  const keyspace = await bench.run(home.store.keyspace(me, 'Task'));
+  const at = { keyspace: 'Task', key: 'held' };
+  await bench.run(home.store.put(me, { ...at, value: '{"ownerId":"old"}' }, {}));
+  await bench.run(hold(home, keyspace, stage, { held: { ownerId: 'new' } }));
+  await bench.clock.advance(100);
+  const check = `{ keyspace: "Task", key: "held", expect: { value: { ownerId: "${name}" } } }`;
+  const transact = `{ transact(checks: [${check}], writes: [${putTask('a')}]) { applied } }`;
+  // One round trip finds the intent, one reads its record, two lock the key, and one commits.
+  expect(await send(admin, transact)).toBe(5);
+  const { entry } = await bench.run(home.store.get(me, at, { level: 'ONE' }));
+  expect(entry.live.map(({ value }) => JSON.parse(value).ownerId)).toEqual([name]);
 });
 
 test('a denied write touches no claim, whether its value is taken or free', async () => {

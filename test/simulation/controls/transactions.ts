@@ -32,6 +32,13 @@ export const transactionControls: readonly Control[] = [
     defects: () => ({ parts: { rules: { ...consensusRules, keepEarlyBallot: false } } }),
   },
   {
+    name: 'a prepare replaces a committed intent without applying it',
+    scenario: 'bank',
+    within: 30,
+    violation: /^wrong total/,
+    defects: without('finishFirst'),
+  },
+  {
     name: 'a snapshot reads its keys once',
     ...{ scenario: 'bank', within: 30, violation: /^wrong total/ },
     defects: without('readTwice'),
