@@ -168,10 +168,9 @@ export function planRound<Result>(
   let hasNewRecord = false;
   let decidedFor: number | undefined;
   for (const operation of operations) {
-    const first = operation.first && applyOperation(operation.first, state, round);
-    const step = applyOperation(operation, first?.state ?? state, round);
+    const step = applyWithFirst(operation, state, round);
     results.push(step.result);
-    wrote.push(step.wrote || first?.wrote === true);
+    wrote.push(step.wrote);
     hasNewRecord ||= step.hasNewRecord;
     if (step.decidedFor !== undefined)
       decidedFor = Math.min(decidedFor ?? Infinity, step.decidedFor);
@@ -193,11 +192,28 @@ export function planRound<Result>(
   return { results, wrote, after: after.map(() => stateForOperation(next, ballot)), next };
 }
 
+interface Applied<Result> extends DecidedFor {
+  readonly result: Result;
+  readonly wrote: boolean;
+  readonly hasNewRecord: boolean;
+  readonly state: Cell;
+}
+
+function applyWithFirst<Result>(
+  operation: Operation<Result>,
+  before: Cell,
+  round: Round,
+): Applied<Result> {
+  const first = operation.first && applyOperation(operation.first, before, round);
+  const step = applyOperation(operation, first?.state ?? before, round);
+  return first?.wrote ? { ...step, wrote: true } : step;
+}
+
 function applyOperation<Result>(
   operation: Operation<Result>,
   before: Cell,
   round: Round,
-): { result: Result; wrote: boolean; hasNewRecord: boolean; state: Cell } & DecidedFor {
+): Applied<Result> {
   const { ballot } = round;
   const decision = operation.decide(stateForOperation(before, ballot), ballot);
   const { result } = decision;
