@@ -2,11 +2,15 @@ import { UsageError } from '../args.ts';
 
 export class FileError extends Error {
   readonly line: number;
+  /** The message without the line number. */
+  readonly problem: string;
   /** The column or field at fault, if the error has one. */
   readonly column: string | undefined;
 
   constructor(line: number, message: string, column?: string) {
-    super(`Line ${line}: ${message.replace(/\.?$/, '.')}`);
+    const problem = message.replace(/\.?$/, '.');
+    super(`Line ${line}: ${problem}`);
+    this.problem = problem;
     this.name = 'FileError';
     this.line = line;
     this.column = column;

@@ -38,6 +38,13 @@ export async function suggestModel(client: DataClient, name: string): Promise<st
   return closest && `Did you mean the model "${closest}"?`;
 }
 
+/** Returns the stored shapes of all models that the credential can access. */
+export async function fetchShapes(client: DataClient): Promise<readonly RecordShape[]> {
+  // The former names of a model come before its current one.
+  const shapes = new Map((await fetchModels(client)).map(({ shape }) => [shape.name, shape]));
+  return [...shapes.values()].map(toLabeledShape);
+}
+
 async function fetchModels(client: DataClient): Promise<readonly ListedModel[]> {
   const { models: catalog } = await client.request<{
     models?: { models: readonly ListedModel[] };

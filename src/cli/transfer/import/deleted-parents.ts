@@ -8,6 +8,7 @@ import { RejectedError } from '../../client/graphql-client.ts';
 import type { DataClient } from '../../data/data-client.ts';
 import { FileError } from '../decode.ts';
 import { excerpt, type Row } from '../row.ts';
+import type { ReadTarget } from '../stored-keys.ts';
 import { retryTransient } from '../transient-errors.ts';
 
 const query = `query ($keyspace: String!, $keys: [String!]!, $consistency: ConsistencyLevel, $session: SessionToken) {
@@ -55,10 +56,7 @@ export class DeletedParents {
     const field = fields.find((one) => memberName(one) === cascade.field);
     if (!field) return [];
     const parentsOf = ({ versions }: Row): readonly string[] =>
-      versions
-        .map((json) => memberTexts(json).get(cascade.field) ?? field.defaultValue ?? 'null')
-        .map((json): unknown => JSON.parse(json))
-        .filter(isKey);
+      versions.flatMap((json) => parentIdOf(this.#shape, cascade, json) ?? []);
     const isOwnParent = cascade.parent === model;
     const deleted = await this.#findDeleted(cascade.parent, rows.flatMap(parentsOf));
     const restored = await this.#findDeleted(model, isOwnParent ? rows.map(({ key }) => key) : []);
@@ -76,20 +74,36 @@ export class DeletedParents {
   }
 
   async #findDeleted(keyspace: string, keys: readonly string[]): Promise<ReadonlySet<string>> {
-    if (keys.length === 0) return new Set();
-    const variables = { keyspace, keys: [...new Set(keys)], ...this.#client.commonVariables() };
-    const { getMany } = await retryTransient(this.#clock, () =>
-      this.#client.request<Response>(query, variables),
-    ).catch((error: unknown) => {
+    const find = () => findDeleted(keys, { client: this.#client, keyspace });
+    return retryTransient(this.#clock, find).catch((error: unknown) => {
       if (!(error instanceof RejectedError) || error.code !== 'FORBIDDEN') throw error;
       throw new Error(
         `Cannot check for deleted parents in ${keyspace}: ${error.message}\nUse a credential that can read them, or pass --allow-orphans. Nothing was written.`,
         { cause: error },
       );
     });
-    const gone = getMany.entries.filter(({ current }) => !current.exists && current.updatedAt);
-    return new Set(gone.map(({ key }) => key));
   }
+}
+
+/** Returns those of up to 500 keys that were written and no longer exist. */
+export async function findDeleted(
+  keys: readonly string[],
+  { client, keyspace }: ReadTarget,
+): Promise<ReadonlySet<string>> {
+  if (keys.length === 0) return new Set();
+  const variables = { keyspace, keys: [...new Set(keys)], ...client.commonVariables() };
+  const { getMany } = await client.request<Response>(query, variables);
+  const gone = getMany.entries.filter(({ current }) => !current.exists && current.updatedAt);
+  return new Set(gone.map(({ key }) => key));
+}
+
+/** Returns the ID of the parent that a record refers to, if it has one. */
+export function parentIdOf(shape: RecordShape, cascade: Cascade, json: string): string | undefined {
+  if (!json.startsWith('{')) return undefined;
+  const field = shape.fields.find((one) => memberName(one) === cascade.field);
+  const text = memberTexts(json).get(cascade.field) ?? field?.defaultValue ?? 'null';
+  const id: unknown = JSON.parse(text);
+  return isKey(id) ? id : undefined;
 }
 
 /** An ID that is not a valid key has no record, and would make the read fail. */

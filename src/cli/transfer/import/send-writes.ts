@@ -33,6 +33,13 @@ interface Refusal {
   readonly status: 'refused';
   readonly reason: Error;
   readonly isUncertain: boolean;
+  /** Set for UNIQUE_VIOLATION, with as much as the gateway has reported. */
+  readonly duplicate?: Duplicate;
+}
+
+export interface Duplicate {
+  readonly index?: string;
+  readonly existingKey?: string;
 }
 
 /** The result of one write. `metConcurrent` is true if the key also holds a version that the import had not read. */
@@ -156,7 +163,7 @@ function toOutcome({ row, read }: Write, result: ItemResult | undefined): Outcom
     return refusal(new Error(`The gateway returned no result for line ${row.line}.`), true);
   const { code, message, outcome } = result.error;
   if (code === 'CONFLICT') return { status: 'changed' };
-  if (code === 'UNIQUE_VIOLATION') return refusal(duplicateError(row));
+  if (code === 'UNIQUE_VIOLATION') return duplicateRefusal(row, {});
   const isUncertain = outcome === 'UNKNOWN';
   const canRetry = code !== 'BAD_USER_INPUT' && (isUncertain || isRetryable(code));
   if (!canRetry) return refusal(new FileError(row.line, `${message} (${code})`), isUncertain);
@@ -164,13 +171,13 @@ function toOutcome({ row, read }: Write, result: ItemResult | undefined): Outcom
 }
 
 /** Classifies the error of a whole request. */
-function toFailure(error: unknown, { row }: Write): Failure | Refusal {
+export function toFailure(error: unknown, { row }: Write): Failure | Refusal {
   if (error instanceof ConnectionError)
     return { status: 'failed', reason: error, code: undefined, isUncertain: error.mayHaveApplied };
   if (!(error instanceof RejectedError)) return refusal(error as Error, true);
   if (isBadInput(error) || forbidsKey(error, row))
     return refusal(new FileError(row.line, error.message));
-  if (error.code === 'UNIQUE_VIOLATION') return refusal(duplicateError(row, error.extensions));
+  if (error.code === 'UNIQUE_VIOLATION') return duplicateRefusal(row, error.extensions as Duplicate);
   const isUncertain = error.mayHaveApplied;
   if (!isUncertain && !error.isRetryable) return refusal(error);
   return { status: 'failed', reason: error, code: error.code, isUncertain };
@@ -181,14 +188,15 @@ function refusal(reason: Error, isUncertain = false): Refusal {
 }
 
 /** Replaces the gateway's message, whose "Nothing was written" is true only of this row. */
-function duplicateError({ line, key }: Row, details: unknown = {}): FileError {
-  const { index, existingKey } = details as { index?: string; existingKey?: string };
+function duplicateRefusal({ line, key }: Row, duplicate: Duplicate): Refusal {
+  const { index, existingKey } = duplicate;
   const where = index === undefined ? 'a unique index' : `unique index "${index}"`;
   const other = existingKey === undefined ? 'another key' : `key ${excerpt(existingKey)}`;
-  return new FileError(
+  const reason = new FileError(
     line,
     `key ${excerpt(key)} has the same value as ${other} in ${where} (UNIQUE_VIOLATION). Other rows may have been written. Change one of the two values, and repeat the import.`,
   );
+  return { ...refusal(reason), duplicate };
 }
 
 function isBadInput(error: unknown): boolean {

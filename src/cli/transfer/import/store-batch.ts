@@ -8,7 +8,7 @@ import { withKeptFields } from './absent-fields.ts';
 import type { Batch } from './batches.ts';
 import type { Destination } from './destination.ts';
 import { sendWrites, type Failure, type Outcome, type Write } from './send-writes.ts';
-import { isStored, latestExpiry, liveVersions, storedVersions, type Version } from './versions.ts';
+import { isStored, latestExpiry, liveVersions, storedVersions, ttlOf, type Version } from './versions.ts';
 
 export interface StoreContext extends Destination {
   /** From `--clear-expiry`: a row without an expiry removes the key's expiry instead of keeping it. */
@@ -275,10 +275,4 @@ function countChanged(
     row.line,
     `not written, because another client changed key ${excerpt(row.key)} during the import.`,
   );
-}
-
-function ttlOf({ expiresAtMs }: Version, nowMs: number): number | undefined {
-  return expiresAtMs === Infinity
-    ? undefined
-    : Math.max(1, Math.ceil((expiresAtMs - nowMs) / 1_000));
 }

@@ -85,6 +85,13 @@ export function isStored(
   );
 }
 
+/** Returns the TTL with which a write at `nowMs` gives the version its expiry. */
+export function ttlOf({ expiresAtMs }: Version, nowMs: number): number | undefined {
+  return expiresAtMs === Infinity
+    ? undefined
+    : Math.max(1, Math.ceil((expiresAtMs - nowMs) / 1_000));
+}
+
 function checkExpiry(expiresAtMs: number, nowMs: number, line: number): void {
   try {
     checkWriteOptions({ ttlSeconds: Math.ceil((expiresAtMs - nowMs) / 1_000) });
@@ -101,7 +108,7 @@ function toVersion(json: string, expiresAt: string | null | undefined): Version 
 }
 
 /** Deduplicates equal values, keeping the latest expiry. */
-function distinct(versions: readonly Version[]): readonly Version[] {
+export function distinct(versions: readonly Version[]): readonly Version[] {
   if (versions.length < 2) return versions;
   const expiries = new Map<string, number>();
   for (const { json, expiresAtMs } of versions)
