@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { type RealEdge, startRealEdge } from '../support/real-edge.ts';
-import { parseExamples } from './examples/parse.ts';
+import { type Example, parseExamples } from './examples/parse.ts';
 import { findMissingPrograms, gatewaySetupOf, runExamples } from './examples/runner.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -23,6 +23,17 @@ function missingProgramsOf(page: string): string[] {
   }
 }
 
+/** Gives a page that takes backups a `quorate.yaml` with its gateway's databases. */
+function configFileFor(examples: readonly Example[], { cluster }: RealEdge): Example[] {
+  if (!examples.some(({ code }) => code.includes('quorate backup '))) return [];
+  const code = JSON.stringify({
+    replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
+    signingKeys: ['a signing key for tests, long enough'],
+    auth: { anonymousTenant: 'demo' },
+  });
+  return [{ line: 0, language: 'yaml', directive: 'file', argument: 'quorate.yaml', code }];
+}
+
 for (const page of pages) {
   const missing = missingProgramsOf(page);
   const reason = missing.length > 0 ? ` (skipped: needs ${missing.join(' and ')})` : '';
@@ -33,7 +44,7 @@ for (const page of pages) {
       const { settings, extensions } = await gatewaySetupOf(examples);
       const gateway = await startRealEdge(settings, { shared: true, extensions });
       try {
-        await runExamples(examples, gateway.origin);
+        await runExamples([...configFileFor(examples, gateway), ...examples], gateway.origin);
       } finally {
         await gateway.close();
       }

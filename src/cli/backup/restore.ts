@@ -2,12 +2,13 @@ import type { IndexInput } from '../../service/indexes/catalog-changes.ts';
 import { keyspaceCacheMs } from '../../service/keyspaces/directory.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { fixableFields } from '../../service/schemas/fixed-fields.ts';
-import { integerFlag, type Flags } from '../args.ts';
+import { integerFlag, repeatedFlag, UsageError, type Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';
 import { resolveDatabases, openDatabases } from '../databases.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printable } from '../output/printable.ts';
 import { createProgressLine } from '../output/progress.ts';
+import { revertOptions } from '../specs/maintenance-commands.ts';
 import { checkIndexes } from './backup-indexes.ts';
 import { restoreSchemas, startPreparation, type BackupSchema } from './backup-schemas.ts';
 import { openBackup, type BackupSource } from './backup-source.ts';
@@ -25,6 +26,7 @@ import {
   unfixFields,
 } from './restored-keyspace.ts';
 import { TenantRestorer, type TenantRestoreOptions } from './restored-tenants.ts';
+import { revertCommand } from './revert/revert.ts';
 import { checkUserFeatures, lookupsOf } from './user-features.ts';
 import {
   isIncomplete,
@@ -39,10 +41,15 @@ import {
  * writes. Gateways can keep serving meanwhile.
  */
 export async function restoreCommand(
-  flags: Flags,
+  given: Flags,
   ctx: CliContext,
   [file = '']: readonly string[],
 ): Promise<number> {
+  if (given['revert'] === true) return revertCommand(given, ctx, file);
+  const misplaced = Object.keys(revertOptions).find((name) => given[name] !== undefined);
+  if (misplaced !== undefined) throw new UsageError(`--${misplaced} requires --revert.`);
+  // Only a revert takes several keyspaces. Otherwise the last one counts, as for any repeated option.
+  const flags = { ...given, keyspace: repeatedFlag(given, 'keyspace').at(-1) };
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;
   const databases = resolveDatabases(flags, ctx);
   const source = await openBackup(file, ctx);

@@ -1,7 +1,32 @@
-import { config, databases, gateway, help, json, timeout, type CommandSpec } from './options.ts';
+import type { OptionTable } from '../args.ts';
+import {
+  config,
+  databases,
+  gateway,
+  help,
+  json,
+  jsonLines,
+  timeout,
+  type CommandSpec,
+} from './options.ts';
 
 const tenant = { value: 'TENANT', help: 'Include only this tenant' };
 const keyspace = { value: 'NAME', help: 'Include only keyspaces with this name' };
+
+/** The options of `restore` that need `--revert`. */
+export const revertOptions = {
+  prefix: { value: 'TEXT', help: 'Revert only keys with this prefix' },
+  key: { value: 'KEY', help: 'Revert only this key. Repeatable', isRepeatable: true },
+  'only-deleted': { help: 'Revert only deleted keys, and keep all other changes' },
+  'keep-new': { help: 'Do not delete keys that were created after the backup' },
+  'with-children': { help: 'Also undo what onDelete does to the children of the reverted records' },
+  'allow-orphans': { help: 'Also revert records whose parent is deleted or has expired' },
+  'dry-run': { help: 'List what a revert would change, and write nothing' },
+  values: { help: 'List each reverted key with its values before and after' },
+  json: jsonLines,
+  url: gateway.url,
+  'api-key': gateway['api-key'],
+} satisfies OptionTable;
 
 export const maintenanceCommands = {
   status: {
@@ -113,24 +138,37 @@ export const maintenanceCommands = {
     description: [
       'Verifies the entire file before writing anything. An existing keyspace is merged with the backup, so newer writes are preserved; use --replace to roll it back instead. A new keyspace rejects clients until it is complete.',
       'To resume an interrupted restore, run it again without --replace. If FILE is "-", restore reads standard input.',
+      "--revert undoes a mistake in the keyspaces that --keyspace names. It connects to a gateway instead of the databases, and writes the backup's values as new writes: deleted keys return, changed keys are replaced, and newer keys are deleted. A key that a client changes meanwhile is reported and left alone.",
     ],
     operands: 'FILE',
     options: {
       ...databases,
       tenant,
-      keyspace: { ...keyspace, help: `${keyspace.help}, and their tenants` },
+      keyspace: {
+        ...keyspace,
+        help: `${keyspace.help}, and their tenants. With --revert, it can be a model, and is repeatable`,
+        isRepeatable: true,
+      },
       replace: { help: 'Drop existing keyspaces before restoring them' },
-      'accept-loss': { help: 'Allow --replace with a backup that is marked as incomplete' },
+      'accept-loss': {
+        help: 'Allow --replace with a backup that is marked as incomplete, or let --revert discard later writes',
+      },
       open: { help: 'Let clients use keyspaces before they are fully restored' },
       'into-recreated': {
         help: 'Also restore into tenants that were recreated under the same name. Their old API keys are not restored',
       },
+      revert: { help: 'Return keys to their values in the backup, with new writes' },
+      ...revertOptions,
       'timeout-ms': timeout('connecting to a replica', 5_000),
       help,
     },
-    examples: ['quorate restore monday.backup --config quorate.yaml --tenant acme'],
+    examples: [
+      'quorate restore monday.backup --config quorate.yaml --tenant acme',
+      'quorate restore monday.backup --revert --keyspace orders --prefix 2026/ --dry-run',
+    ],
     exitCodes: {
-      3: 'The backup was restored, but the data violates a unique index, which is not enforced',
+      3: 'The backup was restored, but the data violates a unique index, which is not enforced. With --revert: some keys were skipped',
+      4: 'Some keys were not reverted, because they were changed meanwhile',
       5: 'The backup was restored, but it is marked as incomplete',
     },
   },

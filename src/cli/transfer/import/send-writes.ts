@@ -177,7 +177,8 @@ export function toFailure(error: unknown, { row }: Write): Failure | Refusal {
   if (!(error instanceof RejectedError)) return refusal(error as Error, true);
   if (isBadInput(error) || forbidsKey(error, row))
     return refusal(new FileError(row.line, error.message));
-  if (error.code === 'UNIQUE_VIOLATION') return duplicateRefusal(row, error.extensions as Duplicate);
+  if (error.code === 'UNIQUE_VIOLATION')
+    return duplicateRefusal(row, error.extensions as Duplicate);
   const isUncertain = error.mayHaveApplied;
   if (!isUncertain && !error.isRetryable) return refusal(error);
   return { status: 'failed', reason: error, code: error.code, isUncertain };

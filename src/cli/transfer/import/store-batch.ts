@@ -8,7 +8,14 @@ import { withKeptFields } from './absent-fields.ts';
 import type { Batch } from './batches.ts';
 import type { Destination } from './destination.ts';
 import { sendWrites, type Failure, type Outcome, type Write } from './send-writes.ts';
-import { isStored, latestExpiry, liveVersions, storedVersions, ttlOf, type Version } from './versions.ts';
+import {
+  isStored,
+  latestExpiry,
+  liveVersions,
+  storedVersions,
+  ttlOf,
+  type Version,
+} from './versions.ts';
 
 export interface StoreContext extends Destination {
   /** From `--clear-expiry`: a row without an expiry removes the key's expiry instead of keeping it. */

@@ -1,0 +1,43 @@
+import { deserialize, serialize } from 'node:v8';
+import type { Block, Spool } from '../../transfer/import/spool.ts';
+
+const blockBytes = 32_768;
+
+/** A list of plain data that keeps only its last few items in memory. It can be read any number of times. */
+export class SpooledList<T> {
+  readonly #spool: Spool;
+  readonly #blocks: Block[] = [];
+  #tail: T[] = [];
+  #tailBytes = 0;
+  length = 0;
+
+  constructor(spool: Spool) {
+    this.#spool = spool;
+  }
+
+  push(item: T): void {
+    this.length += 1;
+    this.#tail.push(item);
+    this.#tailBytes += JSON.stringify(item).length;
+    if (this.#tailBytes < blockBytes) return;
+    // Unlike JSON, this format preserves Infinity.
+    this.#blocks.push(this.#spool.append(serialize(this.#tail)));
+    this.#tail = [];
+    this.#tailBytes = 0;
+  }
+
+  *[Symbol.iterator](): Generator<T, void, void> {
+    for (const block of this.#blocks) yield* deserialize(block()) as T[];
+    yield* this.#tail;
+  }
+}
+
+export function* inBatches<T>(items: Iterable<T>, size: number): Generator<T[], void, void> {
+  let batch: T[] = [];
+  for (const item of items) {
+    if (batch.push(item) < size) continue;
+    yield batch;
+    batch = [];
+  }
+  if (batch.length > 0) yield batch;
+}

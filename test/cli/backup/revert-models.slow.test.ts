@@ -1,0 +1,234 @@
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { sdl as boards, until, useGateways } from '../../client/models/support.ts';
+import { runAt } from '../../support/command.ts';
+import { mustSend, userToken } from '../../support/user-requests.ts';
+import { temporaryFiles } from '../rules/files.ts';
+import { intercepting, revert as revertAt } from './revert-support.ts';
+
+const childOf = (parent, action) =>
+  `parentId: ID parent: ${parent} @belongsTo(field: "parentId", onDelete: ${action})`;
+const byParent = '@model @index(name: "byParent", fields: ["parentId"])';
+const sdl = `${boards}
+  type Folder ${byParent} { id: ID! ${childOf('Folder', 'CASCADE')} }
+  type Sheet ${byParent} { id: ID! text: String ${childOf('Folder', 'CASCADE')} }
+  type Pin ${byParent} { id: ID! text: String ${childOf('Folder', 'SET_NULL')} }
+  type Handle @model { id: ID! name: String @unique code: Int @unique }
+  type Post @model @allow(to: [READ, CREATE, UPDATE, DELETE], when: "has(auth.sub)") {
+    id: ID! @generated
+    author: ID! @createdBy
+    createdAt: DateTime! @createdAt
+    updatedAt: DateTime! @updatedAt
+    title: String!
+    likes: Int! @counter
+    tags: [String!]! @set
+  }
+  type Note @model { id: ID! kind: String @immutable title: String! body: String }`;
+const world = useGateways(sdl);
+const { directory, save } = temporaryFiles();
+let count = 0;
+
+async function backUp() {
+  const replicas = world.edge.cluster.replicas.map(({ id, url }) => ({ id, url }));
+  const config = save(
+    'quorate.json',
+    JSON.stringify({
+      replicas,
+      signingKeys: ['a signing key for tests, long enough'],
+      auth: { anonymousTenant: 'demo' },
+    }),
+  );
+  const file = join(directory, `${++count}.backup`);
+  await runAt(world.edge, ['backup', file, '--config', config]);
+  return file;
+}
+
+const revert = (file, args, options) => revertAt(world.edge, file, args, options);
+const reasonsOf = ({ lines }) =>
+  Object.fromEntries(lines.flatMap(({ key, reason }) => (reason ? [[key, reason]] : [])));
+
+/** Writes records in order. Null deletes one. */
+async function write(keyspace, records) {
+  for (const [key, value] of Object.entries(records))
+    await world.admin(
+      value
+        ? 'mutation ($keyspace: String!, $key: String!, $value: JSON!) { put(keyspace: $keyspace, key: $key, value: $value, overwrite: true) { writeId } }'
+        : 'mutation ($keyspace: String!, $key: String!) { delete(keyspace: $keyspace, key: $key) { writeId } }',
+      { keyspace, key, value },
+    );
+}
+
+async function read(keyspace, prefix = '') {
+  const { range } = await world.admin(
+    `{ range(keyspace: "${keyspace}", prefix: "${prefix}", first: 100) { nodes { key current { value } } } }`,
+  );
+  return Object.fromEntries(range.nodes.map(({ key, current }) => [key, current.value]));
+}
+
+test("a user's open list shows the rows again", async () => {
+  const board = await world.board('abc');
+  const column = (await world.open('ada')).column({ boardId: board.boardId });
+  await column.shows('abc');
+  const file = await backUp();
+  await world.admin('mutation { deleteRange(keyspace: "Task") { deleted } }');
+  await write('Task', {
+    [board.id('x')]: { boardId: board.boardId, status: 'OPEN', title: 'x', rank: 99 },
+  });
+  await column.shows('x');
+  await revert(file, '--keyspace Task --only-deleted');
+  await column.shows('abcx');
+  await board.update('b', { title: 'B' });
+  await column.shows('aBcx');
+  await revert(file, '--keyspace Task --accept-loss');
+  await column.shows('abc');
+});
+
+test('records keep their generated ID, author and creation time, and counters and sets keep working', async () => {
+  const token = await userToken(world.edge.url, { sub: 'ada' });
+  const asAda = (query) =>
+    mustSend(world.edge.url, `mutation { post: ${query} { id } }`, {}, token);
+  const create = async () => (await asAda('createPost(input: { title: "a" })')).post.id;
+  const like = (id, tag) =>
+    asAda(`updatePost(id: "${id}", input: { likes: { increment: 2 }, tags: { add: ["${tag}"] } })`);
+  const ids = [await create(), await create()];
+  for (const id of ids) await like(id, 'a');
+  const [saved, file] = [await read('Post'), await backUp()];
+  await asAda(`deletePost(id: "${ids[0]}")`);
+  await like(ids[1], 'b');
+  await create();
+  expect((await revert(file, '--keyspace Post --accept-loss')).counts).toEqual({
+    restored: 1,
+    replaced: 1,
+    deleted: 1,
+  });
+  expect(await read('Post')).toEqual({
+    ...saved,
+    [ids[1]]: { ...saved[ids[1]], updatedAt: expect.any(String) },
+  });
+  expect((await revert(file, '--keyspace Post')).counts).toEqual({ unchanged: 2 });
+  for (const id of ids) await like(id, 'c');
+  expect(Object.values(await read('Post'))).toMatchObject(
+    ids.map(() => ({ author: 'ada', likes: 4, tags: ['a', 'c'] })),
+  );
+});
+
+test('unique values are exchanged and passed on, but never taken from a key outside the revert', async () => {
+  const handles = (names) =>
+    Object.fromEntries(Object.entries(names).map(([key, name]) => [key, name && { name }]));
+  const saved = {
+    ...handles({ a1: '1', a2: '2', a3: '3', a4: '4', a5: '5', a6: '6', a7: '7' }),
+    a8: { code: 8 },
+  };
+  saved.a1.code = 1;
+  await until(() => write('Handle', saved));
+  const file = await backUp();
+  await world.admin('mutation { deleteRange(keyspace: "Handle") { deleted } }');
+  // a1 to a3 form a cycle, which a8 joins through the other index. a4 waits for a5, and a5 for the new a9.
+  await write('Handle', {
+    ...handles({ a2: '3', a3: '1', a4: 'x', a5: '4', a9: '5', a7: '7', b: '6' }),
+    a1: { name: '2', code: 8 },
+    a8: { code: 1 },
+  });
+  const dry = await revert(file, '--keyspace Handle --prefix a --dry-run');
+  const result = await revert(file, '--keyspace Handle --prefix a --accept-loss');
+  expect([dry.counts, reasonsOf(dry)]).toEqual([result.counts, reasonsOf(result)]);
+  expect(result).toMatchObject({
+    code: 3,
+    counts: { replaced: 6, deleted: 1, unchanged: 1, skipped: 1 },
+  });
+  expect(reasonsOf(result)).toEqual({
+    a6: expect.stringContaining('Handle/b now has its value in unique index "byName"'),
+  });
+  expect(await read('Handle')).toEqual({ ...saved, a6: undefined, b: { name: '6' } });
+  await expect(write('Handle', handles({ c: '2' }))).rejects.toThrow('UNIQUE_VIOLATION');
+});
+
+/** Waits until the cascades of all earlier deletions have run. */
+async function settleCascades() {
+  const id = `z${++count}`;
+  await write('Folder', { [id]: {} });
+  await write('Sheet', { [id]: { parentId: id } });
+  await write('Folder', { [id]: null });
+  await until(async () => expect(await read('Sheet', id)).toEqual({}));
+}
+
+test('a deleted parent comes back with its descendants and links, and no child without it', async () => {
+  const folders = { a: {}, a1: { parentId: 'a' }, a2: { parentId: 'a1' }, aOther: {} };
+  await write('Folder', folders);
+  await write('Sheet', { a: { parentId: 'a2' }, aOther: { parentId: 'aOther' } });
+  await write('Pin', { a: { parentId: 'a1', text: 'old' } });
+  const file = await backUp();
+  await write('Pin', { a: { parentId: 'a1', text: 'new' } });
+  await write('Sheet', { aOther: null });
+  await write('Folder', { a: null });
+  await until(async () =>
+    expect([await read('Sheet', 'a'), (await read('Pin')).a.parentId]).toEqual([{}, null]),
+  );
+
+  const orphan = await revert(file, '--keyspace Sheet --key a');
+  expect(orphan).toMatchObject({ code: 3, counts: { skipped: 1 } });
+  expect(reasonsOf(orphan).a).toMatch('Its parent Folder/a2 is deleted');
+
+  const args = '--keyspace Folder --key a --with-children';
+  for (const more of [' --dry-run', ''])
+    expect((await revert(file, args + more)).counts).toEqual({ restored: 4, relinked: 1 });
+  await settleCascades();
+  expect([await read('Folder', 'a'), await read('Sheet', 'a'), await read('Pin', 'a')]).toEqual([
+    folders,
+    { a: { parentId: 'a2' } },
+    { a: { parentId: 'a1', text: 'new' } },
+  ]);
+});
+
+test('a new parent is deleted only after the revert has taken all its children from it', async () => {
+  await write('Folder', { b: {} });
+  await write('Sheet', { bMoved: { parentId: 'b' } });
+  const file = await backUp();
+  await write('Folder', { bEmptied: {}, bHeld: {}, bRaced: {} });
+  await write('Sheet', { bMoved: { parentId: 'bEmptied' }, bNew: { parentId: 'bEmptied' } });
+  await write('Pin', { outside: { parentId: 'bHeld' } });
+  const args = '--keyspace Folder --keyspace Sheet --prefix b';
+  const dry = await revert(file, `${args} --dry-run`);
+  expect(dry.counts).toEqual({ replaced: 1, deleted: 3, unchanged: 1, skipped: 1 });
+  expect(reasonsOf(dry)).toEqual({ bHeld: expect.stringContaining('Pin/outside') });
+
+  const addChild = (send) => write('Sheet', { late: { parentId: 'bRaced' } }).then(send);
+  const result = await intercepting(/page: find/, addChild, () =>
+    revert(file, `${args} --accept-loss`),
+  );
+  expect(Object.keys(reasonsOf(result)).sort()).toEqual(['bHeld', 'bRaced']);
+  await settleCascades();
+  expect(await read('Folder', 'b')).toEqual({ b: {}, bHeld: {}, bRaced: {} });
+  expect(await read('Sheet')).toMatchObject({
+    bMoved: { parentId: 'b' },
+    late: { parentId: 'bRaced' },
+  });
+});
+
+test('records are fitted to a model that has changed, or are reported', async () => {
+  await write('Note', {
+    fits: { title: 'a', body: 'b' },
+    long: { title: 'long' },
+    taken: { kind: 'old', title: 'a' },
+  });
+  const file = await backUp();
+  await write('Note', { fits: null, long: null, taken: null });
+  await write('Note', { taken: { kind: 'new', title: 'a' } });
+  await world.push(
+    sdl.replace(
+      /type Note .*/,
+      `type Memo @model @renamed(from: "Note") @index(name: "byRank", fields: ["rank"]) {
+        id: ID! kind: String @immutable name: String! @renamed(from: "title") @check(maxLength: 2) rank: Int! @default(value: 5) }`,
+    ),
+  );
+  const result = await revert(file, '--keyspace Memo');
+  expect(result.counts).toEqual({ restored: 1, skipped: 2 });
+  expect(reasonsOf(result)).toEqual({
+    long: expect.stringContaining('2'),
+    taken: expect.stringContaining('Another record has taken its ID'),
+  });
+  expect(await world.admin('{ memo(id: "fits") { name rank } }')).toEqual({
+    memo: { name: 'a', rank: 5 },
+  });
+  expect((await revert(file, '--keyspace Memo --key fits')).counts).toEqual({ unchanged: 1 });
+});
