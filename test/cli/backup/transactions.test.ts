@@ -125,3 +125,43 @@ describe('if the outcome of a transaction cannot be read', () => {
     await expect(backUp(bank, deployment)).rejects.toThrow('the transaction that holds it');
   });
 });
+
+test('a backup leaves out a transaction that commits after its moment', async () => {
+  const bank = await unsweptBank();
+  const resume = await stall(bank, 'prepared', payment);
+  const backup = backupRecords(deploymentOf(bank.bench), {}, () => undefined);
+  const { value: header } = await bank.bench.run(backup.next());
+  expect((await resume()).applied).toBe(true);
+  const records = [header, ...(await bank.bench.run(Array.fromAsync(backup)))];
+  expect(records.at(-1).end.moment).toHaveProperty('at');
+  expect(await balancesIn(records)).toEqual([100, 100, undefined]);
+});
+
+const [without, withPayment] = [
+  [100, 100, undefined],
+  [70, 100, 30],
+];
+test.each([
+  ['committed', (record) => record, withPayment, 'at'],
+  ['aborted', (record) => ({ ...record, committed: [] }), without, 'at'],
+  ['undecided', () => undefined, without, 'at'],
+  ['unreadable', () => Promise.reject(new StoreError('CONTENDED', '')), withPayment, 'reason'],
+])(
+  'a commit on a minority follows a live record that is %s',
+  async (_name, live, balances, moment) => {
+    const bank = await unsweptBank();
+    const { bench } = bank;
+    await stall(bank, 'prepared', payment);
+    const [{ intent }] = bench.held(bench.replicas[0], bank.keyspace, 'ada').siblings;
+    const record = { createdAtMs: 0, decidedUpToUs: intent.attemptUs, committed: [intent] };
+    const majority = bench.replicas.slice(1).map(({ inner }) => [inner, inner.save()]);
+    const change = { modify: () => record, times: bench.plan() };
+    await bench.run(bench.addGateway().intents.records.change(intent.transaction, change));
+    for (const [replica, before] of majority) replica.restore(before);
+    const deployment = deploymentOf(bench);
+    deployment.assembled.intents.records.read = async () => live(record);
+    const records = await backUp(bank, deployment);
+    expect(records.at(-1).end.moment).toHaveProperty(moment);
+    expect(await balancesIn(records)).toEqual(balances);
+  },
+);
