@@ -11,13 +11,15 @@ import type { BackupRecord, Moment } from './records.ts';
 import { UniqueChecker, type UniqueFinding } from './unique-checker.ts';
 import { checkUserFeatures } from './user-features.ts';
 
-/** One keyspace of a backup. Older backups have no `coverage` or `sha256`. */
+/** One keyspace of a backup. Older backups have no `coverage`, `sha256` or `moment`. */
 export interface KeyspaceSummary {
   readonly tenant: string;
   readonly name: string;
   cells: number;
   coverage?: Coverage;
   sha256?: string | undefined;
+  /** The moment of the whole backup. */
+  moment?: Moment | undefined;
 }
 
 const unknownMoment = 'an earlier release wrote it';
@@ -50,6 +52,7 @@ export class BackupSummary {
     if (!('end' in record)) return;
     this.hasChecksums = record.sha256 !== undefined;
     this.moment = record.end.moment;
+    for (const keyspace of this.keyspaces) keyspace.moment = this.moment;
   }
 
   /** The output of `--json`. */
@@ -132,23 +135,16 @@ export function describeMoment({ moment }: Pick<BackupSummary, 'moment'>): strin
   return `It shows the cluster at one moment, ${printable(moment.at)}.\n`;
 }
 
-/** Warns if the backup is incomplete, or may not be one moment. Returns the exit code. */
-export function reportBackup(
-  {
-    keyspaces,
-    moment,
-  }: Pick<BackupSummary, 'moment'> & { readonly keyspaces: readonly KeyspaceSummary[] },
-  ctx: Pick<CliContext, 'printErr'>,
-): number {
-  const code = reportCoverage(keyspaces, ctx);
-  if (moment && 'at' in moment) return code;
+export function reportBackup(summary: BackupSummary, ctx: Pick<CliContext, 'printErr'>): number {
+  return reportCoverage(summary.keyspaces, ctx);
+}
+
+function warnUnlessOneMoment({ moment }: KeyspaceSummary, printErr: CliContext['printErr']): void {
+  if (moment && 'at' in moment) return;
   const verdict = moment
     ? `is NOT one moment of the cluster: ${printable(moment.reason)}`
     : `is not known to be one moment of the cluster, because ${unknownMoment}`;
-  ctx.printErr(
-    `The backup ${verdict}. It can hold part of a transaction, or a unique value twice.\n`,
-  );
-  return code;
+  printErr(`The backup ${verdict}. It can hold part of a transaction, or a unique value twice.\n`);
 }
 
 function describeIndexes(record: BackupRecord): string {
@@ -162,7 +158,7 @@ export function isIncomplete({ coverage }: KeyspaceSummary): boolean {
   return (coverage?.incompletePartitions ?? 0) > 0;
 }
 
-/** Warns about keyspaces that were backed up without some of their replicas. Returns the exit code. */
+/** Warns about keyspaces that were backed up without some of their replicas, or not at one moment. Returns the exit code. */
 export function reportCoverage(
   keyspaces: readonly KeyspaceSummary[],
   { printErr }: Pick<CliContext, 'printErr'>,
@@ -182,6 +178,7 @@ export function reportCoverage(
     printErr(
       `Backed up without ${missing}: ${labels.join(', ')}. Every write that a majority acknowledged is included; writes at weaker levels may be missing.\n`,
     );
+  if (keyspaces[0]) warnUnlessOneMoment(keyspaces[0], printErr);
   return keyspaces.some(isIncomplete) ? exitCodes.incomplete : exitCodes.ok;
 }
 

@@ -116,8 +116,8 @@ export const maintenanceCommands = {
   backup: {
     summary: 'Back up a running cluster to a file, or verify a backup',
     description: [
-      'The backup includes conflicts, deletions, expiry times, index definitions, tenants and hashed API keys. It contains every write that a majority acknowledged before the backup started, but it is not a point-in-time snapshot across keys.',
-      '"quorate backup verify FILE" checks the counts and checksums of a backup without connecting to a database. If FILE is "-", backup writes to standard output and verify reads standard input.',
+      'The backup includes conflicts, deletions, expiry times, index definitions, tenants and hashed API keys. It shows the cluster at one moment, with whole transactions and every write that a majority acknowledged before it started. Writes pause briefly for that. If they cannot, the backup is still written, and says so.',
+      '"quorate backup verify FILE" checks the counts, checksums and unique values of a backup without connecting to a database. If FILE is "-", backup writes to standard output and verify reads standard input.',
     ],
     operands: '[verify] FILE',
     options: {
@@ -125,13 +125,17 @@ export const maintenanceCommands = {
       tenant,
       keyspace,
       'timeout-ms': timeout('connecting to a replica', 5_000),
+      json,
       help,
     },
     examples: [
       'quorate backup monday.backup --config quorate.yaml',
       'quorate backup verify monday.backup',
     ],
-    exitCodes: { 5: 'The file is valid, but unavailable replicas left a keyspace incomplete' },
+    exitCodes: {
+      3: 'The file is valid, but verify found a unique value twice',
+      5: 'The file is valid, but unavailable replicas left a keyspace incomplete',
+    },
   },
   restore: {
     summary: 'Restore a backup to a cluster of any size',

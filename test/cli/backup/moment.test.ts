@@ -7,7 +7,7 @@ import { UniqueChecker } from '../../../src/cli/backup/unique-checker.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { temporaryFiles } from '../rules/files.ts';
-import { memoryReplicas, openSite, recorder } from './cluster.ts';
+import { memoryReplicas, openSite, recorder, restore } from './cluster.ts';
 
 const file = join(temporaryFiles().directory, 'backup');
 const sites = [];
@@ -73,7 +73,7 @@ test.each([
   expect(replicas.some(({ barriers }) => barriers.isHeld)).toBe(false);
   const verified = await verify(file);
   expect(verified.out.includes('It shows the cluster at one moment')).toBe(oneMoment);
-  for (const { err } of [seen, verified])
+  for (const { err } of [seen, verified, await restore(file, newSite())])
     expect(notOneMoment.asymmetricMatch(err)).toBe(!oneMoment);
 });
 
