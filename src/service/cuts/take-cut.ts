@@ -133,7 +133,7 @@ class CutAttempt {
         return [];
       }
     });
-    return (await Promise.all(results)).flat(1) as Result[];
+    return (await Promise.all(results)).flat(1);
   }
 
   #isEnough(replicas: readonly { readonly id: string }[]): boolean {
