@@ -23,12 +23,12 @@ const createKeyspace =
 
 /** Runs the simulator's bank workload and checker for one round, on accounts of its own. */
 export class BankSoak implements Part {
+  readonly banks: Bank[] = [];
   readonly #arena: RoundContext;
   readonly #cluster: TestCluster;
   readonly #round: number;
   readonly #random: Random;
   readonly #driver: BankDriver;
-  readonly #banks: Bank[] = [];
   #current: Bank;
   #kills = 0;
   /** The number of keys that were found locked after their gateway's process had ended. */
@@ -82,14 +82,14 @@ export class BankSoak implements Part {
     if (this.#kills > 0 && this.#intentsLeft === 0)
       intentViolations.push(`none of ${this.#kills} kills left an intent behind`);
 
-    for (const bank of this.#banks) await bank.close();
+    for (const bank of this.banks) await bank.close();
     const startMs = performance.now();
     const commits = this.#commits();
     const tooFew = commits > 0 ? [] : ['no transfer committed'];
     return [
       {
         ...{ group: 'bank', checker: 'transfers are all or nothing', operations: commits },
-        violations: [...this.#banks.flatMap(checkBank), ...tooFew],
+        violations: [...this.banks.flatMap(checkBank), ...tooFew],
         tookMs: performance.now() - startMs,
       },
       {
@@ -104,7 +104,7 @@ export class BankSoak implements Part {
   }
 
   #commits(): number {
-    return this.#banks
+    return this.banks
       .flatMap(({ transfers }) => transfers)
       .filter(({ status, amounts }) => status === 'committed' && Object.keys(amounts).length > 1)
       .length;
@@ -132,12 +132,12 @@ export class BankSoak implements Part {
   }
 
   #nextPrefix(): string {
-    return `bank-${this.#round}-${this.#banks.length}-`;
+    return `bank-${this.#round}-${this.banks.length}-`;
   }
 
   #open(driver: BankDriver): Bank {
     const bank = new Bank(driver, this.#nextPrefix());
-    this.#banks.push(bank);
+    this.banks.push(bank);
     return bank;
   }
 

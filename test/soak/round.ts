@@ -3,6 +3,7 @@ import { seededRandom } from '../../src/runtime/random.ts';
 import { History, printHistory, type Operation } from '../simulation/history.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import type { Archive } from './archive.ts';
+import { BackupSoak } from './backups.ts';
 import { BankSoak } from './bank.ts';
 import { allGroups, checkAvailable, checkInTime, checkRound, type Verdict } from './checks.ts';
 import type { RoundContext } from './client.ts';
@@ -72,7 +73,11 @@ export async function runRound(
   const arena = openArena(context, round, isOver);
   const tick = (): number => arena.history.tick();
   const bank = new BankSoak(arena, { cluster, round });
-  const parts: Part[] = [bank, new IndexSoak(arena, round)];
+  const parts: Part[] = [
+    bank,
+    new BackupSoak(arena, { cluster, banks: bank.banks }),
+    new IndexSoak(arena, round),
+  ];
   if (options.rules) parts.push(new RulesSoak(arena, round, options.control === 'rules'));
   if (options.regions) parts.push(new RegionSoak(arena, round));
   await Promise.all(parts.map((part) => part.prepare()));
