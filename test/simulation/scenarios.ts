@@ -42,10 +42,10 @@ import { sessionBulk } from './workloads/session-bulk.ts';
 import { sessionNewest } from './workloads/session-newest.ts';
 import { staleness } from './workloads/staleness.ts';
 import { stallsMoving } from './workloads/stalls.ts';
-import { bank } from './workloads/transactions/bank.ts';
+import { bank, bankBackups } from './workloads/transactions/bank.ts';
 import { listAppend } from './workloads/transactions/list-append.ts';
 import { uniqueBuild } from './workloads/transactions/unique-build.ts';
-import { uniqueNames } from './workloads/transactions/unique-names.ts';
+import { uniqueNames, uniqueNamesBackups } from './workloads/transactions/unique-names.ts';
 import { userWrites } from './workloads/user-writes/user-writes.ts';
 import { validatedReads } from './workloads/validated-reads/validated-reads.ts';
 
@@ -122,6 +122,8 @@ export const scenarios: readonly Scenario[] = [
   listAppend,
   uniqueNames,
   uniqueBuild,
+  bankBackups,
+  uniqueNamesBackups,
   pushes,
   userWrites,
   validatedReads,

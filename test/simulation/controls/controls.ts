@@ -71,6 +71,7 @@ import { pushControls } from './pushes.ts';
 import { regionControls } from './regions.ts';
 import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 import { stalenessControls } from './staleness.ts';
+import { backupControls } from './backups.ts';
 import { transactionControls } from './transactions.ts';
 import { uniqueControls } from './unique.ts';
 import { userWriteControls } from './user-writes.ts';
@@ -523,6 +524,7 @@ export const controls: readonly Control[] = [
   ...accessControls,
   ...indexControls,
   ...transactionControls,
+  ...backupControls,
   ...uniqueControls,
   ...regionControls,
   ...stalenessControls,

@@ -15,7 +15,7 @@ export interface Workload {
   check(): Violations;
 }
 
-interface Definition extends Pick<Scenario, 'name' | 'guarantee' | 'checker'> {
+export interface Definition extends Pick<Scenario, 'name' | 'guarantee' | 'checker'> {
   readonly keyspaces: Readonly<Record<string, Partial<KeyspaceSettings>>>;
   readonly open: (driver: SimulatedDriver, world: World) => Workload | Promise<Workload>;
 }

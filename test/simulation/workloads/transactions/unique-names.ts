@@ -1,5 +1,6 @@
 import type { Random } from '../../../../src/runtime/random.ts';
 import type { Store, TransactionWrite } from '../../../../src/service/store.ts';
+import { checkRestoredNames } from '../../checkers/transactions/backups.ts';
 import {
   checkUniqueNames,
   type NameWrite,
@@ -9,6 +10,7 @@ import {
 import type { Failure } from '../indexes/driver.ts';
 import { toFailure } from '../indexes/simulated-driver.ts';
 import { caller } from '../writer.ts';
+import { withBackups, type RestorableDefinition } from './backups.ts';
 import { bankKeyspaces } from './bank-client.ts';
 import {
   finalSnapshot,
@@ -39,7 +41,7 @@ export const index = { name: 'byName', fields: ['/name'], unique: true };
  * Four clients rename and delete users, singly and in transactions, in a keyspace with a unique index on the name. Some
  * users expire. An expiry seldom falls within a transaction by chance, so two more clients aim at that.
  */
-export const uniqueNames = transactionScenario({
+const definition: RestorableDefinition = {
   name: 'unique-names',
   guarantee: 'unique indexes',
   checker:
@@ -61,9 +63,14 @@ export const uniqueNames = transactionScenario({
       clients: [rename, rename, rename, rename, expire, inherit, (own) => users.list(own)],
       close: () => users.close(random),
       check: () => checkUniqueNames(users),
+      keys: Object.fromEntries(keys.map((key) => [key, { keyspace, key }])),
+      checkRestored: (backup) => checkRestoredNames(users.writes, backup),
     };
   },
-});
+};
+
+export const uniqueNames = transactionScenario(definition);
+export const uniqueNamesBackups = withBackups(definition);
 
 /** Returns what `verifyIndex` reports about uniqueness and claims. */
 export async function verifyClaims(store: Store, keyspace: string): Promise<readonly string[]> {
