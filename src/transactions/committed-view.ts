@@ -1,4 +1,6 @@
 import { registerOf, type Cell, type Sibling } from '../causality/cell.ts';
+import { PI } from '../causality/dot.ts';
+import type { Draft } from '../paxos/proposer.ts';
 
 /**
  * Returns the cell as it reads once its intent has committed, or the cell itself if it holds no prepared write. The
@@ -24,4 +26,10 @@ export function committedView(cell: Cell): Cell {
   };
   const siblings = cell.siblings.map((sibling) => (sibling === register ? committed : sibling));
   return { ...cell, siblings };
+}
+
+/** Returns a cell that reads as the draft would. A consensus write replaces every version that its round has read. */
+export function cellOf({ version }: Draft): Cell {
+  const dot = { actor: PI, counter: 1 };
+  return { siblings: [{ ...version, dot }], context: new Map([[PI, dot.counter]]) };
 }

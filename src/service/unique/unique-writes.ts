@@ -1,8 +1,8 @@
 import { emptyCell, type Cell } from '../../causality/cell.ts';
-import { PI } from '../../causality/dot.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { StoreError } from '../../errors.ts';
 import type { Draft } from '../../paxos/proposer.ts';
+import { cellOf } from '../../transactions/committed-view.ts';
 import type { Index, IndexViolation } from '../indexes/index-api.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Intents } from '../transactions/intents.ts';
@@ -96,10 +96,4 @@ export async function claimExistingKey(
     if (error.code === 'BAD_USER_INPUT' && reason) return { key, reason };
     throw error;
   }
-}
-
-/** A consensus write replaces every version that its round has read. */
-function cellOf({ version }: Draft): Cell {
-  const dot = { actor: PI, counter: 1 };
-  return { siblings: [{ ...version, dot }], context: new Map([[PI, dot.counter]]) };
 }
