@@ -94,6 +94,8 @@ export type ActivitySample = {
 
 export type AmountAtPath = {
   readonly by?: Scalars['Float']['input'];
+  readonly max?: InputMaybe<Scalars['Float']['input']>;
+  readonly min?: InputMaybe<Scalars['Float']['input']>;
   readonly path: Scalars['String']['input'];
 };
 

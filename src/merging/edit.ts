@@ -1,7 +1,8 @@
 import { withDot } from '../causality/version-vector.ts';
-import { badInput } from '../errors.ts';
+import { badInput, StoreError } from '../errors.ts';
+import { counterValue } from './counter.ts';
 import { addToTotal, addIdempotent, compactCounters } from './counter-changes.ts';
-import { maxCounterDigits, isCountable } from './decimal.ts';
+import { differenceOf, maxCounterDigits, isCountable, sumOf } from './decimal.ts';
 import { DocumentEditor, isMarker, type EditContext, type PathValue } from './editor.ts';
 import type { MergingDocument } from './document.ts';
 import { parseTree } from '../json/tree.ts';
@@ -14,6 +15,9 @@ export interface Edit {
   readonly path: string;
   /** The JSON text to set, add or remove, or the amount of an increment. */
   readonly value: string;
+  /** Inclusive bounds on the result of an increment. A write that has one runs by consensus. */
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
 }
 
 const editHandlers = {
@@ -35,9 +39,19 @@ const editHandlers = {
 
 export type EditKind = keyof typeof editHandlers;
 
-/** Returns whether the edit's effect depends on which elements a list has. */
-export function comparesElements({ kind }: Edit): boolean {
-  return kind === 'add' || kind === 'remove';
+export function hasBound({ min, max }: Edit): boolean {
+  return min !== undefined || max !== undefined;
+}
+
+/** Returns whether the edit's outcome reveals something about the value: the elements of a list, or a number's size. */
+export function testsValue(edit: Edit): boolean {
+  return edit.kind === 'add' || edit.kind === 'remove' || hasBound(edit);
+}
+
+/** Returns the parts of an edit that a retry must repeat. Their hash is stored, so their order must not change. */
+export function editIdentity(edit: Edit): readonly unknown[] {
+  const { kind, path, value, min, max } = edit;
+  return hasBound(edit) ? [kind, path, value, [min, max]] : [kind, path, value];
 }
 
 /** Applies edits in order, all or none. Throws BAD_USER_INPUT if one conflicts with the document's structure. */
@@ -108,7 +122,8 @@ function remove(editor: DocumentEditor, { path, value }: Edit): void {
   keepParents(editor, path);
 }
 
-function increment(editor: DocumentEditor, { path, value: amount }: Edit): void {
+function increment(editor: DocumentEditor, edit: Edit): void {
+  const { path, value: amount } = edit;
   ensureParents(editor, path);
   const current = editor.valueAt(path);
   if (current && current.kind !== 'number')
@@ -123,6 +138,21 @@ function increment(editor: DocumentEditor, { path, value: amount }: Edit): void 
   const { once: id } = editor.by;
   if (id === undefined) addToTotal(editor, path, amount);
   else addIdempotent(editor, path, { amount, id });
+  if (hasBound(edit))
+    checkBounds(edit, sumOf([current?.base?.text ?? '0', counterValue(editor.at(path)) ?? '0']));
+}
+
+/** The error has `fields`, like that of a model's `@counter(min, max)`. */
+function checkBounds({ path, value, min, max }: Edit, result: string): void {
+  const isBelow = min !== undefined && differenceOf(result, String(min)).startsWith('-');
+  const isAbove = max !== undefined && differenceOf(String(max), result).startsWith('-');
+  if (!isBelow && !isAbove) return;
+  const limit = isBelow ? `at least ${min}` : `at most ${String(max)}`;
+  throw new StoreError(
+    'BAD_USER_INPUT',
+    `Cannot increment ${formatPath(path)} by ${value}: the result must be ${limit}. Nothing was written.`,
+    { field: isBelow ? 'min' : 'max', fields: [{ path, message: `Must be ${limit}.` }] },
+  );
 }
 
 function notAnObject(path: string, at: string, current: PathValue): Error {

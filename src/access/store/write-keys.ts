@@ -1,5 +1,5 @@
 import { badInput, StoreError } from '../../errors.ts';
-import { comparesElements } from '../../merging/edit.ts';
+import { testsValue } from '../../merging/edit.ts';
 import { failedItem } from '../../service/request/request-scope.ts';
 import { checkCount, checkWriteOptions } from '../../service/request/validation.ts';
 import type {
@@ -57,7 +57,7 @@ export function intendedWrite(write: KeyWrite, isChecked = false): IntendedWrite
       return {
         ...write,
         value: undefined,
-        isConditional: isChecked || write.changes.some(comparesElements),
+        isConditional: isChecked || write.changes.some(testsValue),
       };
     case 'delete':
       return { ...write, value: null, isConditional: isChecked };

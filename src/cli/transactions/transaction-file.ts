@@ -41,7 +41,7 @@ const change = oneOf({
   unset: object({ path: string }),
   add: valueAtPath,
   remove: valueAtPath,
-  increment: object({ path: string }, { by: amount }),
+  increment: object({ path: string }, { by: amount, min: amount, max: amount }),
 });
 const check = object({ ...key, expect: oneOf({ absent: boolean, value, context: string }) });
 const write = oneOf({

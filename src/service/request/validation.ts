@@ -68,7 +68,10 @@ export function checkEdits(
   if (changes.length === 0 && !record)
     throw badInput('Argument "changes" must not be empty.', 'changes');
   checkCount(changes.length, 'changes');
-  for (const { path } of changes) checkPointer(path);
+  for (const { path, min = -Infinity, max = Infinity } of changes) {
+    checkPointer(path);
+    if (min > max) throw badInput(`An increment's min ${min} is above its max ${max}.`, 'min');
+  }
   return changes;
 }
 

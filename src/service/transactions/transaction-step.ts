@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
+import { editIdentity } from '../../merging/edit.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import type { Evaluation } from '../../transactions/operations.ts';
 import { toEntry } from '../entry.ts';
@@ -102,7 +103,7 @@ export function fingerprintOf(
     check?.expect,
     write?.kind,
     write?.kind === 'put' ? write.value : undefined,
-    write?.kind === 'update' && write.changes.map(({ kind, path, value }) => [kind, path, value]),
+    write?.kind === 'update' && write.changes.map(editIdentity),
     write?.ttlSeconds,
     write?.keepExpiry === true,
     write?.overwrite === true,

@@ -24,7 +24,7 @@ import {
 } from '../../coordinator/write/compose-document.ts';
 import { StoreError } from '../../errors.ts';
 import { sameJson } from '../../json/equal.ts';
-import { comparesElements } from '../../merging/edit.ts';
+import { testsValue } from '../../merging/edit.ts';
 import { latestExpiry } from '../../merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
@@ -101,9 +101,16 @@ export function evaluate(write: PreparedWrite, state: Cell, time: Time): Step {
     return decide(write, write.change.merging ? withVisibleRegister(state) : state, time);
   } catch (error) {
     // Validation throws, as it does everywhere else.
-    if (error instanceof StoreError) return refuse(error);
+    if (error instanceof StoreError) return refuse(withKeyIfOutOfBounds(error, write));
     throw error;
   }
+}
+
+/** The writer of a transaction needs to know which of its keys would cross a bound. */
+function withKeyIfOutOfBounds(error: StoreError, { keyspace, key }: PreparedWrite): StoreError {
+  const { code, message, details } = error;
+  if (!('fields' in details)) return error;
+  return new StoreError(code, message, { keyspace: keyspace.name, key: key.ref.key, ...details });
 }
 
 function decide(write: PreparedWrite, state: Cell, time: Time): Step {
@@ -218,11 +225,11 @@ function refOf({ keyspace, key }: Entry): RecordRef {
   return { keyspace: keyspace.name, key };
 }
 
-/** A writer could test guesses with a CAS on a value, edits that compare list elements, or a put of immutable fields. */
+/** A writer could test guesses with a CAS on a value, edits that test the value, or a put of immutable fields. */
 function wouldTestHiddenValue(guard: WriteGuard, { write, change, before }: Encounter): boolean {
   const edits = change.merging?.edits ?? 'PUT';
   const { expect } = write;
-  const compares = expect ? 'value' in expect : edits !== 'PUT' && edits.some(comparesElements);
+  const compares = expect ? 'value' in expect : edits !== 'PUT' && edits.some(testsValue);
   return (compares || isProtectedPut(write)) && before.live.length > 0 && !guard.canRead(before);
 }
 
@@ -247,7 +254,8 @@ function mergedValue(guard: WriteGuard, before: Entry, draft: () => Draft): stri
   } catch (error) {
     // The error describes the document, or says that there is none.
     if (!(error instanceof StoreError)) throw error;
-    const isRevealing = before.live.length > 0 || error.code === 'NOT_FOUND';
+    const isRevealing =
+      before.live.length > 0 || error.code === 'NOT_FOUND' || 'fields' in error.details;
     throw isRevealing && !guard.canRead(before) ? guard.denial() : error;
   }
 }

@@ -6,7 +6,7 @@ import type { HeldStates } from '../../coordinator/find/agreement.ts';
 import type { Change, MergingChange } from '../../coordinator/write/change.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
-import type { Edit } from '../../merging/edit.ts';
+import { editIdentity, type Edit } from '../../merging/edit.ts';
 import type { DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { StoreError } from '../../errors.ts';
 import { isProtected } from '../../models/protected-fields.ts';
@@ -242,7 +242,7 @@ function retryIdentity(
     ...(args.keepExpiry === true ? ['keepExpiry'] : []),
     ...(args.record ? [args.record.action] : []),
     ...fingerprintExtras,
-    ...edits.flatMap((edit) => [edit.kind, edit.path, edit.value]),
+    ...edits.flatMap(editIdentity),
   ]);
 }
 

@@ -1,4 +1,5 @@
 import type { Plan } from '../../coordinator/plan.ts';
+import { hasBound } from '../../merging/edit.ts';
 import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -30,7 +31,7 @@ export type RaiseReason =
   | 'creation'
   /** It is a generic put, which must be compared with the stored record of a protected model. */
   | 'wholeRecord'
-  /** It changes a counter that has a bound. */
+  /** It changes a counter that has a bound, or has an increment with one. */
   | 'bound'
   /** The access rules check it against the stored value. */
   | 'rules';
@@ -117,11 +118,13 @@ function reasonToRaise(write: RoutedWrite): RaiseReason | undefined {
   if (!consensus) return undefined;
   const isChange = record !== undefined && record.action !== 'create';
   if (isChange && (hasContext || (record.action === 'update' && !merges))) return 'record';
-  return reasonOfModel(write) ?? (guard && !triesFixedFields(write) ? 'rules' : undefined);
+  return reasonOfContent(write) ?? (guard && !triesFixedFields(write) ? 'rules' : undefined);
 }
 
-function reasonOfModel(write: RoutedWrite): RaiseReason | undefined {
+function reasonOfContent(write: RoutedWrite): RaiseReason | undefined {
   const { protection, record, change } = write;
+  const edits = change.merging?.edits ?? 'PUT';
+  if (edits !== 'PUT' && edits.some(hasBound)) return 'bound';
   if (!protection) return undefined;
   const { shape, author } = protection;
   if (isProtectedPut(write)) return 'wholeRecord';
@@ -132,7 +135,6 @@ function reasonOfModel(write: RoutedWrite): RaiseReason | undefined {
       ? 'creation'
       : undefined;
   }
-  const edits = change.merging?.edits ?? 'PUT';
   return edits !== 'PUT' && editsBoundedCounter(shape, edits) ? 'bound' : undefined;
 }
 

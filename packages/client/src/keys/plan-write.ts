@@ -1,7 +1,14 @@
 import { ConflictError } from '../errors.ts';
 import { randomId } from '../random-id.ts';
 import type { Level, EntryState } from './documents.ts';
-import { pointerOf, rebase, sameJson, withPointers, type DocumentChange } from '../sync/json.ts';
+import {
+  boundsOf,
+  pointerOf,
+  rebase,
+  sameJson,
+  withPointers,
+  type DocumentChange,
+} from '../sync/json.ts';
 import type { WriteRules } from './keyspace-rules.ts';
 import type { WriteRequest } from './mutations.ts';
 import {
@@ -88,7 +95,7 @@ function levelOf(consistency: Level | undefined): object {
 
 function changeRequest(changes: readonly DocumentChange[], common: object): WriteRequest {
   const [only] = changes;
-  if (only && changes.length === 1 && 'increment' in only) {
+  if (only && changes.length === 1 && 'increment' in only && !boundsOf(only)) {
     const { path, by = 1 } = only.increment;
     return { mutation: 'increment', variables: { ...common, path: pointerOf(path), by } };
   }

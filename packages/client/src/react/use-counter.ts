@@ -2,12 +2,12 @@ import type { ErrorLike } from '@apollo/client';
 import { useCallback } from 'react';
 import type { ReadReceipt } from '../keys/documents.ts';
 import { numberAt } from '../sync/json-pointer.ts';
-import { pointerOf } from '../sync/json.ts';
+import { boundsOf, pointerOf, type Bounds } from '../sync/json.ts';
 import type { WriteOptions } from '../keys/pending-write.ts';
 import type { Done } from './use-outcome.ts';
 import { useKey, type EntryOptions } from './use-store.ts';
 
-export interface CounterOptions extends EntryOptions {
+export interface CounterOptions extends EntryOptions, Bounds {
   /**
    * The location of the number in the document: a JSON Pointer such as `/likes`, or an array of member names.
    *
@@ -32,7 +32,7 @@ export interface Counter {
 export function useCounter(
   keyspace: string,
   key: string,
-  { path: pathOption = '', ...entryOptions }: CounterOptions = {},
+  { path: pathOption = '', min, max, ...entryOptions }: CounterOptions = {},
 ): Counter {
   const path = pointerOf(pathOption);
   const { view, write, status } = useKey(keyspace, key, entryOptions);
@@ -41,9 +41,10 @@ export function useCounter(
       write(() => {
         if (!Number.isFinite(by))
           throw new TypeError(`An increment must be a finite number; got ${by}.`);
-        return { kind: 'changes', changes: [{ increment: { path, by } }] };
+        const bounds = boundsOf({ increment: { path, min, max } });
+        return { kind: 'changes', changes: [{ increment: { path, by, ...bounds } }] };
       }, options),
-    [write, path],
+    [write, path, min, max],
   );
   return { value: numberAt(view.value, path), ...status, increment };
 }

@@ -1,7 +1,7 @@
 import type { ErrorLike } from '@apollo/client';
 import { useCallback } from 'react';
 import type { ReadReceipt, Version } from '../keys/documents.ts';
-import { toJson, type DocumentChange } from '../sync/json.ts';
+import { boundsOf, toJson, type DocumentChange } from '../sync/json.ts';
 import type { Update, WriteOptions } from '../keys/pending-write.ts';
 import type { Done } from './use-outcome.ts';
 import { useKey, type EntryOptions } from './use-store.ts';
@@ -59,10 +59,11 @@ export function useEntry<Value = unknown>(
   );
   const update = useCallback<LiveEntry<Value>['update']>(
     (changes, options) =>
-      write(
-        () => ({ kind: 'changes', changes: toJson([changes].flat()) as DocumentChange[] }),
-        options,
-      ),
+      write(() => {
+        const list = [changes].flat();
+        for (const change of list) boundsOf(change);
+        return { kind: 'changes', changes: toJson(list) as DocumentChange[] };
+      }, options),
     [write],
   );
   const remove = useCallback(() => write(() => ({ kind: 'set' })), [write]);

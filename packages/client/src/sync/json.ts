@@ -8,7 +8,22 @@ export type DocumentChange =
   | { readonly unset: { readonly path: Path } }
   | { readonly add: { readonly path: Path; readonly value: unknown } }
   | { readonly remove: { readonly path: Path; readonly value: unknown } }
-  | { readonly increment: { readonly path: Path; readonly by?: number } };
+  | { readonly increment: { readonly path: Path; readonly by?: number } & Bounds };
+
+/** Inclusive bounds on the result of an increment. The gateway rejects the whole write if it would cross one. */
+export interface Bounds {
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
+}
+
+/** Returns the bounds that a change sets. Throws TypeError for NaN or null, which the gateway would read as no bound. */
+export function boundsOf(change: DocumentChange): Bounds | undefined {
+  if (!('increment' in change)) return undefined;
+  const { min, max } = change.increment;
+  const given = [min, max].filter((bound) => bound !== undefined);
+  if (given.every(Number.isFinite)) return given.length > 0 ? { min, max } : undefined;
+  throw new TypeError('The "min" and "max" of an increment must be finite numbers, or undefined.');
+}
 
 export type Path = string | readonly string[];
 

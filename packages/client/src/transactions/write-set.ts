@@ -1,6 +1,6 @@
 import type { EntryKey } from '../keys/documents.ts';
-import { parsePointer } from '../sync/json-pointer.ts';
-import { pointerOf, withChanges, type DocumentChange } from '../sync/json.ts';
+import { numberAt, parsePointer } from '../sync/json-pointer.ts';
+import { boundsOf, pointerOf, withChanges, type DocumentChange } from '../sync/json.ts';
 import { expiryOf } from '../keys/plan-write.ts';
 import { idOf, labelOf, type ExpiryArguments, type TransactionWrite } from './documents.ts';
 import { isExactNumber, parseExact, stringifyExact } from '../exact-json.ts';
@@ -36,7 +36,7 @@ export class WriteSet {
       throw new TypeError(
         `Cannot put ${String(input)} in ${labelOf(key)}. Use tx.delete() to delete the key.`,
       );
-    this.#writes.set(idOf(key), { key, value, expiry: this.#expiry(key, options) });
+    this.#replace({ key, value, expiry: this.#expiry(key, options) });
   }
 
   update(key: EntryKey, input: readonly DocumentChange[], options: ExpiryArguments): void {
@@ -51,7 +51,15 @@ export class WriteSet {
   }
 
   delete(key: EntryKey): void {
-    this.#writes.set(idOf(key), { key, expiry: {} });
+    this.#replace({ key, expiry: {} });
+  }
+
+  #replace(write: BufferedWrite): void {
+    if (this.get(write.key)?.changes?.some(boundsOf))
+      throw new TypeError(
+        `Cannot replace ${labelOf(write.key)} after an increment with a bound, which would then not be checked. Read the key and check the value instead.`,
+      );
+    this.#writes.set(idOf(write.key), write);
   }
 
   /** A write that keeps the expiry keeps the one that the transaction's earlier write gave the key. */
@@ -67,7 +75,10 @@ export function copyJson<Value>(value: Value): Value {
   return value === undefined ? value : (parseExact(stringifyExact(value)) as Value);
 }
 
-/** Applies changes in the client. Throws TypeError for one that does not fit, where `withChanges` would guess. */
+/**
+ * Applies changes in the client. Throws TypeError for one that does not fit, where `withChanges` would guess,
+ * and RangeError for one that crosses its bound.
+ */
 export function applyChanges(
   key: EntryKey,
   document: unknown,
@@ -78,9 +89,17 @@ export function applyChanges(
     const pointer = pointerOf(path);
     if (!/^(\/|$)/.test(pointer))
       throw new TypeError(`A path must be a JSON Pointer, such as "/likes"; got "${pointer}".`);
-    if (fits(kind, value, parsePointer(pointer))) return withChanges(value, [change]);
-    throw new TypeError(
-      `Cannot apply "${kind}" at "${pointer}" of ${labelOf(key)}: the value there has another type, or too many digits. Compute the new value and use tx.put().`,
+    if (!fits(kind, value, parsePointer(pointer)))
+      throw new TypeError(
+        `Cannot apply "${kind}" at "${pointer}" of ${labelOf(key)}: the value there has another type, or too many digits. Compute the new value and use tx.put().`,
+      );
+    const changed = withChanges(value, [change]);
+    const { min = -Infinity, max = Infinity } = boundsOf(change) ?? {};
+    const result = numberAt(changed, pointer);
+    if (result >= min && result <= max) return changed;
+    const limit = result < min ? `at least ${min}` : `at most ${max}`;
+    throw new RangeError(
+      `Cannot increment "${pointer}" of ${labelOf(key)}: the result must be ${limit}.`,
     );
   }, document);
 }

@@ -86,17 +86,20 @@ interface ValueAtPath {
   readonly value: unknown;
 }
 
+/** The amount of an increment (default 1), and inclusive bounds on its result. */
+type Amount = Optional<{ by: number; min: number; max: number }>;
+
 /** One edit of a MERGE document. Paths are JSON Pointers. */
 export type DocumentChange =
   | { readonly set: ValueAtPath }
   | { readonly unset: { readonly path: string } }
   | { readonly add: ValueAtPath }
   | { readonly remove: ValueAtPath }
-  | { readonly increment: { readonly path: string } & Optional<{ by: number }> };
+  | { readonly increment: { readonly path: string } & Amount };
 
 export type UpdateOptions = Write & Expiry & { readonly changes: readonly DocumentChange[] };
 
-export type IncrementOptions = Write & Expiry & Optional<{ path: string; by: number }>;
+export type IncrementOptions = Write & Expiry & Amount & Optional<{ path: string }>;
 
 export type DeleteOptions = Write & Optional<{ context: string; strictContext: boolean }>;
 

@@ -100,8 +100,8 @@ function sendAs<K extends Kind>(kind: K) {
   };
 }
 
-function sendIncrement(to: Target, { path, by, ...request }: RequestOf<'increment'>) {
-  return sendAs('update')(to, { ...request, changes: [incrementEdit({ path, by })] });
+function sendIncrement(to: Target, { path, by, min, max, ...request }: RequestOf<'increment'>) {
+  return sendAs('update')(to, { ...request, changes: [incrementEdit({ path, by, min, max })] });
 }
 
 function sendTransaction(to: Target, request: RequestOf<'transact'>) {

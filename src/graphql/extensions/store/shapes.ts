@@ -17,6 +17,8 @@ import {
   type Check,
 } from './checks.ts';
 
+type Amount = Readonly<Record<keyof typeof amount, number | undefined>>;
+
 const [text, flag, count] = [optional(string), optional(boolean), optional(integer)];
 
 const keyRef = { keyspace: string, key: string };
@@ -30,10 +32,16 @@ const writeRef = { ...keyRef, writeId: string, timeoutMs: count };
 
 const valueAtPath = objectOf({ path: string, value: nonNullJson });
 const onlyPath = objectOf({ path: string });
-const amountAtPath = objectOf({ path: string, by: optional(number) });
+const amount = { by: optional(number), min: optional(number), max: optional(number) };
+const amountAtPath = objectOf({ path: string, ...amount });
 
-export function incrementEdit(args: { path: string | undefined; by: number | undefined }): Edit {
-  return { kind: 'increment', path: args.path ?? '', value: String(args.by ?? 1) };
+export function incrementEdit({
+  path = '',
+  by = 1,
+  min,
+  max,
+}: Amount & { path: string | undefined }): Edit {
+  return { kind: 'increment', path, value: String(by), min, max };
 }
 
 const edit = oneOf<Edit>({
@@ -100,7 +108,7 @@ export const shapes = {
     ...call,
   },
   update: { ...keyRef, changes: listOf(edit), ...expiry, ...write },
-  increment: { ...keyRef, path: text, by: optional(number), ...expiry, ...write },
+  increment: { ...keyRef, path: text, ...amount, ...expiry, ...write },
   delete: { ...keyRef, context: text, strictContext: flag, ...write },
   deleteMany: { keyspace: string, keys: listOf(string), ...call },
   deleteRange: { keyspace: string, ...bounds, first: count, after: text, ...call },

@@ -4,7 +4,7 @@ import { owned } from './tasks.ts';
 
 const sdl = `
   type Account @model(minimumWriteLevel: LINEARIZABLE) ${owned} {
-    id: ID!  owner: ID!  balance: Int! @counter  name: String @unique
+    id: ID!  owner: ID!  balance: Int! @counter(min: 0)  name: String @unique
   }
   type Line @model(replication: LEADER, conflicts: SIBLINGS) @allow(to: [READ, CREATE, UPDATE]) {
     id: ID!  text: String!
@@ -55,6 +55,16 @@ test('concurrent transactions from two gateways all count', () =>
     const replies = await Promise.all([run, there.run, run, there.run].map((send) => send(query)));
     expect(replies.flatMap(({ errors }) => errors ?? [])).toEqual([]);
     expect((await state()).balances).toEqual([6, 4, 0]);
+  }));
+
+test('concurrent transactions cannot cross the bound of a counter, and write nothing if they would', () =>
+  withBank(async ({ run, there, state }) => {
+    const query = `mutation @transaction { ${add('b', 4, 'timeoutMs: 9000')} ${add('a', -4)} }`;
+    const sending = [run, there.run, run, there.run].map((send) => send(query, { as: ada }));
+    const errors = (await Promise.all(sending)).flatMap((reply) => reply.errors ?? []);
+    const message = expect.stringMatching(/field "a".*Must be at least 0/);
+    expect(errors).toMatchObject([{ message }, { message }]);
+    expect((await state()).balances).toEqual([2, 8, 0]);
   }));
 
 test('a context is a check', () =>
