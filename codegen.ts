@@ -47,7 +47,7 @@ const config: CodegenConfig = {
           DeletePayload: `${store}#StoreWriteResult`,
           CompareAndSetPayload: `${store}#CompareAndSetResult`,
           TransactPayload: `${store}#TransactResult`,
-          Snapshot: `${store}#GetManyResult`,
+          Snapshot: `${store}#SnapshotResult`,
           EntryChanged: './resolvers/views.ts#EntryChangedEvent',
           EntryLeft: './resolvers/views.ts#EntryLeftEvent',
           PutResult: `${store}#BatchItemResult`,

@@ -1,6 +1,6 @@
 import type { RawJson } from '../json/raw.ts';
 import type { GraphQLResolveInfo, GraphQLScalarType, GraphQLScalarTypeConfig } from 'graphql';
-import type { Entry as StoreEntry, ClientReceipt, KeyCopy as StoreKeyCopy, EntryResult, GetManyResult, RangeResult, StoreWriteResult, CompareAndSetResult, TransactResult, BatchItemResult, ConsistencyOptions } from '../service/store.ts';
+import type { Entry as StoreEntry, ClientReceipt, KeyCopy as StoreKeyCopy, EntryResult, GetManyResult, RangeResult, StoreWriteResult, CompareAndSetResult, TransactResult, SnapshotResult, BatchItemResult, ConsistencyOptions } from '../service/store.ts';
 import type { Sibling as StoreSibling } from '../causality/cell.ts';
 import type { ReplicaOutcome as StoreReplicaOutcome } from '../coordinator/receipt.ts';
 import type { KeyHistory as FoundHistory, PastVersion as FoundVersion } from '../feed/history/past-versions.ts';
@@ -898,6 +898,7 @@ export type MutationTransactArgs = {
   checks?: InputMaybe<ReadonlyArray<TransactionCheck>>;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
+  ticket?: InputMaybe<Scalars['String']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
   writes?: InputMaybe<ReadonlyArray<TransactionWrite>>;
 };
@@ -1168,8 +1169,10 @@ export type QuerySkippedKeysArgs = {
 
 
 export type QuerySnapshotArgs = {
+  hold?: InputMaybe<Scalars['Boolean']['input']>;
   keys: ReadonlyArray<KeyInput>;
   session?: InputMaybe<Scalars['SessionToken']['input']>;
+  ticket?: InputMaybe<Scalars['String']['input']>;
   timeoutMs?: InputMaybe<Scalars['Int']['input']>;
 };
 
@@ -1444,6 +1447,7 @@ export type Snapshot = {
   readonly entries: ReadonlyArray<Entry>;
   readonly receipt: Receipt;
   readonly session: Scalars['SessionToken']['output'];
+  readonly ticket?: Maybe<Scalars['String']['output']>;
 };
 
 export type Subscription = {
@@ -1875,7 +1879,7 @@ export type ResolversTypes = {
   SkippedCount: ResolverTypeWrapper<SkippedCount>;
   SkippedKey: ResolverTypeWrapper<SkippedKey>;
   SkippedKeyPage: ResolverTypeWrapper<SkippedKeyPage>;
-  Snapshot: ResolverTypeWrapper<GetManyResult>;
+  Snapshot: ResolverTypeWrapper<SnapshotResult>;
   String: ResolverTypeWrapper<Scalars['String']['output']>;
   Subscription: ResolverTypeWrapper<ConsistencyOptions>;
   Tenant: ResolverTypeWrapper<StoreTenant>;
@@ -2000,7 +2004,7 @@ export type ResolversParentTypes = {
   SkippedCount: SkippedCount;
   SkippedKey: SkippedKey;
   SkippedKeyPage: SkippedKeyPage;
-  Snapshot: GetManyResult;
+  Snapshot: SnapshotResult;
   String: Scalars['String']['output'];
   Subscription: ConsistencyOptions;
   Tenant: StoreTenant;
@@ -2710,6 +2714,7 @@ export type SnapshotResolvers<ContextType = RequestContext, ParentType extends R
   entries?: Resolver<ReadonlyArray<ResolversTypes['Entry']>, ParentType, ContextType>;
   receipt?: Resolver<ResolversTypes['Receipt'], ParentType, ContextType>;
   session?: Resolver<ResolversTypes['SessionToken'], ParentType, ContextType>;
+  ticket?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
 };
 
 export type SubscriptionResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Subscription'] = ResolversParentTypes['Subscription']> = {

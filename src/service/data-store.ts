@@ -21,6 +21,7 @@ import { openQueryCursor, signContext, signQueryCursor } from './signing/signed-
 import type { Signer } from './signing/signer.ts';
 import { toData, toStore } from './store-layer.ts';
 import type { Catalog, ConsistencyOptions, IndexAdministration, KeyRef, Store } from './store.ts';
+import { Holds } from './transactions/holds.ts';
 import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
 import { transact } from './transactions/transact.ts';
@@ -68,7 +69,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
   const { consensus } = base.intents;
   const marker = new ChosenMarker(base.coordinator);
   const coordinator = { ...base.coordinator, consensus, unique: base, confirmer, marker };
-  const writeDeps = { ...deps, coordinator, confirmer };
+  const writeDeps = { ...deps, coordinator, confirmer, holds: new Holds(base.intents, signer) };
   const resolver = new WriteResolver(writeDeps);
   const health = new HealthCheck(base);
   const data = toData({

@@ -331,6 +331,8 @@ export interface TransactArguments {
   readonly writes: readonly TransactionWrite[];
   /** Unique within the tenant. */
   readonly idempotencyKey?: string | undefined;
+  /** The ticket of a hold, whose place the transaction takes. */
+  readonly ticket?: string | undefined;
 }
 export interface TransactResult extends GetManyResult {
   readonly applied: boolean;
@@ -344,6 +346,18 @@ export interface TransactResult extends GetManyResult {
   readonly writeId: string | undefined;
 }
 
+export interface SnapshotArguments {
+  readonly keys: readonly KeyRef[];
+  /** Those of `keys` to keep locked for the caller's commit, for up to a second. */
+  readonly hold?: readonly KeyRef[] | undefined;
+  /** The ticket of an earlier hold, which this request ends. */
+  readonly ticket?: string | undefined;
+}
+export interface SnapshotResult extends GetManyResult {
+  /** Set if keys are held. */
+  readonly ticket?: string | undefined;
+}
+
 type Operation<Args, Result> = { readonly args: Args; readonly result: Result };
 
 interface Reads {
@@ -352,7 +366,7 @@ interface Reads {
   getEach: Operation<KeysArguments, readonly (EntryResult | Error)[]>;
   getMany: Operation<KeysArguments, GetManyResult>;
   /** Returns the keys as they all were at one moment, in the order of the request. Runs at LINEARIZABLE. */
-  snapshot: Operation<{ readonly keys: readonly KeyRef[] }, GetManyResult>;
+  snapshot: Operation<SnapshotArguments, SnapshotResult>;
 }
 
 interface Scans {

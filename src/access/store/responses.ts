@@ -10,6 +10,7 @@ import type {
   GetManyResult,
   PutManyResult,
   RangeResult,
+  SnapshotResult,
   StoreResult,
   StoreWriteResult,
   TransactResult,
@@ -55,6 +56,11 @@ export class Responses {
 
   entries(result: GetManyResult): GetManyResult {
     return Object.assign(this.common(result), { entries: result.entries });
+  }
+
+  /** A ticket is always encrypted. */
+  snapshot(result: SnapshotResult): SnapshotResult {
+    return Object.assign(this.entries(result), { ticket: result.ticket });
   }
 
   range(page: RangeResult): RangeResult {

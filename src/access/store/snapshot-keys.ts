@@ -1,18 +1,19 @@
 import { checkKey } from '../../service/request/validation.ts';
-import type { Entry, GetManyResult, Request } from '../../service/store.ts';
+import type { Entry, KeyRef, Request, SnapshotResult } from '../../service/store.ts';
 import { checkKeyCount } from '../../service/transactions/transaction-keys.ts';
 import { absentEntry } from '../redact.ts';
+import type { UserRequest } from '../user-request.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
-import { checkKeys } from './read-keys.ts';
+import { checkKeys, getKeys } from './read-keys.ts';
 import { releaseEntry, unfilteredOptions } from './unfiltered-reads.ts';
 
 /** As in `getMany`, a key that its name denies fails the request, and one that its value hides is absent. */
 export async function snapshotKeys(
   call: UserCall,
-  read: Request<'snapshot'>,
-): Promise<GetManyResult> {
+  request: Request<'snapshot'>,
+): Promise<SnapshotResult> {
   const { deps, caller, options } = call;
-  const { keys } = read;
+  const { keys, hold = [] } = request;
   checkKeyCount(keys.length, 'keys');
   for (const { key } of keys) checkKey(key, 'keys');
   const requests = await KeyspaceRequests.start(call, keys);
@@ -22,8 +23,12 @@ export async function snapshotKeys(
       group.map(({ key }) => key),
     ),
   );
-  if (!(await allInOrder(checking)).includes(false))
-    return deps.store.read({ caller, options: requests.remaining(options) }, read);
+  const isReadable = !(await allInOrder(checking)).includes(false);
+  const holding = [...Map.groupBy(hold, ({ keyspace }) => keyspace)].map(([name, group]) =>
+    writableAmong(requests.of(name), group),
+  );
+  const read = { ...request, hold: (await allInOrder(holding)).flat() };
+  if (isReadable) return deps.store.read({ caller, options: requests.remaining(options) }, read);
   const unfiltered = requests.remaining(unfilteredOptions(options));
   const result = await deps.store.read({ caller, options: unfiltered }, read);
   const visible = await visibleAmong(requests, result.entries);
@@ -32,7 +37,32 @@ export async function snapshotKeys(
       ? releaseEntry(requests.of(entry.keyspace.name), entry, options)
       : absentEntry(entry),
   );
-  return requests.afterFilter({ entries, receipt: result.receipt }, options);
+  const filtered = await requests.afterFilter({ entries, receipt: result.receipt }, options);
+  return { ...filtered, ticket: result.ticket };
+}
+
+/**
+ * Returns the keys that the user may write whatever they hold, or may see and store again as they are. Hidden and
+ * absent keys are treated alike, so a ticket reveals nothing.
+ */
+async function writableAmong(request: UserRequest, refs: readonly KeyRef[]): Promise<KeyRef[]> {
+  const isOpen = (key: string): boolean =>
+    request.decide({ operation: 'CREATE', key }) === 'ALLOW' &&
+    request.decide({ operation: 'UPDATE', key }) === 'ALLOW';
+  const open = await request.settle(
+    () => refs.map(({ key }) => isOpen(key)),
+    (verdicts) => verdicts.includes(false),
+  );
+  const keys = refs.filter((_, index) => !open[index]).map(({ key }) => key);
+  if (keys.length === 0) return [...refs];
+  const read = { kind: 'getMany', keyspace: request.keyspace.name, keys } as const;
+  const { entries } = await getKeys(request, read, { level: 'LINEARIZABLE' });
+  const verdicts = await request.checkEach(entries, (entry) => {
+    const [value] = request.valuesOf(entry);
+    return value !== undefined && request.allows('UPDATE', entry, value);
+  });
+  const denied = new Set(keys.filter((_, index) => !verdicts[index]));
+  return refs.filter(({ key }) => !denied.has(key));
 }
 
 async function visibleAmong(

@@ -41,7 +41,7 @@ export async function transactKeys(
   const result = await deps.store
     .write(
       { caller, options: remaining },
-      { kind: 'transact', ...withGuards(keys), idempotencyKey },
+      { kind: 'transact', ticket: args.ticket, ...withGuards(keys), idempotencyKey },
     )
     .catch((error: unknown) => {
       // The error does not say which write caused it.

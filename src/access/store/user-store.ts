@@ -97,7 +97,7 @@ function createUserData(deps: AccessDeps): Data {
     ),
     snapshot: (call, read) =>
       respond(deps, call.caller, async (responses) =>
-        responses.entries(await snapshotKeys({ ...call, deps }, read)),
+        responses.snapshot(await snapshotKeys({ ...call, deps }, read)),
       ),
     range: scan,
     find: scan,

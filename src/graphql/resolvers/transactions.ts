@@ -9,8 +9,10 @@ import { linearizable, orUndefined, toExpectation } from './arguments.ts';
 import { toEdit } from './document-changes.ts';
 
 export const transactionQueries: Pick<QueryResolvers, 'snapshot'> = {
-  snapshot: (consistency, { keys }, { store, principal }) =>
-    store.snapshot(principal, { keys }, linearizable(consistency)),
+  snapshot: (consistency, { keys, hold, ticket }, { store, principal }) => {
+    const request = { keys, hold: hold ? keys : [], ticket: orUndefined(ticket) };
+    return store.snapshot(principal, request, linearizable(consistency));
+  },
 };
 
 export const transactionMutations: Pick<MutationResolvers, 'transact'> = {
@@ -22,7 +24,12 @@ export const transactionMutations: Pick<MutationResolvers, 'transact'> = {
       expect: toExpectation(expect),
     }));
     const writes = (orUndefined(args.writes) ?? []).map(toWrite);
-    const request = { checks, writes, idempotencyKey: orUndefined(args.idempotencyKey) };
+    const request = {
+      checks,
+      writes,
+      idempotencyKey: orUndefined(args.idempotencyKey),
+      ticket: orUndefined(args.ticket),
+    };
     const responseSize = selectsValues(info) ? consistency.responseSize : undefined;
     return store.transact(principal, request, { ...linearizable(consistency), responseSize });
   },

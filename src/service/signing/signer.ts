@@ -8,7 +8,8 @@ import { PayloadCipher } from './cipher.ts';
  * The kinds of opaque string that clients receive and send back. The kind is part of the signature, so renaming one
  * invalidates all issued strings of that kind.
  */
-export type TokenKind = 'context' | 'cursor' | 'bookmark' | 'session' | 'writeId' | 'userWriteId';
+export type TokenKind =
+  'context' | 'cursor' | 'bookmark' | 'session' | 'writeId' | 'userWriteId' | 'ticket';
 
 const descriptions: Record<TokenKind, string> = {
   context: 'context for this key',
@@ -17,6 +18,7 @@ const descriptions: Record<TokenKind, string> = {
   session: 'session token for this tenant',
   writeId: 'write ID for this key',
   userWriteId: 'write ID for this user',
+  ticket: 'ticket for this caller',
 };
 
 /**

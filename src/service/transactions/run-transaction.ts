@@ -68,7 +68,8 @@ export async function runTransaction(
   request: TransactionRequest,
 ): Promise<TransactionResult> {
   const { metrics } = deps.coordinator;
-  const turn = deps.queues.join(request.participants.map(({ key }) => refName(key.ref)));
+  const turn =
+    deps.hold?.turn ?? deps.queues.join(request.participants.map(({ key }) => refName(key.ref)));
   try {
     const result = await new Transaction(deps, request, turn).run();
     metrics.transactions.inc({ result: result.applied ? 'committed' : 'failed' });
@@ -96,7 +97,7 @@ class Transaction {
     this.#turn = turn;
     this.#request = request;
     this.#id = request.retry?.id ?? newTransactionId(deps.coordinator.random);
-    this.#startedUs = deps.coordinator.hybridClock.tick();
+    this.#startedUs = deps.hold?.startedUs ?? deps.coordinator.hybridClock.tick();
   }
 
   async run(): Promise<TransactionResult> {

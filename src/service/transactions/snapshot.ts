@@ -7,18 +7,28 @@ import { withLevel } from '../request/request-plan.ts';
 import { afterUnlistedReads } from '../request/request-scope.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
-import type { Call, Entry, GetManyResult, KeyRef } from '../store.ts';
+import type { Call, Entry, KeyRef, SnapshotArguments, SnapshotResult } from '../store.ts';
+import type { LockedKey } from './participant.ts';
 import type { Dependents } from './prepare.ts';
 import { runTransaction } from './run-transaction.ts';
-import type { TransactDeps } from './transact.ts';
 import { checkKeyCount, nameOf } from './transaction-keys.ts';
 import { startTransactionScope, type TransactionScope } from './transaction-scope.ts';
 import { prepareStep } from './transaction-step.ts';
+import { withHold, type TransactDeps } from './with-hold.ts';
 
 type SnapshotDeps = TransactDeps & { readonly sessions: SessionManager };
 
+type KeyState = { readonly cell: Cell; readonly receipt: Receipt };
+
 /** The state of each key, by `nameOf`. */
-type Pass = ReadonlyMap<string, { readonly cell: Cell; readonly receipt: Receipt }>;
+type Pass = ReadonlyMap<string, KeyState>;
+
+/** The keys had the states of `pass` at `nowMs`. */
+interface Moment {
+  readonly pass: Pass;
+  readonly nowMs: number;
+  readonly ticket?: string;
+}
 
 /** After this many passes without agreement, the snapshot locks its keys. */
 const maxPasses = 3;
@@ -26,13 +36,17 @@ const maxPasses = 3;
 export async function snapshot(
   deps: SnapshotDeps,
   { caller, options }: Call,
-  args: { readonly keys: readonly KeyRef[] },
-): Promise<GetManyResult> {
+  args: SnapshotArguments,
+): Promise<SnapshotResult> {
   checkKeyCount(args.keys.length, 'keys');
   if (args.keys.length === 0) throw badInput('Argument "keys" must not be empty.', 'keys');
   const keys = [...new Map(args.keys.map((ref) => [nameOf(ref, 'keys'), ref])).values()];
   const scope = await startTransactionScope(deps, caller, { keys, options, path: 'read' });
-  const { pass, nowMs } = await readAtOneMoment(deps, scope, keys);
+  const { pass, nowMs, ticket } =
+    (await readAndHold(deps, scope, { ...args, keys, isAbandoned: options.isAbandoned })) ??
+    (await withHold(deps, { scope, keys, ticket: args.ticket }, (held) =>
+      readAtOneMoment(held, scope, keys),
+    ));
   const reads = args.keys.flatMap((ref) => {
     const found = pass.get(nameOf(ref, 'keys'));
     if (!found) return [];
@@ -45,7 +59,44 @@ export async function snapshot(
   return deps.requests.finish(scope, session, {
     entries: reads.map(({ entry }) => entry),
     receipt: withLevel(scope.keyspace, scope.resolved, receipt),
+    ticket,
   });
+}
+
+/** Returns undefined if the caller wants no hold or gets none. Keys that are not held are read while the others are. */
+async function readAndHold(
+  deps: SnapshotDeps,
+  scope: TransactionScope,
+  request: SnapshotArguments & Pick<Call['options'], 'isAbandoned'>,
+): Promise<Moment | undefined> {
+  const { keys, hold = [], ticket, isAbandoned } = request;
+  const names = new Set(hold.map((ref) => nameOf(ref, 'keys')));
+  const { held, others } = Object.groupBy(keys, (ref) =>
+    names.has(nameOf(ref, 'keys')) ? 'held' : 'others',
+  );
+  if (!held) return undefined;
+  await deps.intents.enable();
+  // The caller's previous hold would be in the way.
+  await withHold(deps, { scope, keys, ticket }, () => Promise.resolve());
+  const read = async (locked: readonly LockedKey[], nowMs: number): Promise<Moment> => {
+    const pass = passOf(
+      held,
+      locked.map(({ before, receipt }) => ({ cell: before, receipt })),
+    );
+    if (!others) return { pass, nowMs };
+    const rest = await readAtOneMoment(deps, scope, others);
+    return { ...rest, pass: new Map([...pass, ...rest.pass]) };
+  };
+  const participants = checksOf(deps, scope, held);
+  const { plan } = scope.resolved;
+  const granted = await deps.holds.acquire(scope.caller, {
+    participants,
+    plan,
+    ticket,
+    isAbandoned,
+    read,
+  });
+  return granted && { ...granted.result, ticket: granted.ticket };
 }
 
 /** If two passes agree, no key changed between them. `nowMs` is then a time at which all keys had these versions. */
@@ -53,7 +104,7 @@ async function readAtOneMoment(
   deps: SnapshotDeps,
   scope: TransactionScope,
   keys: readonly KeyRef[],
-): Promise<{ pass: Pass; nowMs: number }> {
+): Promise<Moment> {
   const { clock } = deps.coordinator;
   let previous = await readPass(deps, scope, keys);
   if (keys.length === 1 || !deps.intents.rules.readTwice)
@@ -101,23 +152,28 @@ async function readLocked(
   deps: SnapshotDeps,
   scope: TransactionScope,
   keys: readonly KeyRef[],
-): Promise<{ pass: Pass; nowMs: number }> {
+): Promise<Moment> {
   await deps.intents.enable();
-  const participants = keys.map(({ keyspace, key }) =>
-    prepareStep(deps, scope.of(keyspace), { keyspace, key }),
-  );
+  const participants = checksOf(deps, scope, keys);
   let nowMs = 0;
   // By the time that the commit is acknowledged, a key may have been renewed.
   const dependents: Dependents = (_locked, lockedAtMs) => ((nowMs = lockedAtMs), []);
   const { plan } = scope.resolved;
   const result = await runTransaction(deps.intents, { participants, dependents, plan });
-  const pass = new Map(
+  return { pass: passOf(keys, result.keys), nowMs };
+}
+
+function checksOf(deps: SnapshotDeps, scope: TransactionScope, keys: readonly KeyRef[]) {
+  return keys.map(({ keyspace, key }) => prepareStep(deps, scope.of(keyspace), { keyspace, key }));
+}
+
+function passOf(keys: readonly KeyRef[], states: readonly KeyState[]): Pass {
+  return new Map(
     keys.flatMap((ref, position) => {
-      const state = result.keys[position];
+      const state = states[position];
       return state ? [[nameOf(ref, 'keys'), state] as const] : [];
     }),
   );
-  return { pass, nowMs };
 }
 
 function sessionAfter(

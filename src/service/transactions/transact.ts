@@ -5,27 +5,15 @@ import { mapInSlices } from '../../runtime/time-slices.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
-import type { WriterDeps } from '../write/by-consensus.ts';
-import type { PrepareWriteDeps } from '../write/prepared-write.ts';
 import { writeVersion } from '../write/writer.ts';
-import type { Intents } from './intents.ts';
 import { untilGuardDecides } from './participant.ts';
 import { readCommitted } from './prepare.ts';
 import { runTransaction, type TransactionResult } from './run-transaction.ts';
 import { newTransactionId, transactionIdFor } from './transaction-id.ts';
 import { transactionKeys, type TransactionKey } from './transaction-keys.ts';
-import {
-  startTransactionScope,
-  type TransactionScope,
-  type TransactionScopeDeps,
-} from './transaction-scope.ts';
+import { startTransactionScope, type TransactionScope } from './transaction-scope.ts';
 import { fingerprintOf, prepareStep } from './transaction-step.ts';
-
-/** The consensus of `coordinator` must wait for intents. */
-export interface TransactDeps extends TransactionScopeDeps, PrepareWriteDeps {
-  readonly coordinator: WriterDeps;
-  readonly intents: Intents;
-}
+import { withHold, type TransactDeps } from './with-hold.ts';
 
 export async function transact(
   deps: TransactDeps,
@@ -33,12 +21,12 @@ export async function transact(
 ): Promise<TransactResult> {
   const keys = transactionKeys(args);
   const scope = await startTransactionScope(deps, caller, { keys, options, path: 'write' });
-  const { idempotencyKey } = args;
+  const { idempotencyKey, ticket } = args;
   const [first, second] = keys;
-  const result = await (
+  const result = await withHold(deps, { scope, keys, ticket }, (held) =>
     first && !second
-      ? runOnOneKey(deps, scope, { ...first, idempotencyKey })
-      : runOnSeveralKeys(deps, scope, { keys, idempotencyKey })
+      ? runOnOneKey(held, scope, { ...first, idempotencyKey })
+      : runOnSeveralKeys(held, scope, { keys, idempotencyKey }),
   ).catch((error: unknown) => {
     // `resolveWrite` needs the key that the write ID is signed for.
     if (!(error instanceof StoreError) || !('writeId' in error.details)) throw error;

@@ -1,5 +1,5 @@
 import type { Deps } from '../../coordinator/deps.ts';
-import type { KeyQueues } from '../../transactions/key-queues.ts';
+import type { KeyQueues, Turn } from '../../transactions/key-queues.ts';
 import type { TransactionRules } from '../../transactions/rules.ts';
 import type { LocalAttempt } from './local-attempt.ts';
 import type { TransactionRecords } from './transaction-records.ts';
@@ -21,4 +21,6 @@ export interface TransactionDeps extends TransactionSettings {
   readonly queues: KeyQueues;
   /** The attempts that this gateway is running or finishing, by `attemptName`. */
   readonly localAttempts: Map<string, LocalAttempt>;
+  /** Set for one request, which has taken over a hold. Its transactions keep the hold's turn and age. */
+  readonly hold?: { readonly turn: Turn; readonly startedUs: number };
 }
