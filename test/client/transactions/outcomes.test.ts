@@ -57,15 +57,17 @@ describe('a commit is resent unchanged, and applied once', () => {
   });
 });
 
-test('a contended snapshot restarts the attempt', async () => {
-  failWith(Array(5).fill(contended), 'snapshot(');
+test('a contended read restarts the attempt', async () => {
+  failWith(Array(5).fill(contended), 'getMany(');
   expect([await bank.run(transfer), bank.runs]).toEqual([70, 2]);
 });
 
 test('UNIQUE_VIOLATION is final', async () => {
   failWith([violation]);
   expect((await bank.failure(transfer)).errors[0].extensions).toEqual(violation);
-  expect([bank.runs, bank.sent('Transact').length]).toEqual([1, 1]);
+  // The second request has only checks. It shows that the reads were consistent.
+  const writes = bank.sent('Transact').map(({ variables }) => variables.writes.length);
+  expect([bank.runs, writes]).toEqual([1, [2, 0]]);
 });
 
 describe('an outcome that cannot be learned', () => {

@@ -73,7 +73,7 @@ describe('a transaction', () => {
     });
     expect(seen).toEqual([{ n: 1 }, undefined]);
     expect(await bank.balances()).toEqual([{ n: 1 }, null]);
-    expect(bank.sent('Snapshot')).toEqual([]);
+    expect([...bank.sent('Snapshot'), ...bank.sent('Read')]).toEqual([]);
   });
 
   test('combines updates with each other and with puts', async () => {
@@ -133,8 +133,8 @@ describe('reads from different moments', () => {
   test('are not returned by a read-only transaction, which commits nothing', async () => {
     expect([await bank.run(total), bank.runs]).toEqual([200, 2]);
     expect(bank.sent('Transact')).toEqual([]);
-    // Two reads and a validation; the retry then reads both keys together.
-    expect(bank.sent('Snapshot')).toHaveLength(4);
+    // Two reads and a validation, from which the retry starts.
+    expect(bank.sent('Snapshot')).toHaveLength(3);
   });
 
   test('do not surface as an error of the callback', async () => {

@@ -29,6 +29,8 @@ export interface Transaction {
 export class Attempt {
   readonly reads: ReadSet;
   readonly writes = new WriteSet();
+  /** How long the callback ran, including its reads. */
+  callbackMs = 0;
   #pendingReads = 0;
   #hasEnded = false;
 
@@ -37,6 +39,7 @@ export class Attempt {
   }
 
   async run<Result>(callback: (tx: Transaction) => Result | Promise<Result>): Promise<Result> {
+    const startedAt = Date.now();
     try {
       const result = await callback(this.#createTransaction());
       // The code that waits for such a read would write too late, and the commit would lack those writes.
@@ -47,6 +50,7 @@ export class Attempt {
       return result;
     } finally {
       this.#hasEnded = true;
+      this.callbackMs = Date.now() - startedAt;
     }
   }
 

@@ -9,8 +9,9 @@ import {
 } from '../links/retry-policy.ts';
 import { hasNetwork } from '../network.ts';
 import { prepareCacheUpdate } from './cache-update.ts';
-import type { Connection } from './connection.ts';
+import type { Connection, Response } from './connection.ts';
 import {
+  heldTransactMutation,
   reachQuery,
   transactMutation,
   type TransactPayload,
@@ -36,20 +37,35 @@ const context: RetryContext = { quorateSkipsRetries: true };
 export async function commit(
   connection: Connection,
   request: Required<TransactRequest>,
-): Promise<TransactPayload> {
+  ticket?: string,
+): Promise<Response<{ transact: TransactPayload }>> {
   if (!hasNetwork()) await reachGateway(connection);
   const updateCache = prepareCacheUpdate(connection);
   const attempts = new Attempts(connection, request);
   for (;;) {
     attempts.checkMaySend();
     const sentAt = Date.now();
-    const response = await connection
-      .request(transactMutation, request, context)
-      .catch((error: unknown) => attempts.waitAfter(error, sentAt));
+    const response = await send(connection, request, ticket).catch((error: unknown) =>
+      attempts.waitAfter(error, sentAt),
+    );
     if (!response) continue;
     await updateCache(response.data.transact.entries);
-    return (response.exact ?? response.data).transact;
+    return response;
   }
+}
+
+/** Sends the commit without its ticket if the gateway is too old for tickets, or does not accept this one. */
+async function send(connection: Connection, request: TransactRequest, ticket: string | undefined) {
+  const sendPlain = () => connection.request(transactMutation, request, context);
+  if (ticket === undefined) return sendPlain();
+  return connection
+    .request(heldTransactMutation, { ...request, ticket }, context)
+    .catch((error: unknown) => {
+      const details = CombinedGraphQLErrors.is(error) ? error.errors[0]?.extensions : undefined;
+      if (hasCode(error, 'GRAPHQL_VALIDATION_FAILED') || details?.['field'] === 'ticket')
+        return sendPlain();
+      throw error;
+    });
 }
 
 /** Tracks the failed attempts of one commit. */

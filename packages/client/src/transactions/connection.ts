@@ -52,9 +52,13 @@ export class Connection {
     return identityLinkOf(this.client).identity.user === this.#user;
   }
 
+  get timeLeftMs(): number {
+    return this.#deadline - Date.now();
+  }
+
   /** Returns whether an attempt may start after `delayMs`. */
   hasTimeFor(delayMs: number): boolean {
-    return Date.now() + delayMs < this.#deadline;
+    return delayMs < this.timeLeftMs;
   }
 
   async request<Data, Variables>(
@@ -70,6 +74,15 @@ export class Connection {
     const text = supportsExactNumbers() ? texts.at(-1) : undefined;
     const exact = text === undefined ? undefined : (parseExact(text) as { data: Data }).data;
     return { data, exact };
+  }
+
+  /** Sends a request whose outcome does not matter, even if the signal is aborted. */
+  notify<Data, Variables>(
+    document: TypedDocumentNode<Data, Variables>,
+    variables: NoInfer<Variables>,
+    context: object,
+  ): void {
+    this.#transport.request(document, variables, context).catch(() => undefined);
   }
 
   async sleep(delayMs: number): Promise<void> {

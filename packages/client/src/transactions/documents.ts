@@ -49,51 +49,58 @@ export interface TransactPayload {
   readonly writeId: string | null;
 }
 
-export const snapshotQuery: TypedDocumentNode<
-  { snapshot: { entries: readonly SnapshotNode[] } },
-  { keys: readonly EntryKey[] }
-> = gql`
-  query QuorateSnapshot($keys: [KeyInput!]!) {
-    snapshot(keys: $keys) {
-      entries {
-        keyspace
-        key
-        current {
-          exists
-          value
-          inConflict
-          context
-          updatedAt
-          expiresAt
-        }
-      }
-    }
-  }
-`;
+const entries = `entries {
+  keyspace
+  key
+  current { exists value inConflict context updatedAt expiresAt }
+}`;
 
-export const transactMutation: TypedDocumentNode<{ transact: TransactPayload }, TransactRequest> =
-  gql`
-    mutation QuorateTransact(
-      $checks: [TransactionCheck!]!
-      $writes: [TransactionWrite!]!
-      $idempotencyKey: String!
-    ) {
-      transact(checks: $checks, writes: $writes, idempotencyKey: $idempotencyKey) {
-        applied
-        failed {
-          keyspace
-          key
-        }
-        entries {
-          keyspace
-          ...QuorateEntry
-        }
-        transactionId
-        writeId
-      }
+interface Entries {
+  readonly entries: readonly SnapshotNode[];
+}
+
+export const getManyQuery: TypedDocumentNode<
+  { getMany: Entries },
+  { keyspace: string; keys: readonly string[] }
+> = gql(`query QuorateRead($keyspace: String!, $keys: [String!]!) {
+  getMany(keyspace: $keyspace, keys: $keys, consistency: LINEARIZABLE) { ${entries} }
+}`);
+
+export const snapshotQuery: TypedDocumentNode<
+  { snapshot: Entries },
+  { keys: readonly EntryKey[] }
+> = gql(`query QuorateSnapshot($keys: [KeyInput!]!) { snapshot(keys: $keys) { ${entries} } }`);
+
+/** Older gateways reject this document, and `heldTransactMutation`. */
+export const holdQuery: TypedDocumentNode<
+  { snapshot: Entries & { ticket: string | null } },
+  { keys: readonly EntryKey[]; hold: boolean; ticket: string | undefined; timeoutMs?: number }
+> = gql(`query QuorateHold($keys: [KeyInput!]!, $hold: Boolean!, $ticket: String, $timeoutMs: Int) {
+  snapshot(keys: $keys, hold: $hold, ticket: $ticket, timeoutMs: $timeoutMs) { ticket ${entries} }
+}`);
+
+type TransactMutation = TypedDocumentNode<
+  { transact: TransactPayload },
+  TransactRequest & { ticket?: string }
+>;
+
+function transactWith(variable: string, argument: string): TransactMutation {
+  const operation = `mutation QuorateTransact(
+    $checks: [TransactionCheck!]!, $writes: [TransactionWrite!]!, $idempotencyKey: String! ${variable}
+  ) {
+    transact(checks: $checks, writes: $writes, idempotencyKey: $idempotencyKey ${argument}) {
+      applied
+      failed { keyspace key }
+      entries { keyspace ...QuorateEntry }
+      transactionId
+      writeId
     }
-    ${entryFields}
-  `;
+  }`;
+  return gql([operation, ''], entryFields);
+}
+
+export const transactMutation = transactWith('', '');
+export const heldTransactMutation = transactWith('$ticket: String!', 'ticket: $ticket');
 
 export const reachQuery: TypedDocumentNode<unknown, object> = gql`
   query QuorateReach {

@@ -2,43 +2,52 @@ import { isDenied } from '../access.ts';
 import { asError } from '../errors.ts';
 import type { EntryKey } from '../keys/documents.ts';
 import { sameJson } from '../sync/json.ts';
-import type { Connection } from './connection.ts';
 import {
   idOf,
   labelOf,
-  snapshotQuery,
   type Expectation,
   type SnapshotNode,
   type TransactionCheck,
   type TransactPayload,
 } from './documents.ts';
+import type { Read, Reader, States } from './reader.ts';
 import { keyOf } from './transact.ts';
 
 /** The maximum number of keys in a snapshot. */
 const maxKeys = 100;
 
-interface Read extends SnapshotNode {
-  /** False if the transport may have rounded numbers in the value. */
-  readonly isExact: boolean;
+/** The keys that made an attempt fail, and what is known of the states that they have now. */
+export interface Conflict {
+  readonly changed: readonly EntryKey[];
+  readonly latest?: States;
 }
 
-type Snapshot = ReadonlyMap<string, Read>;
-
-/** The keys that one run of a transaction's callback has read. Each key is fetched once. */
+/** The keys that one run of a transaction's callback has read. Each key is fetched at most once. */
 export class ReadSet {
-  readonly #connection: Connection;
-  readonly #snapshots = new Map<string, Promise<Snapshot>>();
+  readonly #reader: Reader;
+  readonly #states = new Map<string, Promise<States>>();
   readonly #seen = new Map<string, Read>();
-  readonly #sources = new Set<Snapshot>();
+  readonly #sources = new Set<States>();
   #likelyKeys: readonly EntryKey[];
-  #batch: { readonly keys: EntryKey[]; readonly snapshot: Promise<Snapshot> } | undefined;
+  #batch: { readonly keys: EntryKey[]; readonly states: Promise<States> } | undefined;
   /** The first error of a read. It fails the attempt even if the callback catches it. */
   error: Error | undefined;
 
-  /** The first request also fetches `likelyKeys`, so that a retry usually needs only one snapshot. */
-  constructor(connection: Connection, likelyKeys: readonly EntryKey[]) {
-    this.#connection = connection;
+  /**
+   * `likelyKeys` are the reads of the previous attempt. Those that are not `known` are fetched with the first request,
+   * so that a retry usually needs at most one.
+   */
+  constructor(reader: Reader, likelyKeys: readonly EntryKey[], known: States | undefined) {
+    this.#reader = reader;
     this.#likelyKeys = likelyKeys;
+    // A commit's entries also cover keys that it only wrote, which look absent to a user who may not read them.
+    for (const id of likelyKeys.map(idOf))
+      if (known?.reads.has(id)) this.#states.set(id, Promise.resolve(known));
+  }
+
+  /** True if the reads are known to describe one moment. */
+  get isOneMoment(): boolean {
+    return this.#sources.size <= 1 && [...this.#sources].every(({ isOneMoment }) => isOneMoment);
   }
 
   get keys(): EntryKey[] {
@@ -49,27 +58,28 @@ export class ReadSet {
     return [...this.#seen.values()].map((read) => ({ ...keyOf(read), expect: expectation(read) }));
   }
 
-  /** Returns a key's state. Reads that start in the same tick share one snapshot. */
+  /** Returns a key's state. Reads that start in the same tick share their requests. */
   async read(key: EntryKey): Promise<SnapshotNode['current']> {
-    const snapshot = await (this.#snapshots.get(idOf(key)) ?? this.#enqueue(key));
-    const read = snapshot.get(idOf(key));
-    if (!read) throw new Error(`The gateway's snapshot lacks ${labelOf(key)}.`);
+    const states = await (this.#states.get(idOf(key)) ?? this.#enqueue(key));
+    const read = states.reads.get(idOf(key));
+    if (!read) throw new Error(`The gateway's response lacks ${labelOf(key)}.`);
     this.#seen.set(idOf(key), read);
-    this.#sources.add(snapshot);
+    this.#sources.add(states);
     return read.current;
   }
 
   /**
-   * Returns the keys that prevent the reads from describing one moment. Comparing values is enough, because the
-   * callback sees nothing else.
+   * Compares the reads with a snapshot, unless they came from one. Comparing values is enough, because the callback
+   * sees nothing else.
    */
-  async findStale(): Promise<EntryKey[]> {
-    if (this.#sources.size <= 1) return [];
+  async findStale(): Promise<Conflict | undefined> {
+    if (this.isOneMoment) return undefined;
     const seen = [...this.#seen];
-    const latest = await this.#fetch(this.keys);
-    return seen
-      .filter(([id, read]) => !sameState(read, latest.get(id)))
+    const latest = await this.#reader.snapshot(this.keys);
+    const changed = seen
+      .filter(([id, read]) => !sameState(read, latest.reads.get(id)))
       .map(([, read]) => keyOf(read));
+    return changed.length > 0 ? { changed, latest } : undefined;
   }
 
   /** Throws if a check failed although its key is unchanged. The transport then rounded a number, and always will. */
@@ -84,39 +94,32 @@ export class ReadSet {
     }
   }
 
-  #enqueue(key: EntryKey): Promise<Snapshot> {
+  #enqueue(key: EntryKey): Promise<States> {
     if (!this.#batch) {
       const keys: EntryKey[] = [];
-      const snapshot = Promise.resolve().then(() => this.#send(keys));
-      snapshot.catch((error: unknown) => (this.error ??= asError(error)));
-      this.#batch = { keys, snapshot };
+      const states = Promise.resolve().then(() => this.#send(keys));
+      states.catch((error: unknown) => (this.error ??= asError(error)));
+      this.#batch = { keys, states };
     }
     this.#batch.keys.push(key);
-    this.#snapshots.set(idOf(key), this.#batch.snapshot);
-    return this.#batch.snapshot;
+    this.#states.set(idOf(key), this.#batch.states);
+    return this.#batch.states;
   }
 
-  async #send(keys: readonly EntryKey[]): Promise<Snapshot> {
+  async #send(keys: readonly EntryKey[]): Promise<States> {
     const extra = this.#likelyKeys
-      .filter((key) => !this.#snapshots.has(idOf(key)))
+      .filter((key) => !this.#states.has(idOf(key)))
       .slice(0, Math.max(0, maxKeys - keys.length));
     this.#likelyKeys = [];
     this.#batch = undefined;
-    const snapshot = await this.#fetch([...keys, ...extra]).catch((error: unknown) => {
+    const states = await this.#reader.read([...keys, ...extra]).catch((error: unknown) => {
       // The user may have lost access to a key that this attempt does not need.
       if (extra.length === 0 || !isDenied(error)) throw error;
-      return this.#fetch(keys);
+      return this.#reader.read(keys);
     });
-    for (const id of snapshot.keys())
-      if (!this.#snapshots.has(id)) this.#snapshots.set(id, Promise.resolve(snapshot));
-    return snapshot;
-  }
-
-  async #fetch(keys: readonly EntryKey[]): Promise<Snapshot> {
-    const { data, exact } = await this.#connection.request(snapshotQuery, { keys });
-    const isExact = exact !== undefined;
-    const { entries } = (exact ?? data).snapshot;
-    return new Map(entries.map((entry) => [idOf(entry), { ...entry, isExact }]));
+    for (const id of states.reads.keys())
+      if (!this.#states.has(id)) this.#states.set(id, Promise.resolve(states));
+    return states;
   }
 }
 

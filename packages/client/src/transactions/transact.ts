@@ -48,7 +48,8 @@ export async function transact<Value = unknown>(
   options: RequestOptions = {},
 ): Promise<TransactResult<Value>> {
   const complete = completeRequest(request);
-  const payload = await commit(await Connection.open(client, options), complete);
+  const { data, exact = data } = await commit(await Connection.open(client, options), complete);
+  const payload = exact.transact;
   return {
     applied: payload.applied,
     failed: payload.failed.map(keyOf),

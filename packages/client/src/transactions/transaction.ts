@@ -5,8 +5,10 @@ import type { EntryKey } from '../keys/documents.ts';
 import { Attempt, type Transaction } from './attempt.ts';
 import { commit } from './commit.ts';
 import { Connection, unlessAborted, type RequestOptions } from './connection.ts';
+import type { TransactRequest } from './documents.ts';
 import { ContentionError } from './errors.ts';
-import { ReadSet } from './read-set.ts';
+import { ReadSet, type Conflict } from './read-set.ts';
+import { Reader, statesOf, type States } from './reader.ts';
 import { completeRequest, keyOf } from './transact.ts';
 
 export interface TransactionOptions extends RequestOptions {
@@ -20,16 +22,27 @@ export interface TransactionOptions extends RequestOptions {
 
 type Callback<Result> = (tx: Transaction) => Result | Promise<Result>;
 
-/** The callback's result, or the keys that make another attempt necessary. */
-type Outcome<Result> = { readonly result: Result } | { readonly changed: readonly EntryKey[] };
+/** The callback's result, or the reason for another attempt. */
+type Outcome<Result> = { readonly result: Result } | Conflict;
 
+interface Run {
+  readonly connection: Connection;
+  readonly reader: Reader;
+}
+
+/** After this many failed attempts, the gateway is asked to hold the keys. */
+const optimisticAttempts = 2;
+/** The life of a hold. A slower callback would only make others wait. */
+const holdMs = 1_000;
+/** The codes with which a gateway rejects what a callback wrote. */
+const rejections = ['BAD_USER_INPUT', 'FORBIDDEN', 'NOT_FOUND', 'UNIQUE_VIOLATION'];
 const minDelayMs = 10;
 const maxDelayMs = 5_000;
 
 /**
  * Runs `callback` as a strictly serializable transaction and returns its result. If a key that it read changes before
  * the commit, the callback runs again, so it must have no other effects. It never runs again after a commit that may
- * have been applied.
+ * have been applied. After two conflicts, it waits for its turn at the keys, so busy keys cannot starve it.
  *
  * Throws `UnknownOutcomeError` if the writes may have been applied. After any other error, they were not.
  *
@@ -49,55 +62,108 @@ export async function transaction<Result>(
   if (!(maxAttempts >= 1))
     throw new RangeError(`maxAttempts must be 1 or more; got ${maxAttempts}.`);
   const connection = await Connection.open(client, options);
-  let likelyKeys: readonly EntryKey[] = [];
-  for (let attempts = 1; ; attempts++) {
-    const startedAt = Date.now();
-    const attempt = new Attempt(new ReadSet(connection, likelyKeys));
-    const outcome = await runAttempt(connection, attempt, callback);
-    if ('result' in outcome) return outcome.result;
-    // A rival needs about as long as this attempt did, so the delay adapts to the network and the load.
-    const firstMs = Math.max(minDelayMs, 4 * (Date.now() - startedAt));
-    const delayMs = Math.random() * backoffMs(attempts - 1, { firstMs, maxMs: maxDelayMs });
-    if (attempts >= maxAttempts || !connection.hasTimeFor(delayMs))
-      throw new ContentionError(attempts, outcome.changed);
-    await connection.sleep(delayMs);
-    likelyKeys = attempt.reads.keys;
+  const reader = new Reader(connection);
+  try {
+    return await runAttempts({ connection, reader }, callback, maxAttempts);
+  } finally {
+    reader.release();
   }
 }
 
+async function runAttempts<Result>(
+  run: Run,
+  callback: Callback<Result>,
+  maxAttempts: number,
+): Promise<Result> {
+  const { connection, reader } = run;
+  let likelyKeys: readonly EntryKey[] = [];
+  let known: States | undefined;
+  let wasRefused = false;
+  for (let attempts = 1; ; attempts++) {
+    const startedAt = Date.now();
+    const attempt = new Attempt(new ReadSet(reader, likelyKeys, known));
+    const outcome = await runAttempt(run, attempt, callback);
+    if ('result' in outcome) return outcome.result;
+    reader.release();
+    // A read that failed has left no keys.
+    if (attempt.reads.keys.length > 0) likelyKeys = attempt.reads.keys;
+    known = attempts < optimisticAttempts ? outcome.latest : undefined;
+    const asksForHold = attempts >= optimisticAttempts && canUseHold(attempt, likelyKeys);
+    const isImmediate = known !== undefined || (asksForHold && !wasRefused);
+    const delayMs = isImmediate ? 0 : delayAfter(attempts, Date.now() - startedAt);
+    if (attempts >= maxAttempts || !connection.hasTimeFor(delayMs))
+      throw new ContentionError(attempts, outcome.changed);
+    if (!isImmediate) await connection.sleep(delayMs);
+    if (!asksForHold) continue;
+    known = await reader.hold(likelyKeys);
+    wasRefused = reader.ticket === undefined;
+    if (!known && !connection.hasTimeFor(0)) throw new ContentionError(attempts, outcome.changed);
+  }
+}
+
+function canUseHold({ callbackMs }: Attempt, keys: readonly EntryKey[]): boolean {
+  return keys.length > 0 && callbackMs < holdMs;
+}
+
+/** For retries without a hold. A rival needs about as long as the attempt did, so the delay adapts to network and load. */
+function delayAfter(attempts: number, attemptMs: number): number {
+  const firstMs = Math.max(minDelayMs, 4 * attemptMs);
+  return Math.random() * backoffMs(attempts - 1, { firstMs, maxMs: maxDelayMs });
+}
+
 async function runAttempt<Result>(
-  connection: Connection,
+  run: Run,
   attempt: Attempt,
   callback: Callback<Result>,
 ): Promise<Outcome<Result>> {
-  const [run] = await unlessAborted(Promise.allSettled([attempt.run(callback)]), connection.signal);
+  const { signal } = run.connection;
+  const [ended] = await unlessAborted(Promise.allSettled([attempt.run(callback)]), signal);
   try {
-    const changed = await finish(connection, attempt, run.status === 'fulfilled');
-    if (changed) return { changed };
+    const conflict = await finish(run, attempt, ended.status === 'fulfilled');
+    if (conflict) return conflict;
   } catch (error) {
     if (hasCode(error, 'CONTENDED')) return { changed: [] };
     throw error;
   }
-  if (run.status === 'rejected') throw run.reason;
-  return { result: run.value };
+  if (ended.status === 'rejected') throw ended.reason;
+  return { result: ended.value };
 }
 
 /**
  * Commits the writes, or validates the reads if there is nothing to commit: a result or an error that came from
- * inconsistent reads must not reach the caller. Returns the keys that changed, or undefined if the attempt stands.
+ * inconsistent reads must not reach the caller. Returns undefined if the attempt stands.
  */
 async function finish(
-  connection: Connection,
+  run: Run,
   { reads, writes: { writes } }: Attempt,
   hasReturned: boolean,
-): Promise<readonly EntryKey[] | undefined> {
+): Promise<Conflict | undefined> {
   if (reads.error) throw reads.error;
-  if (!hasReturned || writes.length === 0) {
-    const stale = await reads.findStale();
-    return stale.length > 0 ? stale : undefined;
+  if (!hasReturned || writes.length === 0) return reads.findStale();
+  const request = completeRequest({ checks: reads.checks, writes });
+  try {
+    return await tryCommit(run, reads, request);
+  } catch (error) {
+    const isRejected = rejections.some((code) => hasCode(error, code));
+    if (!isRejected || reads.isOneMoment || request.checks.length < 2) throw error;
+    // Inconsistent reads may have caused it. Sending the checks under the same idempotency key also rules out a copy of
+    // the commit, which a snapshot would not.
+    const conflict = await tryCommit(run, reads, { ...request, writes: [] }).catch(() => undefined);
+    if (conflict) return conflict;
+    throw error;
   }
-  const payload = await commit(connection, completeRequest({ checks: reads.checks, writes }));
+}
+
+async function tryCommit(
+  { connection, reader }: Run,
+  reads: ReadSet,
+  request: Required<TransactRequest>,
+): Promise<Conflict | undefined> {
+  const response = await commit(connection, request, reader.ticket);
+  reader.markCommitted();
+  const payload = (response.exact ?? response.data).transact;
   if (payload.applied) return undefined;
   reads.rejectRoundedReads(payload);
-  return payload.failed.map(keyOf);
+  const latest = statesOf(response, ({ transact }) => transact.entries, false);
+  return { changed: payload.failed.map(keyOf), latest };
 }
