@@ -18,8 +18,9 @@ const selection = 'session entries { keyspace key current { value context } }';
 
 const documents = {
   snapshot: `query ($keys: [KeyInput!]!) { result: snapshot(keys: $keys) { ${selection} } }`,
-  transact: `mutation ($checks: [TransactionCheck!], $writes: [TransactionWrite!], $idempotencyKey: String) {
-    result: transact(checks: $checks, writes: $writes, idempotencyKey: $idempotencyKey) { applied failed { keyspace key } ${selection} }
+  hold: `query ($keys: [KeyInput!]!) { result: snapshot(keys: $keys, hold: true) { ticket ${selection} } }`,
+  transact: `mutation ($checks: [TransactionCheck!], $writes: [TransactionWrite!], $idempotencyKey: String, $ticket: String) {
+    result: transact(checks: $checks, writes: $writes, idempotencyKey: $idempotencyKey, ticket: $ticket) { applied failed { keyspace key } ${selection} }
   }`,
   resolveWrite: `mutation ($keyspace: String!, $key: String!, $writeId: ID!) {
     result: resolveWrite(keyspace: $keyspace, key: $key, writeId: $writeId)
@@ -29,6 +30,7 @@ const documents = {
 interface Payload {
   readonly session: string;
   readonly entries: readonly (KeyRef & { current: { value: unknown; context: string } })[];
+  readonly ticket?: string;
   readonly applied: boolean;
   readonly failed: readonly KeyRef[];
 }
@@ -48,6 +50,11 @@ export class BankDriver implements Driver {
   snapshot: Driver['snapshot'] = async (keys) => {
     const result = await this.send<Payload>(documents.snapshot, { keys });
     return result instanceof Failure ? result : toResponse(result);
+  };
+
+  hold: Driver['hold'] = async (keys) => {
+    const result = await this.send<Payload>(documents.hold, { keys });
+    return result instanceof Failure ? result : { ...toResponse(result), ticket: result.ticket };
   };
 
   transact: Driver['transact'] = async (args) => {

@@ -40,7 +40,7 @@ export class Bank {
     );
   }
 
-  /** Moves money between two or three accounts. A transfer of 0 to one account is a single-key write. */
+  /** Moves money between two or three accounts. A transfer of 0 to one account is a single-key write. Some transfers hold their accounts, and their commit goes to any gateway. */
   async transfer(random: Random): Promise<void> {
     const driver = this.#driver;
     if (!driver.admit()) return;
@@ -52,8 +52,12 @@ export class Bank {
     );
     // Increments need no check, so only the idempotency key keeps a retry from applying them twice.
     const checked = accounts.filter(({ keyspace }) => keyspace !== 'points');
-    const read = checked.length > 0 ? await driver.snapshot(checked) : undefined;
+    const holds = random.next() < 0.3;
+    const read =
+      checked.length > 0 ? await driver[holds ? 'hold' : 'snapshot'](checked) : undefined;
     if (!succeeded(driver, read)) return;
+    // Some clients vanish with their hold.
+    if (holds && random.next() < 0.1) return;
     const stateOf = (ref: KeyRef) => read?.entries[nameOf(ref)];
     const name = `t${driver.newId()}`;
     const checks = checked.map((ref) => ({ ...ref, expect: { context: stateOf(ref)!.context } }));
@@ -62,15 +66,17 @@ export class Bank {
       return checked.includes(ref) ? put(ref, stateOf(ref)!.value, change) : increment(ref, change);
     });
     const submitted = await submit(driver, random, (idempotencyKey) =>
-      driver.transact({ checks, writes, idempotencyKey }),
+      driver.transact({ checks, writes, idempotencyKey, ticket: read?.ticket }),
     );
     this.transfers.push({ name, amounts, ...submitted });
   }
 
+  /** Some audits hold their keys, which must give one moment too. They leave the hold to expire. */
   async audit(): Promise<void> {
     if (!this.#driver.admit()) return;
     const start = this.#driver.tick();
-    const result = await this.#driver.snapshot(this.accounts);
+    const holds = this.audits.length % 8 === 7;
+    const result = await this.#driver[holds ? 'hold' : 'snapshot'](this.accounts);
     if (succeeded(this.#driver, result))
       this.#record(`snapshot ${this.audits.length + 1}`, start, result);
   }

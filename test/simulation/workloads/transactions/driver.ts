@@ -14,6 +14,8 @@ export interface Response {
   /** By `nameOf`. */
   readonly entries: Readonly<Record<string, KeyState>>;
   readonly session: string;
+  /** Set if the keys are held. */
+  readonly ticket?: string | undefined;
 }
 
 export interface WriteResponse extends Response {
@@ -44,6 +46,8 @@ export class NameTaken extends Failure {
 /** Connects a workload to a cluster: simulated or, in the soak test, real. Each request may use any gateway. */
 export interface Driver extends Pick<IndexDriver, 'tick' | 'sleep' | 'admit' | 'newId' | 'report'> {
   snapshot(keys: readonly KeyRef[], session?: string): Promise<Response | Failure>;
+  /** A snapshot that holds its keys. */
+  hold(keys: readonly KeyRef[]): Promise<Response | Failure>;
   transact(args: TransactArguments, session?: string): Promise<WriteResponse | Failure>;
   resolveWrite(write: WriteRef): Promise<Resolution | Failure>;
 }

@@ -61,6 +61,12 @@ export class TransactionFaults {
     return result;
   }
 
+  /** Sometimes kills a gateway that has granted a hold, at about the time of the commit. */
+  afterHold(gateway: Gateway): void {
+    if (this.#replacements.length < maxKills && this.#random.next() < killShare)
+      this.#killAtRandomStep(gateway, 0);
+  }
+
   /** Stops killing gateways, and waits until the killed ones are replaced. */
   async stop(): Promise<void> {
     this.#onStored.clear();

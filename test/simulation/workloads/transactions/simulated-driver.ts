@@ -43,6 +43,13 @@ export class SimulatedDriver implements Driver {
       toResponse(store, await store.snapshot(caller, { keys }, options)),
     );
 
+  hold: Driver['hold'] = (keys) =>
+    this.send({ op: 'read', name: 'hold', keys }, async (store, options, gateway) => {
+      const result = await store.snapshot(caller, { keys, hold: keys }, options);
+      this.#faults.afterHold(gateway);
+      return { ...toResponse(store, result), ticket: result.ticket };
+    });
+
   transact: Driver['transact'] = (args, session) => {
     const keys = [...args.writes, ...args.checks];
     return this.send(
@@ -129,6 +136,6 @@ function toDetailedFailure(error: unknown, first: KeyRef): Failure {
 }
 
 function formatResult(result: unknown): string {
-  const isToken = (name: string) => name === 'context' || name === 'session';
+  const isToken = (name: string) => ['context', 'session', 'ticket'].includes(name);
   return JSON.stringify(result, (name, value: unknown) => (isToken(name) ? undefined : value));
 }
