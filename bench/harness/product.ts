@@ -172,6 +172,7 @@ function configOf(
       { tenant: 'bench', name: 'newest', conflicts: 'LAST_WRITE_WINS' },
       { tenant: 'bench', name: 'versions', conflicts: 'SIBLINGS' },
       { tenant: 'bench', name: 'led', replication: 'LEADER' },
+      { tenant: 'bench', name: 'counters', replication: 'LEADER', conflicts: 'MERGE' },
     ],
   };
 }

@@ -31,11 +31,18 @@ function dataOf<Data>(text: string): Data {
   throw busyCodes.has(code) ? new BusyError(code) : new Error(`Unexpected response: ${text}`);
 }
 
+export async function sendToQuorate<Data>(
+  origin: string,
+  query: string,
+  variables: object,
+): Promise<Data> {
+  return dataOf<Data>(await post(origin, { query, variables }));
+}
+
 /** Uses a LEADER keyspace. */
-export function quorateBank(origin: string): Bank {
-  const keyspace = 'led';
-  const send = async <Data>(query: string, variables: object): Promise<Data> =>
-    dataOf<Data>(await post(origin, { query, variables }));
+export function quorateBank(origin: string, keyspace = 'led'): Bank {
+  const send = <Data>(query: string, variables: object) =>
+    sendToQuorate<Data>(origin, query, variables);
   return {
     async put(key, value) {
       const query = `mutation ($key: String!, $value: JSON!) { put(keyspace: "${keyspace}", key: $key, value: $value, consistency: LINEARIZABLE) { writeId } }`;

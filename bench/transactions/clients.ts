@@ -2,6 +2,7 @@ import type { Load } from '../harness/load.ts';
 import { median } from '../harness/table.ts';
 import { seededRandom } from '../../src/runtime/random.ts';
 import { BusyError, type Bank, type Posting } from './banks.ts';
+import type { Strategy } from './strategies.ts';
 
 const clientCount = 64;
 const accountsPerClient = 16;
@@ -116,22 +117,27 @@ export interface Contention {
   readonly seconds: number;
 }
 
-/**
- * Runs clients that share a few accounts. Each attempt reads two balances and sends a transfer, and a client stays
- * with its pair until it commits. Rejects if the total has changed.
- */
-export async function contend(bank: Bank, seconds: number): Promise<Contention> {
+/** Runs clients that share a few accounts. A client stays with its pair until it commits. Rejects if the total changes. */
+export async function contend(
+  bank: Bank,
+  strategy: Strategy,
+  seconds: number,
+): Promise<Contention> {
   const accounts = await openAccounts(bank, 'shared', sharedAccounts);
   const random = seededRandom(1);
   const drawPair = (): Pair => {
     const first = Math.floor(random.next() * sharedAccounts);
     return pairAt(accounts, first, first + 1 + Math.floor(random.next() * (sharedAccounts - 1)));
   };
-  const clients = Array.from({ length: clientCount }, () => ({ pair: drawPair(), commits: 0 }));
+  const clients = Array.from({ length: clientCount }, () => ({
+    pair: drawPair(),
+    commits: 0,
+    attempt: strategy(),
+  }));
   let errors = 0;
   const steps = clients.map((client): Step => async () => {
     try {
-      if (!(await attemptTransfer(bank, client.pair))) return;
+      if (!(await client.attempt(client.pair[0].key, client.pair[1].key))) return;
       client.commits += 1;
       client.pair = drawPair();
     } catch (error) {
@@ -145,11 +151,4 @@ export async function contend(bank: Bank, seconds: number): Promise<Contention> 
   if (total !== expected) throw new Error(`Expected a total of ${expected}; got ${total}.`);
   const commits = clients.map((client) => client.commits);
   return { commits, attempts: requests, errors, seconds: requests / perSecond };
-}
-
-async function attemptTransfer(bank: Bank, [from, to]: Pair): Promise<boolean> {
-  const [fromBalance = NaN, toBalance = NaN] = await bank.read([from.key, to.key]);
-  return bank.transfer(
-    postingsOf({ ...from, balance: fromBalance }, { ...to, balance: toBalance }),
-  );
 }

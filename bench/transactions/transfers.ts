@@ -8,6 +8,7 @@ import { mercurius, mercuriusStandbys } from '../peers/mercurius.ts';
 import { quorateBank, type Bank } from './banks.ts';
 import { contend, openPutting, openTransferring, type Contention } from './clients.ts';
 import { startContender } from './start-contender.ts';
+import { bounded, holding, optimistic, type Strategy } from './strategies.ts';
 
 const contenders = [product(), etcd, mercurius, mercuriusStandbys];
 
@@ -18,11 +19,37 @@ interface Started {
 }
 
 /**
- * Measures transfers without contention beside single LEADER puts, and then with contention. The clients run in this
- * process, because `wrk` cannot base a request on an earlier response.
+ * Measures transfers without contention beside single LEADER puts. The clients run in this process, because `wrk`
+ * cannot base a request on an earlier response.
  */
 export async function compareTransfers(options: Options): Promise<void> {
   await using stack = new AsyncDisposableStack();
+  const started = await startAll(options, stack);
+  console.log('\nWithout contention: two checks and two writes per transfer, and no reads');
+  await compareRates(started, options);
+}
+
+/** Measures 64 clients on 10 accounts. Quorate also runs with holds, and with bounds in place of reads. */
+export async function compareContention(options: Options): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const cases = (await startAll(options, stack)).flatMap(({ name, running: { origin }, bank }) => {
+    const own: [string, Bank, Strategy][] = [[`${name}, reads`, bank, optimistic(bank)]];
+    if (name !== 'quorate') return own;
+    own.push([`${name}, reads and holds`, bank, holding(origin, bank)]);
+    own.push([`${name}, bounds`, quorateBank(origin, 'counters'), bounded(origin)]);
+    return own;
+  });
+  const seconds = 2 * options.rounds * options.seconds;
+  const rows: Record<string, object> = {};
+  for (const [name, bank, strategy] of cases) {
+    await contend(bank, strategy, options.warmUpSeconds);
+    rows[name] = rowOf(await contend(bank, strategy, seconds));
+  }
+  console.log(`\n64 clients on 10 accounts for ${seconds} s`);
+  console.table(rows);
+}
+
+async function startAll(options: Options, stack: AsyncDisposableStack): Promise<Started[]> {
   const started: Started[] = [];
   for (const contender of contenders) {
     const { name } = contender;
@@ -36,15 +63,7 @@ export async function compareTransfers(options: Options): Promise<void> {
       console.error(`SKIPPED ${name}: ${error.message}`);
     }
   }
-  console.log('\nWithout contention: two checks and two writes per transfer, and no reads');
-  await compareRates(started, options);
-  const seconds = 2 * options.rounds * options.seconds;
-  const rows: Record<string, object> = {};
-  for (const { name, bank } of started) rows[name] = rowOf(await contend(bank, seconds));
-  console.log(
-    `\n64 clients on 10 accounts for ${seconds} s: each attempt reads both balances first`,
-  );
-  console.table(rows);
+  return started;
 }
 
 async function compareRates(started: readonly Started[], options: Options): Promise<void> {
