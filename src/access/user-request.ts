@@ -14,6 +14,7 @@ import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
 import { Lookups } from './lookups/lookups.ts';
 import { inputOfVersion } from './lookups/lookup-reader.ts';
+import type { EarlierWrites } from './lookups/write-results.ts';
 import { ruleSetOf } from './rule-sets.ts';
 import type { TimeLimit } from './time-limit.ts';
 import { policies } from '../service/policies.ts';
@@ -27,6 +28,8 @@ interface RequestOptions {
   readonly limit?: TimeLimit;
   /** If true, no decision rests on a cached lookup. */
   readonly refusesStale?: boolean | undefined;
+  /** Set for a write of a transaction whose lookups see the writes before it. */
+  readonly earlier?: EarlierWrites | undefined;
 }
 
 /** Throws KEYSPACE_NOT_FOUND, or the directory's error if the rules cannot be read. */
@@ -68,7 +71,7 @@ export class UserRequest implements Requester {
     this.rules = ruleSetOf(keyspace);
     this.recordType = keyspace.model && recordTypeOf(keyspace.model);
     this.claims = caller.claims ?? visitorClaims;
-    this.lookups = new Lookups(deps.lookupReader, caller.tenant);
+    this.lookups = new Lookups(deps.lookupReader, caller.tenant, options.earlier);
   }
 
   get nowMs(): number {
@@ -76,8 +79,8 @@ export class UserRequest implements Requester {
   }
 
   /** Returns a request with the same rules and deadline, and its own lookups. */
-  fork(): UserRequest {
-    return new UserRequest(this.deps, this.caller, this.keyspace, this.#options);
+  fork(earlier?: EarlierWrites): UserRequest {
+    return new UserRequest(this.deps, this.caller, this.keyspace, { ...this.#options, earlier });
   }
 
   /** Returns the options for a store call, which gets the time that the rules have left. */

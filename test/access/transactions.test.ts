@@ -415,15 +415,15 @@ describe.each([{}, { minimumReadLevel: 'LINEARIZABLE', defaultReadLevel: 'LINEAR
   (teams) => {
     const withTeams = (body) => withTransactions(body, {}, teams);
 
-    test('a transaction cannot use the membership that it creates', () =>
+    test('a transaction can use the membership that it creates, but only in later writes', () =>
       withTeams(async ({ here }) => {
         await here.put(admin, 'notes/1', { team: 'open' });
         const join = put('teams:open/ada', true);
-        const run = (write) => codeOf(here.transact(ada, { writes: [join, write] }));
-        const writes = [put('cards/1', 1), put('notes/1', { team: 'open', n: 1 })];
-        for (const write of writes) expect(await run(write)).toBe('FORBIDDEN');
-        await here.transact(ada, { writes: [join] });
-        for (const write of writes) expect(await run(write)).toBe('OK');
+        const run = (...writes) => codeOf(here.transact(ada, { writes }));
+        for (const write of [put('cards/1', 1), put('notes/1', { team: 'open', n: 1 })]) {
+          expect([await run(write, join), await run(join, write)]).toEqual(['FORBIDDEN', 'OK']);
+          await run(remove('teams:open/ada'));
+        }
       }));
 
     test('a guard reads the old value of a key that its own transaction has locked', () =>

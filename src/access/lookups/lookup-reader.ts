@@ -155,18 +155,22 @@ export class LookupReader {
 
 function toLookup(entry: Entry, readMs: number): Lookup {
   const { keyspace, key, live } = entry;
-  const version = currentVersion(entry);
-  const value = version && inputOfVersion(version);
-  const recordType = keyspace.model && recordTypeOf(keyspace.model);
   return {
     keyspace: keyspace.name,
     key,
-    result:
-      live.length === 0 ? { exists: false, value: null } : { exists: true, value, recordType },
+    result: lookupResultOf(entry),
     shapeText: shapeTextOf(keyspace),
     readMs,
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };
+}
+
+export function lookupResultOf(entry: Entry): LookupResult {
+  if (entry.live.length === 0) return { exists: false, value: null };
+  const { model } = entry.keyspace;
+  const version = currentVersion(entry);
+  const value = version && inputOfVersion(version);
+  return { exists: true, value, recordType: model && recordTypeOf(model) };
 }
 
 /** A cached version is parsed once, whether rules look it up or check it as a row. */

@@ -1,6 +1,7 @@
 import type { LookupResult } from '../../rules/scope.ts';
 import type { ConsistencyOptions, KeyRef } from '../../service/store.ts';
 import { lookupId, type Lookup, type LookupReader } from './lookup-reader.ts';
+import type { EarlierWrites } from './write-results.ts';
 
 /**
  * The lookups of one request or subscription. Each key keeps its first result, so that all decisions agree. Evaluation
@@ -9,13 +10,18 @@ import { lookupId, type Lookup, type LookupReader } from './lookup-reader.ts';
 export class Lookups {
   readonly #reader: LookupReader;
   readonly #tenant: string;
+  readonly #earlier: EarlierWrites | undefined;
+  /** The earlier writes whose results were missing. */
+  #awaited: Promise<void>[] = [];
   readonly #results = new Map<string, Lookup>();
   #missing: KeyRef[] = [];
   /** A key stays until its reread has ended, so that a concurrent decision does not take it for current. */
   readonly #fromCache = new Map<string, KeyRef>();
   #version = 0;
 
-  constructor(reader: LookupReader, tenant: string) {
+  /** A key in `earlier` is never read or kept. It has the result of its write in the transaction's current attempt. */
+  constructor(reader: LookupReader, tenant: string, earlier?: EarlierWrites) {
+    this.#earlier = earlier;
     this.#reader = reader;
     this.#tenant = tenant;
   }
@@ -30,7 +36,7 @@ export class Lookups {
   }
 
   get hasMissing(): boolean {
-    return this.#missing.length > 0;
+    return this.#missing.length > 0 || this.#awaited.length > 0;
   }
 
   /** Whether a result came from the cache, and so may predate the request. */
@@ -45,6 +51,9 @@ export class Lookups {
   get(keyspace: string, key: string): LookupResult | undefined {
     const ref = { keyspace, key };
     const id = lookupId(ref);
+    const written = this.#earlier?.(id);
+    if (written?.ready && !written.result) this.#awaited.push(written.ready);
+    if (written) return written.result;
     const known = this.#results.get(id);
     if (known) return known.result;
     const cached = this.#reader.get(this.#tenant, ref);
@@ -57,6 +66,10 @@ export class Lookups {
   /** Reads the missing keys or, if there are none, the keys that came from the cache. `refusesStale` reads both. */
   async load(options: Pick<ConsistencyOptions, 'refusesStale' | 'horizon'> = {}): Promise<void> {
     const { refusesStale = false, horizon } = options;
+    if (this.#awaited.length > 0) {
+      await Promise.all(this.#awaited.splice(0));
+      if (this.#missing.length === 0) return;
+    }
     const missing = this.#missing.splice(0);
     const isCurrent = refusesStale || missing.length === 0;
     const startMs = this.#reader.nowMs();

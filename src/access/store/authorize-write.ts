@@ -153,6 +153,17 @@ export function createReadGuard(request: UserRequest, denied: Denied): WriteGuar
   };
 }
 
+/** Refuses an existing key that `request` may not read, whatever `guard` allows. */
+export function requireReadable(guard: WriteGuard, request: UserRequest): WriteGuard {
+  const isVisible = (before: Entry) => before.live.length === 0 || request.allows('READ', before);
+  return {
+    ...guard,
+    canRead: (before) => isVisible(before) && guard.canRead(before),
+    canWrite: (before, text) => isVisible(before) && guard.canWrite(before, text),
+    refresh: async () => (await refreshLookups(request)) || guard.refresh(),
+  };
+}
+
 function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
   const { key } = write;
   let expiryAdvice: string | undefined;

@@ -1,5 +1,6 @@
 import { StoreError } from '../../errors.ts';
-import type { TransactArguments, TransactResult } from '../../service/store.ts';
+import type { TransactArguments, TransactResult, WriteOrder } from '../../service/store.ts';
+import { mayChangeWithLookups } from '../../service/transactions/participant.ts';
 import {
   transactionKeys,
   type TransactionKey,
@@ -8,17 +9,26 @@ import type { UserRequest } from '../user-request.ts';
 import {
   authorizeWrite,
   createReadGuard,
+  requireReadable,
   scopeIdempotencyKey,
   type AuthorizedWrite,
 } from './authorize-write.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
 import { isTransactionRetry } from './transaction-retry.ts';
 import { unfilteredOptions } from './unfiltered-reads.ts';
+import { orderWrites, type OrderedWrite } from './write-order.ts';
 import { expectationOf, intendedWrite, visibleEntry, withoutContent } from './write-keys.ts';
 
 interface AuthorizedKey extends TransactionKey, AuthorizedWrite {
   /** Has the key's own lookups. Keys are prepared concurrently, and each guard must know whether its lookups changed. */
   readonly request: UserRequest;
+  readonly order: WriteOrder | undefined;
+}
+
+interface UserTransaction extends UserCall {
+  readonly requests: KeyspaceRequests;
+  readonly named: readonly TransactionKey[];
+  readonly args: TransactArguments;
 }
 
 type IsRetry = () => Promise<boolean>;
@@ -26,16 +36,48 @@ type IsRetry = () => Promise<boolean>;
 /**
  * Runs a transaction if the rules allow all of its checks and writes. A key that its name denies fails the request
  * before any key is locked. Where the stored value matters, a guard decides inside the key's prepare round.
+ *
+ * Lookups see the transaction's earlier writes. If that denies it, it runs again with lookups that see none of them, so
+ * that a user can delete a board and then its tasks. One run never mixes the two, which would allow more than either.
  */
 export async function transactKeys(
   call: UserCall,
   args: TransactArguments,
 ): Promise<TransactResult> {
-  const { deps, caller, options } = call;
   const named = transactionKeys(args);
   const requests = await KeyspaceRequests.start(call, named);
+  const transaction = { ...call, requests, named, args };
+  const ordered = orderWrites(call.deps, requests, args.writes);
+  if (!ordered) return run(transaction, []);
+  const positionOf = ({ details }: StoreError): number =>
+    named.findIndex(
+      ({ keyspace, key }) => keyspace === details['keyspace'] && key === details['key'],
+    );
+  try {
+    return await run(transaction, ordered);
+  } catch (first) {
+    if (!isRefusal(first) || ordered[positionOf(first)]?.order.followsEarlier === false)
+      throw first;
+    return run(transaction, []).catch((second: unknown) => {
+      if (!isRefusal(second) || second.code === 'CONFLICT') throw second;
+      // The run that got further names the write that the user has to change.
+      throw first.code === 'CONFLICT' || positionOf(first) > positionOf(second) ? first : second;
+    });
+  }
+}
+
+function isRefusal(error: unknown): error is StoreError {
+  return mayChangeWithLookups(error);
+}
+
+/** If `ordered` is empty, all lookups see the state before the transaction. */
+async function run(
+  transaction: UserTransaction,
+  ordered: readonly OrderedWrite[],
+): Promise<TransactResult> {
+  const { deps, caller, options, requests, args } = transaction;
   const idempotencyKey = scopeIdempotencyKey(caller, args);
-  const keys = await authorizeKeys(requests, named, idempotencyKey);
+  const keys = await authorizeKeys(transaction, ordered, idempotencyKey);
   const isReadable = keys.every((key) => key.isReadable);
   const remaining = requests.remaining(isReadable ? options : unfilteredOptions(options));
   const result = await deps.store
@@ -49,11 +91,16 @@ export async function transactKeys(
       throw error instanceof StoreError ? written.reduce(withoutContent, error) : error;
     });
   if (isReadable) return result;
-  const filtering = keys.map(({ request, key }, position) => {
+  const filtering = keys.map(async ({ request, key, write, order }, position) => {
     const entry = result.entries[position];
     if (entry?.key !== key || entry.keyspace.name !== request.keyspace.name)
       throw new Error('The entries of a transaction are not in the order of its keys.');
-    return visibleEntry(request, entry);
+    // The last evaluation has not committed if a check failed, or if the response repeats an earlier outcome.
+    order?.onEvaluation(Promise.resolve(entry.cell));
+    const visible = await visibleEntry(request, entry);
+    // A later write may have granted access, as a new board's first membership does.
+    const mayBeGranted = write && result.applied && visible.live.length < entry.live.length;
+    return mayBeGranted ? visibleEntry(request.fork(), entry) : visible;
   });
   const entries = await Promise.all(filtering);
   const { applied, failed, transactionId, writeId, receipt } = result;
@@ -63,8 +110,8 @@ export async function transactKeys(
 
 /** Throws the first denial in the order of the keys. */
 function authorizeKeys(
-  requests: KeyspaceRequests,
-  named: readonly TransactionKey[],
+  { requests, named }: UserTransaction,
+  ordered: readonly OrderedWrite[],
   idempotencyKey: string | undefined,
 ): Promise<readonly AuthorizedKey[]> {
   // Expectations are converted whatever the verdict. A retry may get another one, and must keep its fingerprint.
@@ -74,12 +121,17 @@ function authorizeKeys(
   });
   let retry: Promise<boolean> | undefined;
   const isRetry: IsRetry = () => (retry ??= isTransactionRetry(requests, keys, idempotencyKey));
-  const authorizing = keys.map(async (key) => {
-    const request = requests.of(key.keyspace).fork();
-    const authorized = await (key.write
+  const authorizing = keys.map(async (key, position) => {
+    const { order, earlier, mustBeReadable } = ordered[position] ?? {};
+    const request = requests.of(key.keyspace).fork(earlier);
+    const { overrides, isReadable } = await (key.write
       ? authorizeWrite(request, { ...intendedWrite(key.write, key.check !== undefined), isRetry })
       : authorizeCheck(request, key.key, isRetry));
-    return { ...key, ...authorized, request };
+    const guard =
+      overrides.guard && mustBeReadable
+        ? requireReadable(overrides.guard, request.fork())
+        : overrides.guard;
+    return { ...key, overrides: { guard }, isReadable, request, order };
   });
   return allInOrder(authorizing);
 }
@@ -109,7 +161,9 @@ async function authorizeCheck(
 
 function withGuards(keys: readonly AuthorizedKey[]): Pick<TransactArguments, 'checks' | 'writes'> {
   return {
-    writes: keys.flatMap(({ write, overrides: { guard } }) => (write ? { ...write, guard } : [])),
+    writes: keys.flatMap(({ write, order, overrides: { guard } }) =>
+      write ? { ...write, guard, order } : [],
+    ),
     checks: keys.flatMap(({ check, overrides: { guard } }) => (check ? { ...check, guard } : [])),
   };
 }

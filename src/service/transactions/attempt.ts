@@ -7,6 +7,7 @@ import { finishIntent, prepareIntent, type Lock } from '../../transactions/opera
 import type { RequestTimes } from '../request/request-plan.ts';
 import { majorityPlanFor } from './chosen-cell.ts';
 import { learnVerdict, waitForVerdict } from './clear-intent.ts';
+import { evaluateInOrder } from './in-order.ts';
 import { LocalAttempt } from './local-attempt.ts';
 import { untilGuardDecides, type LockedKey, type Participant } from './participant.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
@@ -42,10 +43,13 @@ export class Attempt {
   prepareAll(
     participants: readonly Participant[],
   ): Promise<PromiseSettledResult<LockedKey | undefined>[]> {
-    const preparing = participants.map(async (participant) => {
+    const evaluations = evaluateInOrder(participants, (participant) =>
+      untilGuardDecides(participant.guard, () => this.#prepare(participant)),
+    );
+    const preparing = evaluations.map(async (evaluation) => {
       let locked: LockedKey | undefined;
       try {
-        locked = await untilGuardDecides(participant.guard, () => this.#prepare(participant));
+        locked = await evaluation;
         return locked;
       } finally {
         if (!locked?.result.applied) this.local.abort();

@@ -4,7 +4,7 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
 import type { Draft, Operation } from '../../paxos/proposer.ts';
 import type { Evaluation } from '../../transactions/operations.ts';
-import type { WriteGuard } from '../store.ts';
+import type { WriteGuard, WriteOrder } from '../store.ts';
 
 /** One key of a transaction. */
 export interface Participant {
@@ -23,6 +23,7 @@ export interface Participant {
   readonly nextKeys?: ((state: Cell, draft: Draft) => readonly PlacedKey[]) | undefined;
   /** Refreshed when the operation is rejected, as for a single write. */
   readonly guard?: Pick<WriteGuard, 'refresh'> | undefined;
+  readonly order?: WriteOrder | undefined;
 }
 
 /** The result of evaluating a participant. The key is locked if `result.applied` is true. */

@@ -2,10 +2,12 @@ import type { Cell } from '../../causality/cell.ts';
 import type { PlacedKey } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
+import { cellOf } from '../../transactions/committed-view.ts';
 import { nextExpiryMs } from '../cache/sizes.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
 import type { Attempt } from './attempt.ts';
 import { majorityPlanFor, readChosen } from './chosen-cell.ts';
+import { evaluateInOrder } from './in-order.ts';
 import { untilGuardDecides, type LockedKey, type Participant } from './participant.ts';
 import { resolveIntent } from './resolve-intent.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
@@ -58,6 +60,10 @@ export async function prepareWaves(
   return { kind: 'aborted' };
 }
 
+const readOnly: Participant['operation'] = {
+  decide: () => ({ kind: 'answer', result: { applied: true } }),
+};
+
 /** Evaluates the participants that a failed attempt did not reach, without locking or waiting. */
 export async function evaluateUnlocked(
   deps: TransactionDeps,
@@ -66,14 +72,22 @@ export async function evaluateUnlocked(
 ): Promise<readonly LockedKey[]> {
   const evaluate = async (participant: Participant): Promise<LockedKey> => {
     const { cell, receipt } = await readCommitted(deps, participant.key, plan);
-    const { result } = participant.operation.decide(cell);
-    return { participant, result, before: cell, after: cell, receipt };
+    const decision = participant.operation.decide(cell);
+    const after = decision.kind === 'write' ? cellOf(decision.draft) : cell;
+    return { participant, result: decision.result, before: cell, after, receipt };
   };
-  const evaluating = participants.map(
+  const evaluating = evaluateInOrder(
+    participants,
     async (participant, position) =>
       keys[position] ?? untilGuardDecides(participant.guard, () => evaluate(participant)),
   );
-  return valuesOf(await Promise.allSettled(evaluating));
+  const evaluated = valuesOf(await Promise.allSettled(evaluating));
+  // A write that was refused after an earlier check had failed is only read.
+  const reading = participants.map(
+    async (participant, position) =>
+      evaluated[position] ?? evaluate({ ...participant, operation: readOnly }),
+  );
+  return valuesOf(await Promise.allSettled(reading));
 }
 
 /** Reads a key at LINEARIZABLE. */

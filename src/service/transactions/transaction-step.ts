@@ -55,8 +55,17 @@ export function prepareStep(
     fingerprintExtras: ['transact', check?.expect],
   });
   const operation = writeOperation(deps.coordinator, { ...prepared, expect });
-  const { guard } = write;
-  return { keyspace, key: prepared.key, expect, hasCheck, write: prepared, guard, operation };
+  const { guard, order } = write;
+  return {
+    keyspace,
+    key: prepared.key,
+    expect,
+    hasCheck,
+    write: prepared,
+    guard,
+    order,
+    operation,
+  };
 }
 
 function writeOperation(deps: Deps, write: PreparedWrite): Participant['operation'] {

@@ -1,0 +1,60 @@
+import type { Cell } from '../../causality/cell.ts';
+import type { LookupResult } from '../../rules/scope.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { toEntry } from '../../service/entry.ts';
+import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
+import { lookupId, lookupResultOf } from './lookup-reader.ts';
+
+/** The state in which a write leaves its key. Both members are absent until its transaction evaluates it. */
+export interface WriteResult {
+  result?: LookupResult;
+  /** Resolves once `result` is set. */
+  ready?: Promise<void>;
+}
+
+/** Finds a key by its `lookupId`. Returns undefined unless an earlier write of the transaction has that key. */
+export type EarlierWrites = (id: string) => WriteResult | undefined;
+
+interface WrittenKey {
+  readonly keyspace: Keyspace;
+  readonly key: string;
+}
+
+const failed: LookupResult = { error: 'An earlier write of the transaction has failed.' };
+
+/** The results of one transaction's writes, for the rules of its later writes. */
+export class WriteResults {
+  readonly #clock: Clock;
+  readonly #keys: readonly WrittenKey[];
+  readonly #positions: ReadonlyMap<string, number>;
+  readonly #results: WriteResult[] = [];
+
+  constructor(clock: Clock, keys: readonly WrittenKey[]) {
+    this.#clock = clock;
+    this.#keys = keys;
+    const ids = keys.map(({ keyspace, key }) => lookupId({ keyspace: keyspace.name, key }));
+    this.#positions = new Map(ids.map((id, position) => [id, position]));
+  }
+
+  /** Excludes the write at `position` and all later ones, so that no write can authorize itself, even in a cycle. */
+  before(position: number): EarlierWrites {
+    return (id) => {
+      const found = this.#positions.get(id) ?? position;
+      return found < position ? (this.#results[found] ?? {}) : undefined;
+    };
+  }
+
+  /** Forgets the write's previous result immediately, because that belongs to an attempt that has ended. */
+  replace(position: number, after: Promise<Cell | undefined>): void {
+    const written = this.#keys[position];
+    if (!written) return;
+    const { keyspace, key } = written;
+    const pending: WriteResult = {
+      ready: after.then((cell) => {
+        const entry = cell && toEntry(keyspace, key, { cell, nowMs: this.#clock.nowMs() });
+        pending.result = entry ? lookupResultOf(entry) : failed;
+      }),
+    };
+    this.#results[position] = pending;
+  }
+}
