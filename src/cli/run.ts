@@ -45,6 +45,7 @@ const loaders: Readonly<Record<CommandName, () => Promise<Command>>> = {
   export: async () => (await import('./transfer/export/export.ts')).exportCommand,
   import: async () => (await import('./transfer/import/import.ts')).importCommand,
   backup: async () => (await import('./backup/backup.ts')).backupCommand,
+  marks: async () => (await import('./backup/marks.ts')).marksCommand,
   restore: async () => (await import('./backup/restore.ts')).restoreCommand,
   completion: async () => (await import('./completion/completion.ts')).completionCommand,
 };

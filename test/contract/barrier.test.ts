@@ -72,6 +72,15 @@ describe('in Postgres', () => {
   const query = (sql) => cluster.query('replica-1', sql);
   const shareLocks = () =>
     query(`select granted from pg_locks where relation = 'cells'::regclass and mode = 'ShareLock'`);
+  test('a position omits later transactions that logged nothing, whose IDs a crash can reuse', async () => {
+    await store(replicas.postgres, newRef());
+    const [{ id }] = await query('select pg_current_xact_id()::text as id');
+    const { seen } = await (await open(replicas.postgres)).hold(inTime());
+    expect(await query(`select pg_visible_in_snapshot('${id}', '${seen}') as it`)).toEqual([
+      { it: false },
+    ]);
+  });
+
   async function begin(sql) {
     const client = new pg.Client(cluster.url('replica-1'));
     await client.connect();

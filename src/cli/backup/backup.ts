@@ -6,6 +6,7 @@ import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { usesNewerConditions } from '../../rules/compile.ts';
 import { computeCoverage, type Coverage } from '../../service/cuts/coverage.ts';
+import type { Cut } from '../../service/cuts/cut.ts';
 import { usesRegionFeatures, withCopies } from '../../service/keyspaces/keyspace-regions.ts';
 import {
   toSettings,
@@ -36,7 +37,9 @@ import {
   isNamedApiKey,
   toCellRecord,
   type BackupRecord,
+  type Moment,
 } from './records.ts';
+import { openPastCut, parsePastTime } from './replay/past-cut.ts';
 import { hasRules, usesUserFeatures } from './user-features.ts';
 import {
   BackupSummary,
@@ -70,6 +73,8 @@ export async function backupCommand(
   [first = '', second]: readonly string[],
 ): Promise<number> {
   const json = flags['json'] === true;
+  const time = parsePastTime(flags);
+  if (first === 'verify' && time) throw new UsageError('--base and --at do not apply to "verify".');
   if (first === 'verify' && second !== undefined) return verifyCommand(second, ctx, { json });
   if (first === 'verify')
     throw new UsageError(
@@ -79,14 +84,18 @@ export async function backupCommand(
   checkDestination(first, ctx);
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;
   const selection = parseSelection(flags);
-  const deployment = await openDatabases(resolveDatabases(flags, ctx), ctx, timeoutMs);
+  const databases = resolveDatabases(flags, ctx);
+  const deployment = await openDatabases(databases, ctx, timeoutMs);
   try {
     const unavailable = await findUnavailable(timeoutMs, deployment, ({ votes }) => !votes);
     if (unavailable.length > 0)
       ctx.printErr(
         `Warning: the backup will not include writes stored only on these unavailable replicas: ${unavailable.join(', ')}.\n`,
       );
-    return await writeBackup(first, { deployment, selection, json }, ctx);
+    const isWanted = (keyspace: Keyspace): boolean => isSelected(selection, keyspace);
+    const past =
+      time && (await openPastCut(time, { databases, deployment, timeoutMs, isWanted }, ctx));
+    return await writeBackup(first, { deployment, selection, json, past }, ctx);
   } finally {
     await deployment.assembled.close();
   }
@@ -100,14 +109,18 @@ function checkDestination(file: string, { streams }: CliContext): void {
   if (file !== '-') checkOutputFile(file);
 }
 
+interface BackupOptions {
+  readonly deployment: Deployment;
+  readonly selection: Selection;
+  readonly json?: boolean;
+  /** A replayed cut to write instead of the present. */
+  readonly past?: Cut | undefined;
+}
+
 /** Writes the backup to a file, or to standard output for `-`, and reports what it contains. Returns the exit code. */
 export async function writeBackup(
   file: string,
-  {
-    deployment,
-    selection,
-    json,
-  }: { readonly deployment: Deployment; readonly selection: Selection; readonly json?: boolean },
+  { deployment, selection, json, past }: BackupOptions,
   ctx: CliContext,
 ): Promise<number> {
   const progress = createProgressLine(ctx);
@@ -115,7 +128,7 @@ export async function writeBackup(
   let cells = 0;
   const onCell = (): void => progress.show({ rows: (cells += 1) });
   const records = async function* () {
-    for await (const record of backupRecords(deployment, selection, onCell)) {
+    for await (const record of backupRecords(deployment, selection, onCell, past)) {
       summary.add(record);
       yield record;
     }
@@ -172,21 +185,28 @@ export function isSelected(
 
 /**
  * Yields all records of a backup in file order. They come from one cut as far as it covers them, and from the live
- * replicas otherwise. The last record says which.
+ * replicas otherwise. The last record says which. With `past`, they all come from that cut, which is closed afterward.
  */
 export async function* backupRecords(
   deployment: Deployment,
   selection: Selection,
   onCell: () => void,
+  past?: Cut,
 ): AsyncGenerator<BackupRecord, void, void> {
   const { assembled } = deployment;
   const now = (): string => new Date(assembled.deps.clock.nowMs()).toISOString();
   const startedAt = now();
-  const opened = await MomentReader.open(assembled);
+  const opened = past ? new MomentReader(past, assembled) : await MomentReader.open(assembled);
   const reader = opened instanceof MomentReader ? opened : undefined;
   try {
     let uncovered: string | undefined;
-    const onUncovered = (part: string): void => void (uncovered ??= part);
+    const onUncovered = (part: string): void => {
+      if (past)
+        throw new Error(
+          `Cannot back up ${part} at that time, because too few of its replicas can be replayed. Start them, or select other keyspaces.`,
+        );
+      uncovered ??= part;
+    };
     let contents =
       reader &&
       (await selectContents(await readCatalogAt(reader.cut, assembled), assembled, selection));
@@ -202,13 +222,32 @@ export async function* backupRecords(
     // A keyspace of the live catalog may be newer than the cut.
     const options = { assembled, reader: uncovered ? undefined : reader, onCell, onUncovered };
     for (const keyspace of keyspaces) cells += yield* keyspaceRecords(keyspace, options);
-    const partial = uncovered && { reason: `too few replicas had a snapshot of ${uncovered}` };
-    const moment =
-      opened instanceof MomentReader ? partial || opened.moment : { reason: opened.reason };
-    yield { end: { cells, endedAt: now(), moment } };
+    const ending = await describeState(opened, { uncovered, selection, keyspaces });
+    yield { end: { cells, endedAt: now(), ...ending } };
   } finally {
     reader?.cut.close();
   }
+}
+
+interface ReadContents {
+  /** The first part that the cut did not cover. */
+  readonly uncovered: string | undefined;
+  readonly selection: Selection;
+  readonly keyspaces: readonly Keyspace[];
+}
+
+/** Returns the moment that a finished backup shows, and its base if it can be one. */
+async function describeState(
+  opened: MomentReader | { readonly reason: string },
+  { uncovered, selection, keyspaces }: ReadContents,
+): Promise<{ moment: Moment; base?: unknown }> {
+  if (!(opened instanceof MomentReader)) return { moment: { reason: opened.reason } };
+  if (uncovered) return { moment: { reason: `too few replicas had a snapshot of ${uncovered}` } };
+  const { moment } = opened;
+  // A base lists the whole catalog, which a backup of one tenant must not reveal.
+  const isBase = 'at' in moment && (selection.tenant ?? selection.keyspace) === undefined;
+  const base = isBase ? await opened.base.finish(keyspaces) : undefined;
+  return base ? { moment, base } : { moment };
 }
 
 /** Returns the selected keyspaces, and the records of their tenants, API keys and schemas. */

@@ -16,6 +16,7 @@ import {
 } from './cell-scan.ts';
 import { settledCell } from './committed-cell.ts';
 import { CutVerdicts, type RecordCopies } from './cut-verdicts.ts';
+import { BaseCollector } from './replay/base.ts';
 import type { Moment } from './records.ts';
 
 const attempts = 4;
@@ -25,12 +26,14 @@ const maintenanceWaitMs = 2_500;
 /** Reads the committed state of keyspaces at one cut. */
 export class MomentReader {
   readonly cut: Cut;
+  readonly base: BaseCollector;
   readonly #assembled: AssembledStore;
   readonly #records: Keyspace;
   readonly #verdicts: CutVerdicts;
 
-  private constructor(cut: Cut, assembled: AssembledStore) {
+  constructor(cut: Cut, assembled: AssembledStore) {
     this.cut = cut;
+    this.base = new BaseCollector(cut, assembled);
     this.#assembled = assembled;
     this.#records = systemKeyspace(assembled, recordKeyspaceName);
     this.#verdicts = new CutVerdicts(assembled.intents, (id) => this.#readRecord(id));
@@ -77,6 +80,7 @@ export class MomentReader {
     let checkedSize = snapshots.size;
     for await (const { key, cell: stored } of scanCells(cluster.repairView(keyspace), sources)) {
       const intent = intentOf(stored);
+      if (intent) this.base.keep(keyspace, key, stored);
       const isCommitted =
         intent?.write !== undefined &&
         (await this.#verdicts.isCommitted(this.#assembled.cluster.placeKey(keyspace, key), intent));
@@ -101,6 +105,8 @@ export class MomentReader {
     const holders = [...snapshots].filter(({ id }) =>
       key.targets.some(({ replica }) => replica.id === id),
     );
-    return { key, copies: await Promise.all(holders.map(read)) };
+    const copies = await Promise.all(holders.map(read));
+    this.base.keep(this.#records, transaction, copies.reduce(key.convergence.join, emptyCell));
+    return { key, copies };
   }
 }

@@ -51,6 +51,8 @@ export type BackupRecord =
         readonly endedAt: string;
         /** Absent in older backups. Older releases ignore it. */
         readonly moment?: Moment;
+        /** Present if `backup --at` can continue this backup. `readBase` validates it. */
+        readonly base?: unknown;
       };
       readonly sha256?: string;
     };

@@ -54,7 +54,16 @@ export async function restoreCommand(
   const databases = resolveDatabases(flags, ctx);
   const source = await openBackup(file, ctx);
   try {
-    const open = (): Promise<Deployment> => openDatabases(databases, ctx, timeoutMs);
+    const open = async (): Promise<Deployment> => {
+      const deployment = await openDatabases(databases, ctx, timeoutMs);
+      if (given['replace'] === true && databases.markEverySeconds) {
+        await findUnavailable(timeoutMs, deployment, ({ state }) => state === 'DOWN');
+        await deployment.marker.take('before restore --replace').catch((error: unknown) => {
+          ctx.printErr(`Warning: no mark was taken. ${(error as Error).message}\n`);
+        });
+      }
+      return deployment;
+    };
     return await restoreBackup(
       source,
       { open, timeoutMs, configured: databases.tenants },

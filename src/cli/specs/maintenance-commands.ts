@@ -118,12 +118,18 @@ export const maintenanceCommands = {
     description: [
       'The backup includes conflicts, deletions, expiry times, index definitions, tenants and hashed API keys. It shows the cluster at one moment, with whole transactions and every write that a majority acknowledged before it started. Writes pause briefly for that. If they cannot, the backup is still written, and says so.',
       '"quorate backup verify FILE" checks the counts, checksums and unique values of a backup without connecting to a database. If FILE is "-", backup writes to standard output and verify reads standard input.',
+      'With --base and --at, it writes an earlier state: that of the latest mark up to TIME, computed from the base and the change logs. See "quorate marks".',
     ],
     operands: '[verify] FILE',
     options: {
       ...databases,
       tenant,
       keyspace,
+      base: { value: 'FILE', help: 'A backup of the whole cluster from before --at' },
+      at: {
+        value: 'TIME',
+        help: 'A time with a UTC offset, such as 2026-03-02T14:05:00Z, or an age, such as 10m',
+      },
       'timeout-ms': timeout('connecting to a replica', 5_000),
       json,
       help,
@@ -131,11 +137,28 @@ export const maintenanceCommands = {
     examples: [
       'quorate backup monday.backup --config quorate.yaml',
       'quorate backup verify monday.backup',
+      'quorate backup before.backup --base monday.backup --at 10m',
     ],
     exitCodes: {
       3: 'The file is valid, but verify found a unique value twice',
       5: 'The file is valid, but unavailable replicas left a keyspace incomplete',
     },
+  },
+  marks: {
+    summary: 'List or take the marks that "backup --at" can return to',
+    description: [
+      'A mark is one moment of the cluster. Taking one briefly pauses all writes. Gateways take marks if markEverySeconds is set, and marks expire with the change log.',
+    ],
+    subcommands: { list: 'List the marks, oldest first (default)', take: 'Take a mark now' },
+    hasDefaultSubcommand: true,
+    options: {
+      ...databases,
+      base: { value: 'FILE', help: 'Also show which marks this backup reaches' },
+      'timeout-ms': timeout('connecting to a replica', 5_000),
+      json: { help: 'Print JSON, one line per mark' },
+      help,
+    },
+    examples: ['quorate marks take', 'quorate marks list --base monday.backup'],
   },
   restore: {
     summary: 'Restore a backup to a cluster of any size',

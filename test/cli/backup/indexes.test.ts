@@ -85,7 +85,8 @@ describe('the file', () => {
     const site = await fill(newSite(), 'SIBLINGS');
     for (const index of ['byWho', 'byTag'])
       await site.assembled.store.dropIndex(shop, { keyspace: 'tasks', index });
-    expect(textOf(await backUp(site))).toMatch(/^\{"backup":\{"format":1,(?![^]*index)/);
+    const [restored] = textOf(await backUp(site)).split('"base":');
+    expect(restored).toMatch(/^\{"backup":\{"format":1,(?![^]*index)/);
     const blank = { generation: 1, version: 1, createdAtMs: 5, isDropped: false, left: [] };
     await site.tenants.change('shop', () => ({ ...blank, quota: { indexes: 0 }, apiKeys: [] }));
     expect(textOf(await backUp(site))).toMatch(/^\{"backup":\{"format":3,/);

@@ -34,7 +34,7 @@ describe('a unique index', () => {
     await writeBackup(file, { deployment: source, selection: {} }, recorder().ctx);
     const text = gunzipSync(readFileSync(file)).toString();
     expect(text).toContain('"format":4');
-    expect(text).not.toContain('$system');
+    expect(text).not.toMatch(/"keyspace":\{"tenant":"\$system"|claims/);
 
     const empty = newSite();
     expect((await restore(file, empty)).code).toBe(0);

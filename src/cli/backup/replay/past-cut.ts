@@ -1,0 +1,82 @@
+import { postgresChangeSource } from '../../../replica/postgres/changes/change-source.ts';
+import type { ChangeSource } from '../../../replica/change-source.ts';
+import { parseDateTime } from '../../../runtime/date-time.ts';
+import type { Cut } from '../../../service/cuts/cut.ts';
+import type { Keyspace } from '../../../service/keyspaces/keyspace.ts';
+import { UsageError, stringFlag, type Flags } from '../../args.ts';
+import type { CliContext } from '../../context.ts';
+import type { Databases, OpenDatabases } from '../../databases.ts';
+import { printable } from '../../output/printable.ts';
+import { openBackup } from '../backup-source.ts';
+import { formatTime } from './reach.ts';
+
+/** The first page of a window searches all of it. The server ends a statement after 30 seconds. */
+const queryTimeoutMs = 35_000;
+const unitsMs: Readonly<Record<string, number>> = {
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+/** The options `--base` and `--at`. */
+export interface PastTime {
+  readonly base: string;
+  readonly resolve: (nowMs: number) => number;
+}
+
+/** Returns undefined if the backup is of the present. */
+export function parsePastTime(flags: Flags): PastTime | undefined {
+  const [base, at] = [stringFlag(flags, 'base'), stringFlag(flags, 'at')];
+  if (base === undefined && at === undefined) return undefined;
+  if (base === undefined || at === undefined)
+    throw new UsageError('--base and --at must be used together.');
+  const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(at) ?? [];
+  const unitMs = unitsMs[unit];
+  if (unitMs) return { base, resolve: (nowMs) => nowMs - Number(count) * unitMs };
+  const atMs = parseDateTime(at);
+  if (atMs !== undefined) return { base, resolve: () => atMs };
+  throw new UsageError(
+    `--at must be a time with a UTC offset, such as 2026-03-02T14:05:00+01:00, or an age such as 10m; got "${printable(at)}".`,
+  );
+}
+
+interface PastCutOptions {
+  readonly databases: Databases;
+  readonly deployment: OpenDatabases;
+  readonly timeoutMs: number;
+  readonly isWanted: (keyspace: Keyspace) => boolean;
+}
+
+/** Rebuilds the cut that `backup --at` writes, and reports its mark. */
+export async function openPastCut(
+  { base, resolve }: PastTime,
+  { databases, deployment: { assembled, marks }, timeoutMs, isWanted }: PastCutOptions,
+  ctx: CliContext,
+): Promise<Cut> {
+  // Other commands do not load SQLite.
+  const { replay } = await import('./replay.ts');
+  const atMs = resolve(assembled.deps.clock.nowMs());
+  const sources = sourcesOf(databases, ctx, timeoutMs);
+  const file = await openBackup(base, ctx);
+  try {
+    const options = { assembled, sources, marks: await marks.list(), atMs, isWanted };
+    const { cut, mark } = await replay(file, options);
+    ctx.printErr(
+      `Using the mark of ${formatTime(mark.atMs)} (${printable(mark.reason)}), the last one up to ${formatTime(atMs)}.\n`,
+    );
+    return cut;
+  } finally {
+    await file.close();
+  }
+}
+
+export function sourcesOf(
+  { replicas }: Databases,
+  { clock }: CliContext,
+  connectMs: number,
+): ChangeSource[] {
+  return replicas.map(({ id, url }) =>
+    postgresChangeSource({ id, url, clock, connectMs, queryTimeoutMs }),
+  );
+}
