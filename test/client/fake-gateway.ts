@@ -7,6 +7,8 @@ import { parseExact } from '../../src/graphql/extensions/store/json.ts';
 import { parsePreferences } from '../../src/graphql/preferences.ts';
 import { createRequestContext } from '../../src/graphql/request-context.ts';
 import { Admission } from '../../src/quotas/admission.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
+import { WorkQueue } from '../../src/quotas/work-queue.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import { silentLog } from '../../src/runtime/log.ts';
 import { createMetrics } from '../../src/runtime/metrics.ts';
@@ -46,6 +48,7 @@ export function createFakeGateway() {
     timeouts: { requestMs: 2_000, mintMs: 500 },
   });
   const { store } = assembled;
+  const budget = new GatewayBudget(defaultBudgetLimits, new WorkQueue({ clock }));
   const services = {
     ...shared,
     store,
@@ -54,7 +57,7 @@ export function createFakeGateway() {
     tenants: memoryTenants(store, clock),
     topology: memoryTopology,
     audit: memoryAudit(),
-    admission: new Admission({ clock, quotaOf: () => ({}) }),
+    admission: new Admission({ clock, budget, quotaOf: () => ({}) }),
   };
   const engine = createEngine(services, defaultLimits, {
     introspection: 'everything',
