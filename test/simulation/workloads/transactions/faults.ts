@@ -52,7 +52,9 @@ export class TransactionFaults {
     const [wasMoving, { elections }] = [manager.current?.change, manager.leaders];
     const isNeeded = this.#counts.killsWithIntents === 0;
     const share = isNeeded ? 2 * killShare : this.#replacements.length < maxKills ? killShare : 0;
-    if (this.#random.next() < share) this.#killAtRandomStep(gateway, size);
+    // A scenario's setup calls a gateway directly, and would wait forever for a dead one.
+    const mayKill = this.#world.network.weather !== calm;
+    if (this.#random.next() < share && mayKill) this.#killAtRandomStep(gateway, size);
     const result = await transact();
     if (!result.applied) return result;
     this.#counts.commits += 1;
