@@ -127,8 +127,17 @@ function takeTurn(operation: Operation, releaseCharge: Release): Release | Promi
     progress.waitedMs = Math.floor(startMs - arrivedMs);
     progress.isAbandoned = isAbandoned;
     progress.horizon = isQuery ? { startMs, sinceMs: startMs } : undefined;
+    let isRunning = true;
+    let waits = 0;
+    progress.stepAside = () => {
+      if (isRunning && waits++ === 0) queue.finish(account);
+      return () => {
+        if (isRunning && --waits === 0) queue.resume(account);
+      };
+    };
     return () => {
-      queue.finish(account);
+      isRunning = false;
+      if (waits === 0) queue.finish(account);
       release();
     };
   };

@@ -1,4 +1,4 @@
-import type { ReadHorizon, ResponseSizeMeter, Store } from '../service/store.ts';
+import type { ReadHorizon, StepAside, ResponseSizeMeter, Store } from '../service/store.ts';
 import type { JobReporter } from '../service/jobs/job.ts';
 import type { Marker } from '../service/marks/marker.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
@@ -90,6 +90,7 @@ export interface RequestContext extends Services {
     waitedMs: number;
     isAbandoned: (() => boolean) | undefined;
     horizon: ReadHorizon | undefined;
+    stepAside: StepAside | undefined;
   };
   /** Session tokens to return with the response. */
   readonly outgoing: { sessions: readonly string[] };
@@ -142,7 +143,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     responseSize: admission.budget.createResponseMeter(activeReservation),
     reservation: activeReservation,
     arrival: request.arrival,
-    progress: { waitedMs: 0, isAbandoned: undefined, horizon: undefined },
+    progress: { waitedMs: 0, isAbandoned: undefined, horizon: undefined, stepAside: undefined },
     responseReservation: reservation ? undefined : activeReservation,
     reads: new ReadLoader(services.store, principal),
     outgoing: { sessions: [] },

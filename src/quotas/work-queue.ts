@@ -151,6 +151,11 @@ export class WorkQueue {
     this.#scheduleStarts();
   }
 
+  /** Counts an operation again, after it called `finish` to wait for another. It holds a turn, so it is not queued. */
+  resume({ queue }: QueuedTenant): void {
+    this.#countStart(queue);
+  }
+
   /** Starting them now would let operations that need no I/O keep the event loop from turning. */
   #scheduleStarts(): void {
     if (this.#waiting === 0 || this.#isStartScheduled) return;

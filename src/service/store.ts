@@ -352,7 +352,10 @@ export interface SnapshotArguments {
   readonly hold?: readonly KeyRef[] | undefined;
   /** The ticket of an earlier hold, which this request ends. */
   readonly ticket?: string | undefined;
+  readonly stepAside?: StepAside | undefined;
 }
+/** Stops counting an operation as running until the returned function is called. */
+export type StepAside = () => () => void;
 export interface SnapshotResult extends GetManyResult {
   /** Set if keys are held. */
   readonly ticket?: string | undefined;

@@ -8,6 +8,7 @@ import { ErrorMessage } from '../ui/error-message.tsx';
 import { ConnectGuide } from './connect-guide.tsx';
 import { Copyable } from './copyable.tsx';
 import type { Model } from './snippets.ts';
+import type { CompiledSchema } from '../../../src/models/model.ts';
 import { withoutAliases } from '../../../src/models/aliases.ts';
 
 const noVariables = {};
@@ -21,7 +22,7 @@ export function ConnectPage(props: PageProps) {
   const data = list.data &&
     catalog.data && {
       keyspaces: list.data.keyspaces,
-      models: withoutAliases(JSON.parse(catalog.data.models.json) as readonly Model[]),
+      models: withoutAliases(JSON.parse(catalog.data.models.json) as CompiledSchema['models']),
     };
   return (
     <div class="connect" aria-busy={!data && !error}>

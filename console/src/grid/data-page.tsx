@@ -10,6 +10,7 @@ import { ErrorMessage } from '../ui/error-message.tsx';
 import { KeyspaceGrid } from './keyspace-grid.tsx';
 import { fromSearch } from './query/grid-query.ts';
 import type { Source } from './source.ts';
+import type { CompiledSchema } from '../../../src/models/model.ts';
 import { withoutAliases } from '../../../src/models/aliases.ts';
 import { toLabeledShape } from '../../../src/models/current-names.ts';
 
@@ -36,7 +37,7 @@ function KeyspaceData({ keyspace, caller, route }: PageProps & { readonly keyspa
   const catalog = useQuery(ModelShapesDocument, {}, modelsPollMs, requestAsSelf);
   const json = catalog.data?.models.json;
   const model = useMemo(() => {
-    const listed = JSON.parse(json ?? '[]') as NonNullable<Source['model']>[];
+    const listed = JSON.parse(json ?? '[]') as CompiledSchema['models'];
     const found = withoutAliases(listed).find((each) => each.name === name);
     // Rows come from the generic API, so they have the stored names.
     return found && { ...found, shape: toLabeledShape(found.shape) };

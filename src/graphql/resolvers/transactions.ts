@@ -9,8 +9,9 @@ import { linearizable, orUndefined, toExpectation } from './arguments.ts';
 import { toEdit } from './document-changes.ts';
 
 export const transactionQueries: Pick<QueryResolvers, 'snapshot'> = {
-  snapshot: (consistency, { keys, hold, ticket }, { store, principal }) => {
-    const request = { keys, hold: hold ? keys : [], ticket: orUndefined(ticket) };
+  snapshot: (consistency, { keys, hold, ticket }, { store, principal, progress }) => {
+    const { stepAside } = progress;
+    const request = { keys, hold: hold ? keys : [], ticket: orUndefined(ticket), stepAside };
     return store.snapshot(principal, request, linearizable(consistency));
   },
 };

@@ -10,7 +10,7 @@ import { attemptLeaseMs } from '../../transactions/patience.ts';
 import { fail, type TransactionRecord } from '../../transactions/record.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
 import type { Signer } from '../signing/signer.ts';
-import type { Caller } from '../store.ts';
+import type { Caller, StepAside } from '../store.ts';
 import { Attempt } from './attempt.ts';
 import { majorityPlanFor, readChosen } from './chosen-cell.ts';
 import { lockedError } from './clear-intent.ts';
@@ -38,6 +38,7 @@ interface HoldRequest<Result> {
   /** The ticket of the caller's previous hold. */
   readonly ticket: string | undefined;
   readonly isAbandoned: (() => boolean) | undefined;
+  readonly stepAside: StepAside | undefined;
   /** Runs while all keys are locked, which they were at `nowMs`. It may run several times. */
   readonly read: (locked: readonly LockedKey[], nowMs: number) => Promise<Result>;
 }
@@ -138,9 +139,15 @@ export class Holds {
     const timedOut = () => lockedError({ keyspace: participants[0]?.key.keyspace ?? '' });
     const arrivedUs = hybridClock.tick();
     const startedUs = (ticket ? await this.#inherit(caller, ticket, plan) : undefined) ?? arrivedUs;
-    while (!turn.isFirst) {
-      const hasChanged = turn.changed().then(() => true);
-      if (!(await withDeadline(clock, hasChanged, plan.deadlineMs))) throw timedOut();
+    // Waiting holds could otherwise fill a congested gateway, and keep out the commit that they wait for.
+    const resume = turn.isFirst ? undefined : request.stepAside?.();
+    try {
+      while (!turn.isFirst) {
+        const hasChanged = turn.changed().then(() => true);
+        if (!(await withDeadline(clock, hasChanged, plan.deadlineMs))) throw timedOut();
+      }
+    } finally {
+      resume?.();
     }
     for (let retry = 0; !request.isAbandoned?.(); retry += 1) {
       const intent = {

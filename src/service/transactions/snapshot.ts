@@ -69,7 +69,7 @@ async function readAndHold(
   scope: TransactionScope,
   request: SnapshotArguments & Pick<Call['options'], 'isAbandoned'>,
 ): Promise<Moment | undefined> {
-  const { keys, hold = [], ticket, isAbandoned } = request;
+  const { keys, hold = [], ticket, isAbandoned, stepAside } = request;
   const names = new Set(hold.map((ref) => nameOf(ref, 'keys')));
   const { held, others } = Object.groupBy(keys, (ref) =>
     names.has(nameOf(ref, 'keys')) ? 'held' : 'others',
@@ -94,6 +94,7 @@ async function readAndHold(
     plan,
     ticket,
     isAbandoned,
+    stepAside,
     read,
   });
   return granted && { ...granted.result, ticket: granted.ticket };

@@ -1,6 +1,8 @@
-import { describe, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { transaction } from '../../../packages/client/src/quorate-link.ts';
 import { useCounter } from '../../../packages/client/src/react.ts';
+import { OperationWindow } from '../../../src/quotas/operation-window.ts';
+import { Holds } from '../../../src/service/transactions/holds.ts';
 import { finish, pass } from '../world.ts';
 import { keyOf, transfer, useBank } from './support.ts';
 
@@ -144,5 +146,40 @@ describe('a bound', () => {
     const done = await finish(Promise.all([page.now.increment(), page.now.increment()]));
     await pass(100);
     expect([done, page.now.value]).toEqual([[true, false], 1]);
+  });
+});
+
+describe('on a congested gateway, forty waiting holds', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  /** Returns whether the first holder's commit applied long before its hold would have expired. */
+  async function commitsPromptly() {
+    jest.spyOn(OperationWindow.prototype, 'size', 'get').mockReturnValue(24);
+    const run = (query) => bank.world.gateway.run('ann', query);
+    const key = 'keyspace: "leader", key: "ada"';
+    const hold = () => run(`{ snapshot(keys: [{ ${key} }], hold: true) { ticket } }`);
+    const { ticket } = (await finish(hold())).snapshot;
+    const waiting = Promise.allSettled(Array.from({ length: 40 }, hold));
+    await pass(50);
+    let isApplied = false;
+    const committing = run(
+      `mutation { transact(writes: [{ put: { ${key}, value: 1 } }], ticket: "${ticket}") { applied } }`,
+    ).then(({ transact }) => (isApplied = transact.applied));
+    await pass(200);
+    const isPrompt = isApplied;
+    await finish(Promise.allSettled([committing, waiting]));
+    return isPrompt;
+  }
+
+  test('do not keep out the commit that they wait for', async () => {
+    expect(await commitsPromptly()).toBe(true);
+  });
+
+  test('control: do if they count as running', async () => {
+    const { acquire } = Holds.prototype;
+    jest.spyOn(Holds.prototype, 'acquire').mockImplementation(function (caller, request) {
+      return acquire.call(this, caller, { ...request, stepAside: undefined });
+    });
+    expect(await commitsPromptly()).toBe(false);
   });
 });

@@ -21,13 +21,13 @@ export function enforceRequiredRelations(cache: InMemoryCache, current: () => Ca
   };
   const [read, diff] = [cache.read.bind(cache), cache.diff.bind(cache)];
   cache.read = (options: Cache.ReadOptions) => enforce(options, read(options) as never);
-  cache.diff = (options) => {
+  cache.diff = ((options: Cache.DiffOptions) => {
     const found = diff(options);
     const result = enforce(options as Cache.ReadOptions, found.result);
     if (result === found.result) return found;
     // Only a fragment can become null as a whole.
-    return (result ? { ...found, result } : { result, complete: false }) as typeof found;
-  };
+    return result ? { ...found, result } : { result, complete: false, dataState: 'empty' };
+  }) as typeof diff;
 }
 
 const isRequired = (relation: object | undefined): boolean =>
