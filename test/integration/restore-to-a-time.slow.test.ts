@@ -75,6 +75,9 @@ test('a mistaken deleteRange is undone from a base and the logs, with a replica 
   expect(await run(1, 'backup', past, '--base', base, '--at', '1h')).toContain(
     `one mark, at ${at}`,
   );
+  expect(await run(2, 'backup', base, '--base', base, '--at', '0s')).toContain('replace the base');
+  const future = ['--base', base, '--at', '2999-01-01T00:00:00Z'];
+  expect(await run(2, 'backup', past, ...future)).toContain('in the future');
   await cluster.kill('replica-2');
   const options = ['--base', base, '--at', '0s', '--timeout-ms', '1000'];
   expect(await run(0, 'backup', past, ...options)).toContain(`Using the mark of ${at}`);

@@ -120,12 +120,14 @@ function atTarget(keyspace: Keyspace, target: KeyspaceTarget): Keyspace {
 export async function restoreSchemas(
   backups: readonly BackupSchema[],
   targets: ReadonlyMap<string, string>,
+  restored: readonly Keyspace[],
   { assembled, report }: { readonly assembled: AssembledStore; readonly report: RestoreReport },
 ): Promise<void> {
   for (const backup of backups) {
     const tenant = targets.get(backup.tenant);
     if (tenant === undefined) continue;
-    const { note, isPublished } = await restoreSchema(assembled, tenant, backup);
+    const names = restored.flatMap((one) => (one.tenant === tenant ? one.name : []));
+    const { note, isPublished } = await restoreSchema(assembled, tenant, backup, names);
     if (note !== undefined) report.notes.push(printable(note));
     report.hasChangedRecords ||= isPublished;
   }
@@ -165,6 +167,7 @@ async function restoreSchema(
   assembled: AssembledStore,
   tenant: string,
   { version, sdl, compiled }: BackupSchema,
+  restored: readonly string[],
 ): Promise<{ readonly note?: string; readonly isPublished: boolean }> {
   const schemas = openSchemas(assembled);
   const label = `tenant "${tenantNameOf(tenant)}"`;
@@ -192,6 +195,15 @@ async function restoreSchema(
     );
     if (hasLaterModel) {
       const note = `The schema of ${label} was kept, because it has models that the backup's lacks. Run "quorate push" with the schema that you want.`;
+      return { note, isPublished: false };
+    }
+    // The keyspaces do not show a change to the API alone, such as a rename.
+    const changed = current?.compiled.models.find(
+      (model) =>
+        !restored.includes(model.name) && !compiled.models.some((old) => isSameJson(old, model)),
+    );
+    if (changed) {
+      const note = `The schema of ${label} was kept, because ${changed.name} has changed since the backup and was not restored. Run "quorate push" with the schema that you want.`;
       return { note, isPublished: false };
     }
     // Gateways and clients cache by version, so an existing one is never reused.

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { AssembledStore } from '../../assembly/store.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { majority } from '../../placement/quorum.ts';
@@ -81,6 +82,10 @@ export async function backupCommand(
       'Missing FILE after "verify". To back up to a file named verify, use ./verify.',
     );
   if (second !== undefined) throw new UsageError(`Unexpected argument "${second}" after FILE.`);
+  if (time && first !== '-' && resolve(first) === resolve(time.base))
+    throw new UsageError(
+      'FILE would replace the base, which you may still need. Use another name.',
+    );
   checkDestination(first, ctx);
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;
   const selection = parseSelection(flags);

@@ -56,12 +56,14 @@ export async function restoreCommand(
   try {
     const open = async (): Promise<Deployment> => {
       const deployment = await openDatabases(databases, ctx, timeoutMs);
-      if (given['replace'] === true && databases.markEverySeconds) {
-        await findUnavailable(timeoutMs, deployment, ({ state }) => state === 'DOWN');
+      if (given['replace'] !== true) return deployment;
+      await findUnavailable(timeoutMs, deployment, ({ state }) => state === 'DOWN');
+      // The gateways may have another configuration than this command, as under `quorate dev`.
+      const marks = await deployment.marks.list().catch(() => []);
+      if (databases.markEverySeconds || marks.some(({ reason }) => reason === 'periodic'))
         await deployment.marker.take('before restore --replace').catch((error: unknown) => {
           ctx.printErr(`Warning: no mark was taken. ${(error as Error).message}\n`);
         });
-      }
       return deployment;
     };
     return await restoreBackup(
@@ -219,7 +221,7 @@ export async function restoreRecords(
   } catch (error) {
     throw keyspace?.isBeingRestored ? interruptedRestoreError(keyspace, error) : error;
   }
-  await restoreSchemas(schemas, modelTenants, { assembled, report });
+  await restoreSchemas(schemas, modelTenants, restored, { assembled, report });
   await startPreparation(restored, { assembled, report });
   report.hasChangedRecords ||= tenants.hasChanged;
   report.notes.push(...tenants.notes, ...(await findMissingLookups(restored, deployment)));

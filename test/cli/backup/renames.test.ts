@@ -26,3 +26,16 @@ test('a restore keeps the stored names that the schema file no longer mentions',
   expect(models).toMatchObject([{ name: 'Task', names: { type: 'Todo' } }]);
   expect(await target.value('Task', 't')).toEqual({ title: 'Kept' });
 });
+
+test('replacing one keyspace does not undo the rename of another model', async () => {
+  const site = connect(from.assembled, 'blog');
+  const tag = 'type Tag @model { id: ID! text: String }';
+  await site.push(`${tag} type Post @model { id: ID! text: String }`);
+  await writeBackup(file, { deployment: from, selection: { tenant: 'blog' } }, recorder().ctx);
+  const renamed = `${tag} type Article @model @renamed(from: "Post") { id: ID! text: String }`;
+  await site.push(renamed);
+
+  const { code } = await restore(file, from, { keyspace: 'Tag', replace: true });
+  expect(code).toBe(0);
+  expect(await site.push(renamed)).toMatchObject({ applied: false });
+});

@@ -12,6 +12,7 @@ import { formatTime } from './reach.ts';
 
 /** The first page of a window searches all of it. The server ends a statement after 30 seconds. */
 const queryTimeoutMs = 35_000;
+const maxSkewMs = 60_000;
 const unitsMs: Readonly<Record<string, number>> = {
   s: 1_000,
   m: 60_000,
@@ -37,7 +38,7 @@ export function parsePastTime(flags: Flags): PastTime | undefined {
   const atMs = parseDateTime(at);
   if (atMs !== undefined) return { base, resolve: () => atMs };
   throw new UsageError(
-    `--at must be a time with a UTC offset, such as 2026-03-02T14:05:00+01:00, or an age such as 10m; got "${printable(at)}".`,
+    `--at must be a valid time with a UTC offset, such as 2026-03-02T14:05:00+01:00, or an age such as 10m; got "${printable(at)}".`,
   );
 }
 
@@ -56,15 +57,24 @@ export async function openPastCut(
 ): Promise<Cut> {
   // Other commands do not load SQLite.
   const { replay } = await import('./replay.ts');
-  const atMs = resolve(assembled.deps.clock.nowMs());
+  const nowMs = assembled.deps.clock.nowMs();
+  const atMs = resolve(nowMs);
+  if (atMs > nowMs + maxSkewMs)
+    throw new UsageError(
+      `--at is in the future: it means ${formatTime(atMs)}, and the time is ${formatTime(nowMs)}. Check its UTC offset.`,
+    );
   const sources = sourcesOf(databases, ctx, timeoutMs);
   const file = await openBackup(base, ctx);
   try {
-    const options = { assembled, sources, marks: await marks.list(), atMs, isWanted };
+    const all = await marks.list();
+    const options = { assembled, sources, marks: all, atMs, isWanted };
     const { cut, mark } = await replay(file, options);
     ctx.printErr(
       `Using the mark of ${formatTime(mark.atMs)} (${printable(mark.reason)}), the last one up to ${formatTime(atMs)}.\n`,
     );
+    const next = all.find((one) => one.atMs > atMs);
+    if (next)
+      ctx.printErr(`The next mark is of ${formatTime(next.atMs)} (${printable(next.reason)}).\n`);
     return cut;
   } finally {
     await file.close();
