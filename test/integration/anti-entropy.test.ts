@@ -261,9 +261,10 @@ describe('anti-entropy', () => {
     const primaries = targets.map(({ replica }) => replica.id);
     const [holder] = ids.filter((id) => !primaries.includes(id));
     await plant(holder!, keyspace, new Map([['stray', firstState(1)]]));
-    expect(await repair(keyspace)).toMatchObject({ compared: 0, different: 0 });
     const found = () => Promise.all([...primaries, holder!].map((id) => contents(id, keyspace)));
     expect(await found()).toEqual([[], [], [expect.stringContaining('stray')]]);
+    // The pass stores a hint, which the gateway may deliver at any time.
+    expect(await repair(keyspace)).toMatchObject({ compared: 0, different: 0 });
 
     const worker = openStore(cluster.replicas, { repair: { antiEntropyEveryMs: 400 } });
     try {
