@@ -142,6 +142,8 @@ export function transactionSamplesFor(keyspace: string, found: Record<string, st
   return {
     ...samples,
     keys: [...others.flatMap((target) => [[target], [own, target]]), [own]],
+    hold: [false, true],
+    ticket: ['not a ticket'],
     checks: others.flatMap((target) =>
       samples.expect.map((expect) => [
         { ...target, expect },
