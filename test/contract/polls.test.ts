@@ -126,6 +126,8 @@ describe.each([
         'update changes_trimmed set xid = (select (max(xid::text::numeric) + 1)::text::xid8 from changes)',
       );
       expect((await poll(start)).changes).toBeUndefined();
+      // Otherwise an older transaction of another database on this server would cause a gap in the next test.
+      await subject.cluster.query('replica-1', "update changes_trimmed set xid = '0'");
     });
   }
 

@@ -31,7 +31,7 @@ const task = model('Task');
 const builtInNames = Object.keys(baseSchema.getTypeMap()).filter(
   (name) =>
     !baseScalarNames.includes(name) &&
-    !/^(__|(Query|Mutation|Subscription|(Create|Update).*Input)$)/.test(name),
+    !/^(_|(Query|Mutation|Subscription|(Create|Update).*Input)$)/.test(name),
 );
 const generatedNames = ['Meta', 'Version', 'Edge', 'Connection', 'Payload', 'Event', 'Left'];
 const names = [

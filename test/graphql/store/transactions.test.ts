@@ -76,6 +76,17 @@ test('refuses bad arguments', () =>
       await expect(store[method](options)).rejects.toThrow(message);
   }));
 
+test('a snapshot holds its keys for the transaction that has its ticket', () =>
+  withBank(async ({ snapshot, transact }) => {
+    const keys = [account('ada')];
+    expect((await snapshot({ keys })).ticket).toBeNull();
+    const { ticket } = await snapshot({ keys, hold: true });
+    expect(ticket).toEqual(expect.any(String));
+    const writes = [{ put: account('ada', { value: 1 }) }];
+    expect(await codeOf(transact({ writes, ticket: 'another' }))).toBe('BAD_USER_INPUT');
+    expect((await transact({ writes, ticket })).applied).toBe(true);
+  }));
+
 test("a resolver's store checks the role, and every keyspace against the credential", () =>
   withBank(async (_store, { start }) => {
     const { store, asTenant } = start({ ...writer, keyspaces: ['accounts'] });

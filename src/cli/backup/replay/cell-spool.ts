@@ -32,18 +32,18 @@ export class CellSpool {
   constructor() {
     this.#database.exec(`
       pragma journal_mode = off;
-      create table cells (keyspace text, token integer, key text, source text, siblings text, context text, outcomes text);
-      create unique index cells_in_order on cells (keyspace, token, key, source);
+      create table states (keyspace text, token integer, key text, source text, siblings text, context text, outcomes text);
+      create unique index states_in_order on states (keyspace, token, key, source);
       begin`);
     // A blind upsert logs no outcomes, although the row keeps them.
     this.#upsert = this.#database.prepare(`
-      insert into cells values (?, ?, ?, ?, ?, ?, ?) on conflict do update
+      insert into states values (?, ?, ?, ?, ?, ?, ?) on conflict do update
       set siblings = excluded.siblings, context = excluded.context, outcomes = coalesce(nullif(excluded.outcomes, ''), outcomes)`);
     this.#selectKey = this.#database.prepare(
-      'select * from cells where keyspace = ? and token = ? and key = ?',
+      'select * from states where keyspace = ? and token = ? and key = ?',
     );
     this.#selectKeys = this.#database.prepare(
-      'select distinct token, key from cells where keyspace = ? and (token, key) > (?, ?) order by token, key limit ?',
+      'select distinct token, key from states where keyspace = ? and (token, key) > (?, ?) order by token, key limit ?',
     );
   }
 

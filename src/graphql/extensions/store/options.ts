@@ -99,7 +99,7 @@ export type DocumentChange =
 
 export type UpdateOptions = Write & Expiry & { readonly changes: readonly DocumentChange[] };
 
-export type IncrementOptions = Write & Expiry & Amount & Optional<{ path: string }>;
+export type IncrementOptions = Write & Expiry & Optional<{ path: string; by: number }>;
 
 export type DeleteOptions = Write & Optional<{ context: string; strictContext: boolean }>;
 
@@ -131,9 +131,12 @@ export type TransactionWrite<T = unknown> =
 export type TransactOptions<T> = Session &
   Timeout &
   Idempotency &
+  Optional<{ ticket: string }> &
   Optional<{ checks: readonly TransactionCheck<T>[]; writes: readonly TransactionWrite<T>[] }>;
 
-export type SnapshotOptions = Session & Timeout & { readonly keys: readonly Key[] };
+export type SnapshotOptions = Session &
+  Timeout &
+  Optional<{ hold: boolean; ticket: string }> & { readonly keys: readonly Key[] };
 
 export type ResolveWriteOptions = Key & Timeout & { readonly writeId: string };
 

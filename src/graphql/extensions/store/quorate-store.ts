@@ -45,7 +45,7 @@ export function createStore(scope: StoreScope): QuorateStore {
   return {
     get: method('get', (to, request) => to.get(to.caller, request, to.consistency), entry),
     getMany: method('getMany', sendAs('getMany'), entries, keyCount),
-    snapshot: method('snapshot', sendAs('snapshot'), entries, (args) => ({
+    snapshot: method('snapshot', sendSnapshot, toResponse.snapshot, (args) => ({
       ...linearizable(args),
       ...keyCount(args),
     })),
@@ -100,13 +100,18 @@ function sendAs<K extends Kind>(kind: K) {
   };
 }
 
-function sendIncrement(to: Target, { path, by, min, max, ...request }: RequestOf<'increment'>) {
-  return sendAs('update')(to, { ...request, changes: [incrementEdit({ path, by, min, max })] });
+function sendIncrement(to: Target, { path, by, ...request }: RequestOf<'increment'>) {
+  const edit = incrementEdit({ path, by, min: undefined, max: undefined });
+  return sendAs('update')(to, { ...request, changes: [edit] });
 }
 
 function sendTransaction(to: Target, request: RequestOf<'transact'>) {
-  const { checks = [], writes = [], idempotencyKey } = request;
-  return sendAs('transact')(to, { checks, writes, idempotencyKey });
+  const { checks = [], writes = [], idempotencyKey, ticket } = request;
+  return sendAs('transact')(to, { checks, writes, idempotencyKey, ticket });
+}
+
+function sendSnapshot(to: Target, { keys, hold, ticket }: RequestOf<'snapshot'>) {
+  return sendAs('snapshot')(to, { keys, hold: hold ? keys : [], ticket });
 }
 
 function keyCount({ keys }: { readonly keys: readonly unknown[] }): Partial<StoreCall> {

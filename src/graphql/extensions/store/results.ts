@@ -30,6 +30,10 @@ export const toResponse = {
     receipt: view.receiptOf(result.receipt),
     session,
   }),
+  snapshot: (completed: Completed<service.SnapshotResult>) => ({
+    ...toResponse.entries(completed),
+    ticket: completed.result.ticket ?? null,
+  }),
   page: ({ result, session, view }: Completed<service.RangeResult>) => ({
     ...toPage<never>(result, view),
     session,

@@ -51,7 +51,9 @@ export interface QuorateStore {
     options: TransactOptions<NoInfer<T>>,
   ) => Promise<TransactResult<T>>;
   /** Reads the keys as they all were at one moment. */
-  readonly snapshot: <T = unknown>(options: SnapshotOptions) => Promise<GetManyResult<T>>;
+  readonly snapshot: <T = unknown>(
+    options: SnapshotOptions,
+  ) => Promise<GetManyResult<T> & { readonly ticket: string | null }>;
   readonly resolveWrite: (options: ResolveWriteOptions) => Promise<Resolution>;
   readonly awaitReplication: (options: AwaitReplicationOptions) => Promise<Receipt>;
   /** Opens the feed when the first event is requested. That event is a bookmark, which says that the feed is live. */
