@@ -80,13 +80,13 @@ async function storedValues(key: string): Promise<unknown[]> {
   return data.get.entry.current.siblings.map(({ value }) => value);
 }
 
-test('the React guide’s Apollo example prints the documented output', async () => {
-  const [, expected] = /```text\n(.*?)```/s.exec(extractFiles('react.md')) ?? [];
+test('the Apollo guide’s example prints the documented output', async () => {
+  const [, expected] = /```text\n(.*?)```/s.exec(extractFiles('apollo.md')) ?? [];
   expect(await runInNode("import './main.mjs';")).toBe(expected);
 });
 
-test('the React guide’s custom client reaches the gateway', async () => {
-  extractFiles('react.md');
+test('the Apollo guide’s custom client reaches the gateway', async () => {
+  extractFiles('apollo.md');
   const output = await runInNode(`
     import { gql } from '@apollo/client';
     import { client } from './client.mjs';
@@ -95,9 +95,9 @@ test('the React guide’s custom client reaches the gateway', async () => {
 });
 
 browserTest(
-  'the React guide’s useEntry example syncs two windows and resolves a conflict',
+  'the hooks guide’s useEntry example syncs two windows and resolves a conflict',
   async () => {
-    extractFiles('react.md');
+    extractFiles('react-keys.md');
     const script = await bundle("import './main.tsx';");
     const [first, second] = [await openInBrowser(script), await openInBrowser(script)];
     await first.page.getByLabel('Title').fill('Hello');
@@ -113,8 +113,8 @@ browserTest(
   },
 );
 
-browserTest('the React guide’s form saves its draft on blur', async () => {
-  extractFiles('react.md');
+browserTest('the hooks guide’s form saves its draft on blur', async () => {
+  extractFiles('react-keys.md');
   const script = await bundle(`
     import { ApolloProvider } from '@apollo/client/react';
     import { connect } from 'quorate-client/connect';
