@@ -67,6 +67,17 @@ export interface SummaryRequest {
   readonly aggregates: readonly Aggregate[];
   /** If set, there is also one summary for each combination of these fields' values. A list counts each element. */
   readonly groupBy?: readonly Path[] | undefined;
+  /** The lists of these groups to return. */
+  readonly groupLists?: readonly GroupList[] | undefined;
+}
+
+/** An order of groups, and the number to return. */
+export interface GroupList {
+  /** If set, the groups sort by their count, and only ties sort by key. */
+  readonly byCount?: Order['direction'] | undefined;
+  readonly byKey: Order['direction'];
+  /** Default: all groups. */
+  readonly first?: number | undefined;
 }
 
 export interface Summary {
@@ -78,4 +89,9 @@ export interface Summary {
 export interface Group extends Summary {
   /** One for each field of `groupBy`, in order. */
   readonly key: readonly (Scalar | null)[];
+}
+
+export interface GroupedSummary extends Summary {
+  /** One for each of the request's `groupLists`, in order. */
+  readonly groupLists: readonly (readonly Group[])[];
 }

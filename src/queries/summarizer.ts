@@ -6,7 +6,8 @@ import { valueAt, type Row } from './matches.ts';
 import type {
   Aggregate,
   Collation,
-  Group,
+  GroupedSummary,
+  GroupList,
   Path,
   Scalar,
   Summary,
@@ -14,29 +15,47 @@ import type {
 } from './query.ts';
 import type { Mark } from './sort-order.ts';
 
+/** The length of one list of groups. */
 export const maxGroups = 1_000;
 /** The decimal places of an exact average, unless its values have more. */
 const averageScale = 20;
+/** The approximate memory of a group and of each of its aggregates, without their text. */
+const [groupBytes, accumulatorBytes] = [400, 300];
+
+export interface SummarizerLimits {
+  /** The number of groups to choose from, if every list has `first`. */
+  readonly maxCandidates: number;
+  /** Receives each change in the memory that the summary holds, and may throw to refuse it. */
+  readonly hold: (bytes: number) => void;
+}
+
+interface OpenGroup {
+  readonly folded: Mark;
+  key: Mark;
+  readonly totals: Totals;
+}
 
 /** Computes a summary from a stream of records. The result does not depend on their order. */
 export class Summarizer {
   readonly #shape: RecordShape;
   readonly #request: SummaryRequest;
-  readonly #onGroup: (key: Mark) => void;
+  readonly #limits: SummarizerLimits;
   readonly #collations: readonly Collation[];
   readonly #total: Totals;
-  readonly #groups = new Map<string, { folded: Mark; key: Mark; totals: Totals }>();
+  readonly #groups = new Map<string, OpenGroup>();
+  /** True if a list has every group, so that `maxGroups` also limits the groups that are counted. */
+  readonly #listsAll: boolean;
 
-  /** `onGroup` is called for each new group, and may throw to refuse it. */
-  constructor(shape: RecordShape, request: SummaryRequest, onGroup: (key: Mark) => void) {
+  constructor(shape: RecordShape, request: SummaryRequest, limits: SummarizerLimits) {
     this.#shape = shape;
     this.#request = request;
-    this.#onGroup = onGroup;
+    this.#limits = limits;
     this.#collations = (request.groupBy ?? []).map((path) => collationAt(shape, path));
     this.#total = new Totals(shape, request.aggregates);
+    this.#listsAll = request.groupLists?.some(({ first }) => first === undefined) ?? false;
   }
 
-  /** Returns the number of groups that the record is in. Throws LIMIT_EXCEEDED beyond `maxGroups`. */
+  /** Returns the number of groups that the record is in. Throws LIMIT_EXCEEDED if there are too many. */
   add(row: Row): number {
     this.#total.add(row);
     const keys = this.#keysOf(row);
@@ -46,24 +65,31 @@ export class Summarizer {
       const group = this.#groups.get(id) ?? this.#startGroup(id, folded, key);
       // Of several spellings, a group shows the lowest.
       if (compareKeys(key, group.key) < 0) group.key = key;
-      group.totals.add(row);
+      this.#limits.hold(group.totals.add(row));
     }
     return keys.length;
   }
 
-  /** The groups are sorted by key. */
-  result(): Summary & { groups?: readonly Group[] } {
-    if (!this.#request.groupBy) return this.#total.result();
-    const groups = [...this.#groups.values()]
-      .sort((a, b) => compareKeys(a.folded, b.folded, this.#collations))
-      .map(({ key, totals }) => ({ key, ...totals.result() }));
-    return { ...this.#total.result(), groups };
+  result(): GroupedSummary {
+    const byKey = [...this.#groups.values()].sort((a, b) =>
+      compareKeys(a.folded, b.folded, this.#collations),
+    );
+    // Many lists may differ only in their length, so each order is sorted once.
+    const orders = new Map<string, readonly OpenGroup[]>();
+    const groupLists = (this.#request.groupLists ?? []).map((list) => {
+      const name = `${list.byCount} ${list.byKey}`;
+      const sorted = orders.get(name) ?? sortGroups(byKey, list);
+      orders.set(name, sorted);
+      return sorted.slice(0, list.first).map(({ key, totals }) => ({ key, ...totals.result() }));
+    });
+    return { ...this.#total.result(), groupLists };
   }
 
-  #startGroup(id: string, folded: Mark, key: Mark) {
+  #startGroup(id: string, folded: Mark, key: Mark): OpenGroup {
+    const { aggregates } = this.#request;
     this.#checkGroups(this.#groups.size + 1);
-    this.#onGroup(key);
-    const group = { folded, key, totals: new Totals(this.#shape, this.#request.aggregates) };
+    this.#limits.hold(groupBytes + 2 * id.length + accumulatorBytes * aggregates.length);
+    const group = { folded, key, totals: new Totals(this.#shape, aggregates) };
     this.#groups.set(id, group);
     return group;
   }
@@ -87,14 +113,23 @@ export class Summarizer {
   }
 
   #checkGroups(count: number): void {
-    if (count <= maxGroups) return;
+    const limit = this.#listsAll ? maxGroups : Math.max(maxGroups, this.#limits.maxCandidates);
+    if (count <= limit) return;
     const { name } = this.#shape;
+    const remedy = this.#listsAll ? 'Pass "first" to "groups", group' : 'Group';
     throw new StoreError(
       'LIMIT_EXCEEDED',
-      `The query of ${name} has too many groups (limit ${maxGroups}). Group by fields with fewer values, or narrow "where".`,
-      { keyspace: name, limit: maxGroups, retryable: false },
+      `The query of ${name} has too many groups (limit ${limit}). ${remedy} by fields with fewer values, or narrow "where".`,
+      { keyspace: name, limit, retryable: false },
     );
   }
+}
+
+/** `groups` must be in ascending order of key. The sort is stable, so equal counts stay in key order. */
+function sortGroups(groups: readonly OpenGroup[], { byCount, byKey }: GroupList) {
+  const ties = byKey === 'ASC' ? groups : groups.toReversed();
+  const sign = byCount === 'ASC' ? 1 : -1;
+  return byCount ? ties.toSorted((a, b) => sign * (a.totals.count - b.totals.count)) : ties;
 }
 
 /** Without `collations`, it orders the spellings of equal values. */
@@ -117,11 +152,14 @@ function collationAt({ fields, objects }: RecordShape, path: Path): Collation {
 interface Accumulator {
   add(value: Scalar): void;
   result(): Scalar | null;
+  /** The length of the text that it holds, if that can be long. */
+  textLength?(): number;
 }
 
 class Totals {
   readonly #parts: readonly { path: Path; accumulator: Accumulator }[];
-  #count = 0;
+  #textLength = 0;
+  count = 0;
 
   constructor(shape: RecordShape, aggregates: readonly Aggregate[]) {
     this.#parts = aggregates.map(({ operator, path }) => ({
@@ -130,17 +168,22 @@ class Totals {
     }));
   }
 
-  add(row: Row): void {
-    this.#count += 1;
+  /** Returns the change in the length of the text that is held. */
+  add(row: Row): number {
+    const before = this.#textLength;
+    this.count += 1;
+    this.#textLength = 0;
     for (const { path, accumulator } of this.#parts) {
       const value = valueAt(row, path);
       if (value !== null) accumulator.add(value as Scalar);
+      this.#textLength += accumulator.textLength?.() ?? 0;
     }
+    return this.#textLength - before;
   }
 
   result(): Summary {
     const values = this.#parts.map(({ accumulator }) => accumulator.result());
-    return { count: this.#count, values };
+    return { count: this.count, values };
   }
 }
 
@@ -173,6 +216,7 @@ function createExtreme(operator: 'min' | 'max', collation: Collation): Accumulat
       if (!best || sign * compareKeys(key, best, [collation]) > 0) best = key;
     },
     result: () => best?.[1] ?? null,
+    textLength: () => (typeof best?.[1] === 'string' ? best[1].length : 0),
   };
 }
 

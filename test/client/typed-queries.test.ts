@@ -195,6 +195,37 @@ describe('a count', () => {
       expect(page.now.data).toMatchObject(await run(texts[at]));
     expect(world.network.requests).toHaveLength(2);
   });
+
+  test.each([false, true])(
+    'keeps each order and length of groups live (restored: %s)',
+    async (isRestored) => {
+      const text = `query ($order: [TaskGroupOrder!], $first: Int) { tasks {
+      groups(by: projectId, orderBy: $order, first: $first) { key { projectId } count }
+      least: groups(first: 1, by: projectId, orderBy: { count: ASC }) { key { projectId } }
+    } }`;
+      const cases = [
+        { order: [{ count: 'DESC' }], first: 1 },
+        { order: [{ count: 'DESC' }, { key: 'DESC' }], first: 2 },
+        { order: [{ key: 'DESC' }] },
+      ];
+      await add('x', 1, 'o');
+      const client = world.connect();
+      if (isRestored) {
+        const server = world.connect();
+        for (const variables of cases) await finish(server.query({ query: gql(text), variables }));
+        client.restore(JSON.parse(JSON.stringify(server.extract())));
+      }
+      const pages = cases.map((variables) => world.query(client, text, variables));
+      const topOf = () => pages[0].now.data.tasks.groups[0].key.projectId;
+      if (!isRestored) await pass(5_000);
+      expect(topOf()).toBe('p');
+      for (const id of '1234567') await add(id, 1, 'q');
+      await pass(5_000);
+      expect(topOf()).toBe('q');
+      for (const [at, page] of pages.entries())
+        expect(page.now.data).toMatchObject(await run(text, cases[at]));
+    },
+  );
 });
 
 describe('a unique lookup', () => {

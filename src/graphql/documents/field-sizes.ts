@@ -43,8 +43,8 @@ const defaultPageSize = 100;
 /** Cap on list lengths. Argument validation rejects longer lists with a more specific error. */
 const maxListLength = 1_000;
 /**
- * The assumed length of `groups` and of a `@belongsTo` list. Further items are charged as they are resolved. Assuming the maximum
- * would reject ordinary queries.
+ * The assumed length of `groups` without `first`, and of a `@belongsTo` list. Further items are charged as they are
+ * resolved. Assuming the maximum would reject ordinary queries.
  */
 export const assumedListLength = 10;
 /** The extra cost of each relation in a filter. The records that it reads count toward `limits.scannedRecords`. */
@@ -94,10 +94,11 @@ export function typedSizing(
       return { ...genericSizing(field, parent, valueOf), type };
     const isPaged = definition.args.some((argument) => argument.name === 'first');
     let length = 1;
-    if (isPaged) length = argumentLength(field, ['first', 'last'], valueOf) ?? defaultPageSize;
+    if (lists.has(`${parent}.${name}`))
+      length = argumentLength(field, ['first'], valueOf) ?? assumedListLength;
+    else if (isPaged) length = argumentLength(field, ['first', 'last'], valueOf) ?? defaultPageSize;
     else if (name === '_entities')
       length = argumentLength(field, ['representations'], valueOf) ?? 1;
-    else if (lists.has(`${parent}.${name}`)) length = assumedListLength;
     length = clamp(length, maxListLength);
     if (connections.has(parent ?? '')) return { length, surcharge: 0, type, part: partOf(name) };
     const list = filtered.get(`${parent}.${name}`);

@@ -2,7 +2,12 @@ import { isObjectType, type GraphQLResolveInfo, type GraphQLSchema } from 'graph
 import { badInput } from '../../errors.ts';
 import type { CompiledSchema } from '../../models/model.ts';
 import { measureItem } from '../documents/document-metrics.ts';
-import { assumedListLength, unpagedListsOf, type Sizing } from '../documents/field-sizes.ts';
+import {
+  asCount,
+  assumedListLength,
+  unpagedListsOf,
+  type Sizing,
+} from '../documents/field-sizes.ts';
 import { batched, batchResolverOf } from '../execution/resolver-inputs.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -31,10 +36,11 @@ export function meterListRelations(
     if (!resolveAll) continue;
     field.resolve = batched((parents, args, host: RequestContext, info) => {
       const scope = { context: requestContextOf(host), info };
+      const paid = asCount(args['first']) ?? assumedListLength;
       const charge = (items: unknown): unknown => {
-        if (!Array.isArray(items) || items.length <= assumedListLength) return items;
+        if (!Array.isArray(items) || items.length <= paid) return items;
         try {
-          chargeItems(items.length - assumedListLength, scope, options);
+          chargeItems(items.length - paid, scope, options);
           return items;
         } catch (error) {
           return error;

@@ -106,6 +106,8 @@ test('a lookup costs one record, and a summary does not pay for a page', async (
   expect(await under20('totalCount')).toBe(1 + 20 * 2.1);
   expect(await under20('__typename ... on TaskConnection { totalCount }')).toBe(1 + 20 * 2.2);
   expect(await under20('groups(by: title) { count }')).toBe(1 + 20 * 13);
+  expect(await under20('groups(by: title, first: 3) { count }')).toBe(1 + 20 * 6);
+  expect(await under20('groups(by: title, first: 50) { count }')).toBe(1 + 20 * 53);
   expect(await under20('totalCount nodes { id }')).toBe(1 + 20 * 112.1);
   expect(await under20('__typename totalCount @skip(if: true)')).toBe(1 + 20 * 102.1);
 });

@@ -118,6 +118,8 @@ export function randomQuery(dice, [team, task]) {
       ...aggregatesOf(['min', 'max'], [model.id, ...model.fields].filter(isOrdered)),
     ],
     groupBy: dice.some(1, 2, model.fields),
+    groupOrder: dice.some(0, 2, ['count', 'key']).map((name) => [name, dice.pick(['ASC', 'DESC'])]),
+    firstGroups: dice.int(1, 5),
     offset: dice.int(0, 4),
     pageCount: dice.int(1, 4),
     isCompiled: dice.chance(0.5),

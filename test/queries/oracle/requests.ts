@@ -53,11 +53,14 @@ export async function walk(run, query, size, { at = 0, cursor = undefined } = {}
   return { steps, error: 'the pages do not end' };
 }
 
-function summaryFields({ aggregates, groupBy }) {
+function summaryFields({ aggregates, groupBy, groupOrder, firstGroups }) {
   const parts = aggregates.map(({ operator, field }) => `${operator} { ${field.name} }`);
   const aggregate = parts.length > 0 ? `aggregate { ${parts.join(' ')} }` : '';
   const names = groupBy.map(({ name }) => name);
-  return `totalCount ${aggregate} groups(by: [${names}]) { key { ${names} } count ${aggregate} }`;
+  const group = `{ key { ${names} } count ${aggregate} }`;
+  const order = groupOrder.map(([name, direction]) => `{ ${name}: ${direction} }`);
+  return `totalCount ${aggregate} groups(by: [${names}]) ${group}
+    top: groups(by: [${names}], orderBy: [${order}], first: ${firstGroups}) ${group}`;
 }
 
 /** Returns the longest connection, and a size that divides it into the query's number of pages. */

@@ -166,7 +166,7 @@ function aggregateSql({ operator, field }) {
 }
 
 /** A record is in the group of each distinct element of a list. A group shows its lowest spelling. */
-function groupsSql({ model, groupBy }, where, totals) {
+function groupsSql({ model, groupBy }, where, totals, order) {
   const keys = groupBy.map((field, at) => {
     const { name, isList, ignoresCase } = field;
     const column = `r."${name}"`;
@@ -179,10 +179,16 @@ function groupsSql({ model, groupBy }, where, totals) {
     };
   });
   const spellings = keys.map(({ name }) => `${name}.spelling`);
+  const sorted = [...order, ['key', 'ASC']].flatMap(([by, direction]) => {
+    const values = by === 'count' ? ['count(*)'] : keys.map(({ name }) => `${name}.value`);
+    return values.map(
+      (one) => `${one} ${direction} nulls ${direction === 'ASC' ? 'first' : 'last'}`,
+    );
+  });
   return `select ${totals}, ${spellings.map((one) => `(array_agg(${one} order by ${spellings}))[1]`)}
     from "${model.name}" r ${keys.map(({ source }) => source).join(' ')} where ${where}
     group by ${keys.map(({ name }) => `${name}.value`)}
-    order by ${keys.map(({ name }) => `${name}.value nulls first`)}`;
+    order by ${sorted}`;
 }
 
 async function select(client, text) {
@@ -204,14 +210,17 @@ async function connectionOf(client, query, parentId) {
     };
   const ids = await select(client, `select r.id ${from} order by ${orderSql(query)}`);
   const [[totalCount, ...values]] = await select(client, `select ${totals} ${from}`);
-  const groups = (await select(client, groupsSql(query, where, totals))).map(
-    ([count, ...rest]) => ({
+  const groupsOf = async (order, limit) => {
+    const rows = await select(client, `${groupsSql(query, where, totals, order)} limit ${limit}`);
+    return rows.map(([count, ...rest]) => ({
       key: Object.fromEntries(groupBy.map(({ name }, at) => [name, rest[aggregates.length + at]])),
       count,
       ...aggregateOf(rest),
-    }),
-  );
-  return { ids: ids.flat(), summary: { totalCount, ...aggregateOf(values), groups } };
+    }));
+  };
+  const groups = await groupsOf([], 'all');
+  const top = await groupsOf(query.groupOrder, query.firstGroups);
+  return { ids: ids.flat(), summary: { totalCount, ...aggregateOf(values), groups, top } };
 }
 
 /** Returns the sorted IDs and the summary of each connection in the query's result. */

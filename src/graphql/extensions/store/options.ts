@@ -68,6 +68,10 @@ export type SummarizeOptions = ModelRead &
     /** The fields to compute, such as `{ sum: ['votes'] }`. */
     aggregate: Optional<Record<'sum' | 'avg' | 'min' | 'max', readonly string[]>>;
     groupBy: readonly string[];
+    /** The order of the groups, such as `[{ count: 'DESC' }]`. Default: by key. */
+    orderBy: readonly Optional<Record<'count' | 'key', 'ASC' | 'DESC'>>[];
+    /** The number of groups to return, up to 1,000. Default: all. */
+    first: number;
   }>;
 
 export type PutOptions<T> = Write &

@@ -6,8 +6,8 @@ import type { FieldArguments } from '../../consistency-options.ts';
 import { toFilter, toOrder, unknownMember } from '../../models/queries/arguments.ts';
 import { groupFieldsOf, fieldsOf, isNumeric, isOrdered } from '../../models/queries/fields.ts';
 import { createQueryRunner } from '../../models/queries/runner.ts';
-import { aggregateOperators, toGroupBy, toSummaryView } from '../../models/queries/summaries.ts';
-import type { SummaryView } from '../../models/queries/summaries.ts';
+import { aggregateOperators, toGroupBy, toGroupList } from '../../models/queries/summaries.ts';
+import { toSummaryView, type SummaryView } from '../../models/queries/summaries.ts';
 import type { Checked } from './checks.ts';
 import type { Target } from './scope.ts';
 import type { shapes } from './shapes.ts';
@@ -28,12 +28,15 @@ export async function sendQuery(to: Target, request: Request<'query'>): Promise<
 
 export async function sendSummary(
   to: Target,
-  { model: name, where, aggregate, groupBy }: Request<'summarize'>,
+  { model: name, where, aggregate, groupBy, orderBy, first }: Request<'summarize'>,
 ): Promise<SummaryView & StoreResult> {
+  if (!groupBy && (orderBy ?? first) !== undefined)
+    throw badInput('Arguments "orderBy" and "first" apply to groups. Add "groupBy".', 'groupBy');
   const { model, query, runner } = await prepare(to, { name, where });
   const request = {
     aggregates: aggregateOperators.flatMap((one) => toAggregates(model, one, aggregate?.[one])),
     groupBy: groupBy && toGroupBy(model, groupBy, 'groupBy'),
+    groupLists: groupBy && [toGroupList({ orderBy, first })],
   };
   const summary = only(await runner.summaries([query], request, to.consistency));
   // The result has the names that the caller used, in the order of the request.
@@ -45,7 +48,8 @@ export async function sendSummary(
       groupBy &&
       [...new Set(groupBy)].map((value) => [groupFieldsOf(model).get(value)?.name ?? value]),
   };
-  return { ...toSummaryView(named, summary), receipt: summary.receipt, session: summary.session };
+  const { groupLists, receipt, session } = summary;
+  return { ...toSummaryView(named, summary, groupLists[0]), receipt, session };
 }
 
 /** Each call has its own budget of scanned records, as it has its own limit of bytes. */

@@ -100,6 +100,8 @@ export const shapes = {
     ...modelRead,
     aggregate: optional(objectOf({ sum: names, avg: names, min: names, max: names })),
     groupBy: names,
+    orderBy: unchecked,
+    first: count,
   },
   put: { ...keyRef, ...replacement, strictContext: flag, ...expiry, ...write },
   putMany: {

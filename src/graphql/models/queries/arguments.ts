@@ -6,7 +6,7 @@ import type { Field, Model, Relation } from '../../../models/model.ts';
 import { nameBeside } from '../../../models/names.ts';
 import { collationOf } from '../../../queries/collation.ts';
 import { everything, type Filter, type Order, type Path } from '../../../queries/query.ts';
-import type { Scalar } from '../../../queries/query.ts';
+import type { GroupList, Scalar } from '../../../queries/query.ts';
 import type { Principal } from '../../../tenancy/principal.ts';
 import { parseExactValue } from '../../exact-scalars.ts';
 import { authorizeKeyspace } from '../../guard.ts';
@@ -51,6 +51,23 @@ export function toOrder(model: Model, orderBy: unknown, argument = 'orderBy'): r
   const elements = listOf(orderBy);
   checkFieldCount(elements.length, argument);
   return elements.map((one, index) => readOrder(recordOf(model), one, `${argument}[${index}]`));
+}
+
+/** Converts the `orderBy` argument of `groups`. Throws BAD_USER_INPUT. */
+export function toGroupOrder(orderBy: unknown): Omit<GroupList, 'first'> {
+  const elements = listOf(orderBy ?? []);
+  checkFieldCount(elements.length, 'orderBy');
+  const order = elements.map((element, index) => {
+    const at = `orderBy[${index}]`;
+    const [name, value] = onlyMember(element, at, '[{ count: DESC }, { key: ASC }]');
+    if (name !== 'count' && name !== 'key') throw unknownMember(`${at}.${name}`, ['count', 'key']);
+    return { name, direction: toDirection(value, `${at}.${name}`) };
+  });
+  // Keys are unique, so a count after the key decides nothing.
+  return {
+    byCount: order[0]?.name === 'count' ? order[0].direction : undefined,
+    byKey: order.find(({ name }) => name === 'key')?.direction ?? 'ASC',
+  };
 }
 
 export function checkFieldCount(value: number, argument: string): void {
@@ -212,13 +229,7 @@ function toOperand({ shape }: Model, { type }: Field, value: unknown, at: string
 }
 
 function readOrder(subject: Subject, input: unknown, at: string): Order {
-  const members = isObject(input) ? Object.entries(input) : [];
-  const [name, value] = members[0] ?? [];
-  if (name === undefined || members.length > 1)
-    throw invalid(
-      at,
-      `must name exactly one field; got ${members.length}. The members of an object have no order, so write a list such as [{ due: DESC }, { title: ASC }]`,
-    );
+  const [name, value] = onlyMember(input, at, '[{ due: DESC }, { title: ASC }]');
   const here = `${at}.${name}`;
   const sortable = subject.fields.filter(
     ({ type }) => isComparable(type) || type.kind === 'object',
@@ -230,8 +241,21 @@ function readOrder(subject: Subject, input: unknown, at: string): Order {
       sortable.map((one) => one.name),
     );
   if (field.type.kind === 'object') return readOrder(embeddedIn(subject, field), value, here);
-  if (value !== 'ASC' && value !== 'DESC') throw invalid(here, 'must be ASC or DESC');
-  return { ...onField(field, subject.path), direction: value };
+  return { ...onField(field, subject.path), direction: toDirection(value, here) };
+}
+
+function onlyMember(input: unknown, at: string, example: string): readonly [string, unknown] {
+  const members = isObject(input) ? Object.entries(input) : [];
+  if (members[0] && members.length === 1) return members[0];
+  throw invalid(
+    at,
+    `must name exactly one field; got ${members.length}. The members of an object have no order, so write a list such as ${example}`,
+  );
+}
+
+function toDirection(value: unknown, at: string): Order['direction'] {
+  if (value === 'ASC' || value === 'DESC') return value;
+  throw invalid(at, 'must be ASC or DESC');
 }
 
 /** Like GraphQL, takes a single value as a list of one. */

@@ -47,6 +47,9 @@ export class QueryTypes {
     for (const { name, shape } of models.values())
       for (const type of [name, ...Object.keys(shape.objects), ...Object.keys(shape.enums)])
         this.#name(type, 'Filter');
+    // The order of a type named `TaskGroup` has its name before the order of the groups of `Task`.
+    for (const { name, shape } of models.values())
+      for (const type of [name, ...Object.keys(shape.objects)]) this.#name(type, 'Order');
   }
 
   filter(model: Model): string {
@@ -71,15 +74,25 @@ export class QueryTypes {
   /** Returns the fields that a model's connection gains. */
   summaryFields(model: Model): readonly Member[] {
     const by = member('by', `[${this.#fieldEnum(model)}!]!`, 'The fields to group by.');
+    const orderBy = member(
+      'orderBy',
+      `[${this.#groupOrder(model)}!]`,
+      'The order of the groups. Ties sort by ascending key, which is also the default.',
+    );
+    const first = member(
+      'first',
+      'Int',
+      'The number of groups to return, up to 1,000. Without it, more than 1,000 groups are an error.',
+    );
     const groups = member(
       'groups',
       `[${this.#group(model)}!]!`,
-      'All matches, grouped by the values of some fields. A list counts once for each element.',
+      'All matches, grouped by the values of some fields. A list counts once for each distinct element.',
     );
     return [
       member('totalCount', 'Int!', 'The exact number of matches, on all pages.'),
       member('aggregate', `${this.#aggregate(model)}!`, 'Statistics of the matches on all pages.'),
-      { ...groups, args: [by] },
+      { ...groups, args: [by, orderBy, first] },
     ];
   }
 
@@ -133,13 +146,17 @@ export class QueryTypes {
       : this.#defineCommon(named.name, suffix, build);
   }
 
-  #order(shape: RecordShape, subject: string, fields: readonly Field[]): string {
-    const direction = this.#defineCommon('', 'SortDirection', (name) =>
+  #direction(): string {
+    return this.#defineCommon('', 'SortDirection', (name) =>
       enumNode(name, 'The direction of a sort.', [
         { name: 'ASC', description: 'Ascending, with missing values first.' },
         { name: 'DESC', description: 'Descending, with missing values last.' },
       ]),
     );
+  }
+
+  #order(shape: RecordShape, subject: string, fields: readonly Field[]): string {
+    const direction = this.#direction();
     return this.#define(subject, 'Order', (name) => {
       const members = sortable(shape, fields).map((field) => {
         const { type } = field;
@@ -176,6 +193,15 @@ export class QueryTypes {
         member('key', `${key}!`, 'The values of the fields in `by`. Other fields are null.'),
         member('count', 'Int!', 'The number of records in the group.'),
         member('aggregate', `${this.#aggregate(model)}!`, 'Statistics of the group.'),
+      ]),
+    );
+  }
+
+  #groupOrder(model: Model): string {
+    return this.#define(model.name, 'GroupOrder', (name) =>
+      inputNode(name, `One property to sort groups of ${model.name} records by. Set exactly one.`, [
+        member('count', this.#direction(), 'Sorts by the number of records in the group.'),
+        member('key', this.#direction(), 'Sorts by the values of the fields in `by`, in turn.'),
       ]),
     );
   }

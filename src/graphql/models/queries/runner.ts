@@ -5,7 +5,7 @@ import { keyspaceFor } from '../../../models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { joinOf, relationsIn } from '../../../queries/joins.ts';
 import { orderings, planQuery } from '../../../queries/plan.ts';
-import type { Filter, Group, Query, Summary, SummaryRequest } from '../../../queries/query.ts';
+import type { Filter, GroupedSummary, Query, SummaryRequest } from '../../../queries/query.ts';
 import { SortOrder } from '../../../queries/sort-order.ts';
 import { Summarizer } from '../../../queries/summarizer.ts';
 import { memoize } from '../../../runtime/memoize.ts';
@@ -38,7 +38,7 @@ export interface QueryRunnerDeps extends ReadDeps {
   readonly charge?: (cost: number) => void;
 }
 
-export type SummaryResult = Summary & { groups?: readonly Group[] } & StoreResult;
+export type SummaryResult = GroupedSummary & StoreResult;
 
 /**
  * Runs typed queries over the caller's store. The queries of one call must have the same model and order. They are read
@@ -256,16 +256,20 @@ async function toPageRequest(
 const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
 
 async function readSummaries(
-  { model, execution, reads, budget, options }: Run,
+  { deps, model, execution, reads, budget, options }: Run,
   queries: readonly Query[],
   request: SummaryRequest,
 ): Promise<readonly SummaryResult[]> {
   const isCount = request.aggregates.length === 0 && !request.groupBy;
+  let heldBytes = 0;
+  const hold = (bytes: number): void => {
+    heldBytes += bytes;
+    if (heldBytes > maxHeldBytes) throw new Exhausted('memory');
+  };
+  const limits = { maxCandidates: deps.maxScannedRecords, hold };
   const parts = (await execution.plan(model, queries, 'ignored')).map((planned) => {
     const { scans } = planned.plan;
-    const summarizer = new Summarizer(model.shape, request, (key) => {
-      options.responseSize?.add(JSON.stringify(key).length);
-    });
+    const summarizer = new Summarizer(model.shape, request, limits);
     // Otherwise a record can be in two scans, or move ahead of one.
     const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
     const all = forEachMatch(planned, (row) => {
@@ -274,7 +278,10 @@ async function readSummaries(
       const groups = summarizer.add(row);
       if (groups < 2) return;
       budget.spend(groups - 1);
-      if (budget.left < 0) throw new Exhausted();
+      if (budget.left >= 0) return;
+      const exhausted = new Exhausted();
+      exhausted.advice.add('A record counts once for each of its groups, so narrow "where".');
+      throw exhausted;
     });
     const needsValues = !isCount || scans.some(({ isExact }) => !isExact);
     const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
@@ -286,7 +293,12 @@ async function readSummaries(
     parts.map(({ task }) => task),
   );
   const shared = await reads.finish(model);
-  return parts.map(({ summarizer }) => ({ ...summarizer.result(), ...shared }));
+  return parts.map(({ summarizer }) => {
+    const summary = summarizer.result();
+    for (const { key } of summary.groupLists.flat())
+      options.responseSize?.add(JSON.stringify(key).length);
+    return { ...summary, ...shared };
+  });
 }
 
 /** The message has no counts, because a USER may see it. */

@@ -2,9 +2,12 @@ import { getArgumentValues, getNamedType, assertObjectType } from 'graphql';
 import type { FieldNode, GraphQLResolveInfo } from 'graphql';
 import { badInput } from '../../../errors.ts';
 import type { Model } from '../../../models/model.ts';
-import type { Aggregate, Group, Path, Summary, SummaryRequest } from '../../../queries/query.ts';
+import type { Aggregate, Group, GroupList, Path } from '../../../queries/query.ts';
+import type { Summary, SummaryRequest } from '../../../queries/query.ts';
+import { maxGroups } from '../../../queries/summarizer.ts';
+import { checkInteger } from '../../../service/request/validation.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
-import { checkFieldCount, unknownMember } from './arguments.ts';
+import { checkFieldCount, toGroupOrder, unknownMember } from './arguments.ts';
 import { fieldsOf, groupFieldsOf, pageFields, summaryFields } from './fields.ts';
 import { memberName } from '../../../models/aliases.ts';
 
@@ -45,14 +48,21 @@ export function selectionOf(model: Model, info: GraphQLResolveInfo): Selection {
     return [...new Set(members)].map((member) => ({ operator, path: [member] }));
   });
   const definition = assertObjectType(getNamedType(info.returnType)).getFields()['groups'];
-  const groupings = groups.map((node) =>
-    toGroupBy(model, definition && getArgumentValues(definition, node, variables)['by'], 'by'),
-  );
-  const distinct = [...new Map(groupings.map((paths) => [paths.join(), paths])).values()];
+  const passes = new Map<string, { groupBy: readonly Path[]; lists: Map<string, GroupList> }>();
+  for (const node of groups) {
+    const args = definition ? getArgumentValues(definition, node, variables) : {};
+    const [groupBy, list] = [toGroupBy(model, args['by'], 'by'), toGroupList(args)];
+    const lists = passes.get(groupBy.join())?.lists ?? new Map<string, GroupList>();
+    passes.set(groupBy.join(), { groupBy, lists: lists.set(groupListName(groupBy, list), list) });
+  }
+  const requests = [...passes.values()].map(({ groupBy, lists }) => ({
+    aggregates,
+    groupBy,
+    groupLists: [...lists.values()],
+  }));
   return {
     needsPage: named(selected, pageFields).length > 0,
-    requests:
-      distinct.length > 0 ? distinct.map((groupBy) => ({ aggregates, groupBy })) : [{ aggregates }],
+    requests: requests.length > 0 ? requests : [{ aggregates }],
   };
 }
 
@@ -77,6 +87,20 @@ export function toGroupBy(model: Model, by: unknown, argument: string): readonly
   });
 }
 
+/** Converts the `orderBy` and `first` arguments of `groups`. Throws BAD_USER_INPUT. */
+export function toGroupList(args: { orderBy?: unknown; first?: unknown }): GroupList {
+  const first = (args.first ?? undefined) as number | undefined;
+  return {
+    ...toGroupOrder(args.orderBy),
+    first: checkInteger('first', first, { min: 0, max: maxGroups }),
+  };
+}
+
+/** Returns a name that two `groups` fields share if they have the same result. */
+export function groupListName(groupBy: readonly Path[] = [], list?: GroupList): string {
+  return list ? `${groupBy.join()} ${list.byCount} ${list.byKey} ${list.first}` : '';
+}
+
 type ByField = Readonly<Record<string, Summary['values'][number]>>;
 
 export type AggregateView = Readonly<Record<Aggregate['operator'], ByField>>;
@@ -94,7 +118,8 @@ export interface SummaryView {
 
 export function toSummaryView(
   { aggregates, groupBy = [] }: SummaryRequest,
-  summary: Summary & { readonly groups?: readonly Group[] | undefined },
+  summary: Summary,
+  groups: readonly Group[] = [],
 ): SummaryView {
   const aggregateOf = ({ values }: Summary): AggregateView => {
     const view: Record<Aggregate['operator'], Record<string, ByField[string]>> = {
@@ -111,7 +136,7 @@ export function toSummaryView(
   return {
     totalCount: summary.count,
     aggregate: aggregateOf(summary),
-    groups: (summary.groups ?? []).map((group) => ({
+    groups: groups.map((group) => ({
       key: Object.fromEntries(groupBy.map((path, at) => [path.join(), group.key[at] ?? null])),
       count: group.count,
       aggregate: aggregateOf(group),

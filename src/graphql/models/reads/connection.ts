@@ -12,7 +12,8 @@ import type { RequestContext } from '../../request-context.ts';
 import { pageInfoOf } from '../../resolvers/entries.ts';
 import { allOf, toFilter, toOrder } from '../queries/arguments.ts';
 import { runnerOf } from '../queries/operation-runner.ts';
-import { selectionOf, toGroupBy, toSummaryView } from '../queries/summaries.ts';
+import { groupListName, selectionOf, toGroupBy } from '../queries/summaries.ts';
+import { toGroupList, toSummaryView } from '../queries/summaries.ts';
 import type { Selection, SummaryView } from '../queries/summaries.ts';
 import { toRecord, type RecordOptions } from '../record.ts';
 import type { Filtered } from '../typed-api.ts';
@@ -23,7 +24,7 @@ import type { FieldResolvers } from './record-fields.ts';
 export interface Matches {
   readonly receipt: ClientReceipt;
   readonly page?: Page | undefined;
-  /** By the names of the grouped fields. Each has the count and the aggregates. */
+  /** By `groupListName`. Each has the count and the aggregates. */
   readonly summaries?: ReadonlyMap<string, SummaryView> | undefined;
 }
 
@@ -130,7 +131,10 @@ export async function readMatches(
     for (const [pass, one] of request.requests.entries()) {
       const summary = passes[pass]?.[parent];
       if (!summary) continue;
-      summaries.set(one.groupBy?.join() ?? '', toSummaryView(one, summary));
+      for (const [at, list] of (one.groupLists ?? [undefined]).entries()) {
+        const view = toSummaryView(one, summary, summary.groupLists[at]);
+        summaries.set(groupListName(one.groupBy, list), view);
+      }
       sessions.add(summary.session);
       receipts.push(summary.receipt);
     }
@@ -177,8 +181,8 @@ const sharedResolvers = {
 };
 
 export function connectionResolvers(model: Model): FieldResolvers {
-  const groups = batched((connections: readonly Connection[], { by }) => {
-    const key = toGroupBy(model, by, 'by').join();
+  const groups = batched((connections: readonly Connection[], args) => {
+    const key = groupListName(toGroupBy(model, args['by'], 'by'), toGroupList(args));
     return Promise.resolve(
       connections.map(({ summaries }) => selected(summaries?.get(key)).groups),
     );

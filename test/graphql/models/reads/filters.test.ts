@@ -131,6 +131,39 @@ describe.each([true, false])('compiled: %s', (compiled) => {
       expect(data.posts.tagged).toContainEqual({ key: { tags: 'x' }, count: 2 });
     }));
 
+  test('the most used tags are listed although one record invents many', () =>
+    withPosts(async ({ run, put }) => {
+      const invent = (id, length) => {
+        const tags = Array.from({ length }, (_, n) => `${id}${n}`);
+        return put('Post', id, { title: id, status: 'LIVE', tags: [...tags, 'y', 'y', 'x'] });
+      };
+      const ask = async (...lists) => {
+        const fields = lists.map(
+          (args, n) => `g${n}: groups(by: tags, ${args}) { key { tags } count }`,
+        );
+        const { data, errors } = await run(`{ posts { ${fields} } }`, { as: user('u'), compiled });
+        const print = (groups) => groups.map(({ key, count }) => `${key.tags} ${count}`).join();
+        return errors?.[0].message ?? Object.values(data.posts).map(print);
+      };
+      await invent('f', 1_500);
+      const top = 'orderBy: [{ count: DESC }], first: 4';
+      expect(await ask(top, 'orderBy: { key: DESC }, first: 1', 'first: 2')).toEqual([
+        'x 3,null 2,y 2,f0 1',
+        'y 2',
+        'null 2,f0 1',
+      ]);
+      for (const [args, message] of [
+        ['first: null', 'too many groups (limit 1000). Pass "first"'],
+        ['first: -1', '"first"'],
+        ['first: 1001', '"first"'],
+        ['orderBy: { count: DESC, key: ASC }', 'such as [{ count: DESC }, { key: ASC }]'],
+        ['orderBy: { count: null }', '"orderBy[0].count" must be ASC or DESC'],
+      ])
+        expect(await ask(args)).toContain(message);
+      for (const id of 'gh') await invent(id, 24_500);
+      expect(await ask(top)).toMatch(/limit 50000/);
+    }));
+
   test('a relation is filtered and counted for all its parents together', () =>
     withPosts(async ({ run, reads }) => {
       const readsOf = async (selection) => {
@@ -245,6 +278,8 @@ test('extensions run the same queries, with the same validation', () =>
       aggregate: { sum: { votes: 8 } },
       groups: [{ key: { authorId: 'ada' }, count: 1 }, { key: { authorId: 'bob' } }],
     });
+    const top = { model: 'Post', groupBy: ['votes'], orderBy: [{ count: 'DESC' }], first: 1 };
+    expect((await store.summarize(top)).groups).toMatchObject([{ key: { votes: 5 }, count: 2 }]);
     const cycle = {};
     cycle.not = cycle;
     for (const [options, message] of [
@@ -257,6 +292,8 @@ test('extensions run the same queries, with the same validation', () =>
       [{ where: { titel: { eq: '' } } }, 'Expected one of: id, title,'],
       [{ where: cycle }, 'nested too deeply (limit 16)'],
       [{ aggregate: { sum: ['title'] } }, 'Expected one of: votes, rank.'],
+      [{ first: 1 }, 'Add "groupBy"'],
+      [{ ...top, orderBy: [{ votes: 'ASC' }] }, 'Expected one of: count, key.'],
       [{ model: 'Nope' }, 'no model "Nope"'],
     ])
       await expect(store.summarize({ model: 'Post', ...options })).rejects.toThrow(message);
@@ -278,14 +315,16 @@ test("a schema's own names win over those of the query API", () =>
       await put('Task', 'a', { where: 'w', offset: 1, and: 1, not: true, null: 4, name: 'A' });
       await put('Task', 'b', { where: 'w', offset: 2, and: 2, filter: { isNull: 3 } });
       const { data, errors } =
-        await run(`query ($text: StringFilter_ = { eq: "A" }, $lists: TaskListFilter) {
+        await run(`query ($text: StringFilter_ = { eq: "A" }, $lists: TaskListFilter,
+        $byN: TaskGroupOrder = { n: ASC }, $byCount: TaskGroupOrder_ = { count: DESC }) {
         plain: tasksByPlace(where: "w", offset: { from: 2 }) { nodes { id } }
         skipped: tasksByPlace(where: "w", offset_: 1, where_: { not_: { and: { eq: 9 } } }) { nodes { id } }
         own: tasks(where: { and_: [{ not: { eq: true } }, { name: $text }] }) {
-          groups(by: [null_]) { __typename key { null } }
+          groups(by: [null_], orderBy: [$byCount]) { __typename key { null } }
         }
         embedded: tasks(where: { filter: { isNull: { eq: 3 }, isNull_: false } }) { nodes { id } }
         taskLists(where: $lists) { totalCount }
+        taskGroups(orderBy: [$byN]) { totalCount }
         taskByName(id: "x") { n }
         taskByName_(name: "A") { id }
       }`);
@@ -296,6 +335,7 @@ test("a schema's own names win over those of the query API", () =>
         own: { groups: [{ __typename: 'TaskGroup_', key: { null: 4 } }] },
         embedded: b,
         taskLists: { totalCount: 0 },
+        taskGroups: { totalCount: 0 },
         taskByName: null,
         taskByName_: { id: 'a' },
       });

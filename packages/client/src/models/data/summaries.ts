@@ -135,17 +135,22 @@ function emptySummary({ name, shape }: Model): Values {
 function shapeOf(fields: readonly Selected[]): Shape {
   const groups = new Map<string, Selected[]>();
   for (const { name, args, fields: inner } of fields) {
-    const given = Object.entries(args).filter(([, value]) => value !== undefined);
-    const list = given.map(([key, value]) => `${key}: ${literalOf(value)}`).join(' ');
+    const list = printMembers(args);
     const call = list === '' ? name : `${name}(${list})`;
     groups.set(call, [...(groups.get(call) ?? []), ...inner]);
   }
   return Object.fromEntries([...groups].map(([call, inner]) => [call, shapeOf(inner)]));
 }
 
-/** The arguments of a summary hold enum values and numbers. Anything else is quoted, so that a gateway refuses it. */
+function printMembers(members: Values): string {
+  const given = Object.entries(members).filter(([, value]) => value !== undefined);
+  return given.map(([name, value]) => `${literalOf(name)}: ${literalOf(value)}`).join(' ');
+}
+
+/** The arguments of a summary hold only names and numbers. Other text is quoted, so that a gateway refuses it. */
 function literalOf(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(literalOf).join(' ')}]`;
+  if (typeof value === 'object' && value !== null) return `{${printMembers(membersOf(value))}}`;
   const text = String(value);
   return /^\w+$/.test(text) ? text : JSON.stringify(text);
 }
