@@ -28,6 +28,25 @@ export function hasCode(error: unknown, code: string): boolean {
   );
 }
 
+/**
+ * Returns the messages that a form can show beside its inputs, by the name of the field: `{ title: 'Enter a title.' }`.
+ * They come from `@check`, a counter's bounds and unique indexes. A list's elements share the name of the list, and an
+ * embedded field has a name such as `address.city`. The result is empty for any other error, and for undefined.
+ */
+export function fieldErrors(error: unknown): Readonly<Record<string, string>> {
+  const messages = new Map<string, string>();
+  for (const { extensions } of CombinedGraphQLErrors.is(error) ? error.errors : []) {
+    const fields: unknown = extensions?.['fields'];
+    for (const field of Array.isArray(fields) ? (fields as unknown[]) : []) {
+      const { path, message } = Object(field) as Record<string, unknown>;
+      if (typeof path !== 'string' || typeof message !== 'string') continue;
+      const name = path.replace(/(\[\d*\])+$/, '');
+      if (!messages.has(name)) messages.set(name, message);
+    }
+  }
+  return Object.fromEntries(messages);
+}
+
 /** Returns whether a gateway or a proxy rejected the credential. */
 export function isUnauthenticated(error: unknown): boolean {
   if (ServerError.is(error) || ServerParseError.is(error)) return error.statusCode === 401;

@@ -3,7 +3,7 @@ import { Identity } from './identity/identity.ts';
 import { createLinkChain, type QuorateLinkOptions } from './links/link-chain.ts';
 
 export { isDenied } from './access.ts';
-export { ConflictError, IdentityError } from './errors.ts';
+export { ConflictError, fieldErrors, IdentityError } from './errors.ts';
 export { signIn, signOut, type SignOutOptions } from './links/identity-link.ts';
 export { indexedDbOutbox, type IndexedDbOutboxOptions } from './outbox/indexed-db-outbox.ts';
 export type { QuorateLinkOptions } from './links/link-chain.ts';

@@ -11,7 +11,7 @@ export { useFind } from './react/use-find.ts';
 export type { LiveRange } from './react/use-list.ts';
 export { useDraft, type Draft } from './react/use-draft.ts';
 export { isDenied } from './access.ts';
-export { ConflictError, IdentityError } from './errors.ts';
+export { ConflictError, fieldErrors, IdentityError } from './errors.ts';
 export type { DocumentChange } from './sync/json.ts';
 export type { Update, WriteOptions } from './keys/pending-write.ts';
 export type { FindOptions } from './keys/find-options.ts';

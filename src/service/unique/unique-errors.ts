@@ -2,6 +2,7 @@ import { badInput, StoreError } from '../../errors.ts';
 import { indexLimits, wildcard, type IndexDefinition } from '../../indexing/definition.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
 import { namesIn } from '../../json/pointer.ts';
+import type { FieldError } from '../../models/validation/field-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 
 interface Subject {
@@ -25,7 +26,13 @@ export function uniqueViolation(
         .join('.'),
     );
     const message = `Another ${keyspace} already has this ${names.map((name) => `"${name}"`).join(' and ')}, which must be unique${note}. Nothing was written. Use another value, or change that record first.`;
-    return new StoreError('UNIQUE_VIOLATION', message, { ...details, field: names.join(', ') });
+    const taken =
+      names.length > 1 ? 'This combination is already taken.' : 'This value is already taken.';
+    return new StoreError('UNIQUE_VIOLATION', message, {
+      ...details,
+      field: names.join(', '),
+      fields: names.map((path): FieldError => ({ path, message: taken })),
+    });
   }
   const message = `Another key in keyspace "${keyspace}" already has this value in unique index "${index}"${note}. Nothing was written. Use another value, or change that key first.`;
   return new StoreError('UNIQUE_VIOLATION', message, details);

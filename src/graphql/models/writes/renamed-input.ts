@@ -49,25 +49,29 @@ export function withInputNames<Thrown>(
 ): Thrown | StoreError {
   if (!apiShape || !(error instanceof StoreError) || error.outcome === 'UNKNOWN') return error;
   const { code, details } = error;
-  let { message } = error;
+  const names = new Map<string, string>();
   const rename = (path: string): string => {
     const named = inputPath(apiShape, path, input);
-    message = message.replaceAll(`ield "${path}"`, `ield "${named}"`);
+    names.set(path, named);
     return named;
   };
   const { field, fields } = details;
   const renamed = {
-    ...(typeof field === 'string' && { field: rename(field) }),
+    // A violation of a unique index lists all of its fields.
+    ...(typeof field === 'string' && { field: field.split(', ').map(rename).join(', ') }),
     ...(Array.isArray(fields) && {
       fields: fields.map((one: FieldError | string) =>
         typeof one === 'string' ? rename(one) : { ...one, path: rename(one.path) },
       ),
     }),
   };
-  return Object.keys(renamed).length === 0
-    ? error
-    : new StoreError(code, message, { ...details, ...renamed });
+  if (names.size === 0) return error;
+  const message = error.message.replace(quotedField, (path) => names.get(path) ?? path);
+  return new StoreError(code, message, { ...details, ...renamed });
 }
+
+/** Matches a field's path in the messages of checks and of unique indexes. */
+const quotedField = /(?<=(?:ield|has this|" and) ")[^"]+(?=")/g;
 
 function inputPath(shape: RecordShape, path: string, input: unknown): string {
   let fields: readonly Field[] | undefined = shape.fields;

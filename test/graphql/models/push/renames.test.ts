@@ -181,6 +181,10 @@ test('old operations get the same results after a rename, and new ones get the s
       ['site: {}', 'site.town'],
     ])
       expect((await update(input)).errors[0].message).toContain(message);
+    expect((await update('name: "bb"')).errors[0]).toMatchObject({
+      message: expect.stringContaining('already has this "name"'),
+      extensions: { field: 'name', fields: [{ path: 'name' }] },
+    });
     expect((await api.run(create('rank: 1', 'n'), ada)).errors[0].message).toContain('"name"');
     expect((await api.run('{ appRoleByName { id } }')).code).toBe('BAD_USER_INPUT');
     const { data } = await api.run(

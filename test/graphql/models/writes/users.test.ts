@@ -117,7 +117,11 @@ test('a unique violation names the field, and the other record only to its reade
       expect((await claim(run, 'first', ada)).code).toBeUndefined();
       const { errors, text } = await claim(there.run, 'second', bob);
       expect(errors[0].message).toContain('Another Handle already has this "name"');
-      expect(errors[0].extensions).toMatchObject({ code: 'UNIQUE_VIOLATION', field: 'name' });
+      expect(errors[0].extensions).toMatchObject({
+        code: 'UNIQUE_VIOLATION',
+        field: 'name',
+        fields: [{ path: 'name', message: 'This value is already taken.' }],
+      });
       expect(text).not.toContain('"first"');
       expect((await claim(there.run, 'third', ada)).errors[0].extensions.existingKey).toBe('first');
     },
