@@ -32,6 +32,8 @@ function extractFiles(guide: string): string {
   return markdown;
 }
 
+const readExtracted = (name: string): string => readFileSync(join(directory, name), 'utf8');
+
 /** Bundles a module that may import the extracted files. `quorate-client` resolves to its sources. */
 async function bundle(contents: string, options: BuildOptions = {}): Promise<string> {
   const source = (name: string): string => join(root, 'packages/client/src', `${name}.ts`);
@@ -72,6 +74,18 @@ async function openInBrowser(script: string) {
   );
   await opened.page.goto(`${edge.origin}/guide`);
   return opened;
+}
+
+/** Bundles a page that renders `element` with a client from `connect(…)`. */
+function bundlePage(imports: string, connectArguments: string, element: string): Promise<string> {
+  return bundle(`
+    import { ApolloProvider } from '@apollo/client/react';
+    import { connect } from 'quorate-client/connect';
+    import { createRoot } from 'react-dom/client';
+    ${imports}
+    createRoot(document.getElementById('root')).render(
+      <ApolloProvider client={connect(${connectArguments})}>${element}</ApolloProvider>,
+    );`);
 }
 
 async function storedValues(key: string): Promise<unknown[]> {
@@ -115,18 +129,81 @@ browserTest(
 
 browserTest('the hooks guide’s form saves its draft on blur', async () => {
   extractFiles('react-keys.md');
-  const script = await bundle(`
-    import { ApolloProvider } from '@apollo/client/react';
-    import { connect } from 'quorate-client/connect';
-    import { createRoot } from 'react-dom/client';
-    import { Summary } from './summary.tsx';
-    createRoot(document.getElementById('root')).render(
-      <ApolloProvider client={connect('/graphql')}><Summary /></ApolloProvider>,
-    );`);
+  const imports = "import { Summary } from './summary.tsx';";
+  const script = await bundlePage(imports, "'/graphql'", '<Summary />');
   const { page, problems } = await openInBrowser(script);
   await page.getByRole('textbox').fill('A draft');
   expect(await storedValues('summary')).toEqual([]);
   await page.getByRole('textbox').blur();
   await eventually(async () => expect(await storedValues('summary')).toEqual(['A draft']));
   expect(problems).toEqual([]);
+});
+
+browserTest('the hooks guide’s list drops a task that is finished', async () => {
+  extractFiles('react-keys.md');
+  const { errors } = await send(
+    edge,
+    `mutation {
+      createKeyspace(input: { name: "tasks", conflicts: MERGE }) { name }
+      createIndex(keyspace: "tasks", input: { name: "byAssignee", fields: ["/assignee", "/status"] }) { name }
+      put(keyspace: "tasks", key: "t1", value: { title: "Pack", assignee: "ada", status: "open" }) { writeId }
+    }`,
+  );
+  expect(errors).toBeUndefined();
+  const imports = "import { MyTasks } from './tasks.tsx';";
+  const script = await bundlePage(imports, "'/graphql'", '<MyTasks me="ada" />');
+  const { page, problems } = await openInBrowser(script);
+  await page.getByRole('button', { name: 'Pack' }).click();
+  await page.getByRole('button', { name: 'Pack' }).waitFor({ state: 'detached' });
+  expect(problems).toEqual([]);
+});
+
+test('the React quick start shows the schema that "quorate init" creates', () => {
+  extractFiles('react-quick-start.md');
+  const starter = readFileSync(join(root, 'examples/starter/schema.graphql'), 'utf8');
+  expect(starter).toContain(readExtracted('schema.graphql'));
+});
+
+browserTest('the React quick start’s lists and counts follow another window', async () => {
+  extractFiles('react-quick-start.md');
+  const { data } = await send(
+    edge,
+    `mutation {
+      pushSchema(sdl: ${JSON.stringify(readExtracted('schema.graphql'))}) { __typename }
+      createUserToken(claims: { sub: "ada" }) { token }
+    }`,
+  );
+  const token = JSON.stringify(data.createUserToken.token);
+  // Stands in for the output of graphql-codegen.
+  writeFileSync(
+    join(directory, 'api.generated.ts'),
+    `import { gql } from '@apollo/client';
+    export const UpNextDocument = gql(${JSON.stringify(readExtracted('up-next.graphql'))});`,
+  );
+  const define = { 'import.meta.env.VITE_DEV_TOKEN': token };
+  const list = await openInBrowser(await bundle("import './main.tsx';", { define }));
+  const upNext = await openInBrowser(
+    await bundlePage(
+      "import { UpNext } from './up-next.tsx';",
+      `'/app/graphql', { credential: ${token} }`,
+      '<UpNext ownerId="ada" />',
+    ),
+  );
+  const add = async (title: string) => {
+    await list.page.getByLabel('New item').fill(title);
+    await list.page.getByRole('button', { name: 'Add' }).click();
+  };
+
+  await upNext.page.getByText('Up next (0)').waitFor();
+  await add('Water the plants');
+  await list.page.getByText('1 open').waitFor();
+  await upNext.page.getByText('Water the plants').waitFor();
+  await upNext.page.getByText('Up next (1)').waitFor();
+  await list.page.getByRole('button', { name: 'Finish' }).click();
+  await upNext.page.getByText('Up next (0)').waitFor();
+  await list.page.getByRole('button', { name: 'Show done items' }).click();
+  await list.page.getByText('1 done').waitFor();
+  await add('');
+  await list.page.getByText('Enter 1 to 200 characters.').waitFor();
+  expect([list.problems, upNext.problems]).toEqual([[], []]);
 });
