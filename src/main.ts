@@ -46,17 +46,14 @@ function checkNodeVersion(): void {
   );
 }
 
-/** Reads the version from package.json. This file runs from both `src/` and `dist/src/`. */
+/** Reads the version from package.json. This file runs from both `src/` and `dist/`. */
 function readVersion(): string {
-  for (const path of ['../package.json', '../../package.json']) {
-    try {
-      const text = readFileSync(new URL(path, import.meta.url), 'utf8');
-      return (JSON.parse(text) as { version: string }).version;
-    } catch {
-      // Try the next path.
-    }
+  try {
+    const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8');
+    return (JSON.parse(text) as { version: string }).version;
+  } catch {
+    return 'unknown';
   }
-  return 'unknown';
 }
 
 /** Prints an error and returns the exit code. */

@@ -256,7 +256,7 @@ function readMigrations(directory: string): readonly Migration[] {
   });
 }
 
-/** Searches the parent directories, so that it works from both `src/` and `dist/src/`. */
+/** Searches the parent directories, so that it works from both `src/` and `dist/`. */
 function findMigrationsDirectory(): string {
   let directory = dirname(fileURLToPath(import.meta.url));
   while (!existsSync(join(directory, 'migrations'))) {
