@@ -5,7 +5,7 @@ import { formatPath, namesIn } from '../json/pointer.ts';
 export interface FieldOptions {
   /** The `fields` whose strings are indexed by their `foldCase`. */
   readonly caseInsensitiveFields?: readonly string[] | undefined;
-  /** The `fields` in which a string that spells a number, such as "1.50", is indexed as that number. */
+  /** The `fields` in which a numeric string, such as "1.50", is indexed as a number. */
   readonly decimalFields?: readonly string[] | undefined;
   readonly defaults?: readonly FieldDefault[] | undefined;
 }
@@ -46,7 +46,7 @@ export function toIndexInput(index: IndexInput): IndexInput {
   };
 }
 
-/** How a field compares strings: by their bytes, by their `foldCase`, or by the numbers that they spell. */
+/** How a field compares strings: by their bytes, by their `foldCase`, or by their numeric value. */
 export type Collation = 'exact' | 'caseInsensitive' | 'decimal';
 
 /** Returns the collation of the field at this position of the index. */

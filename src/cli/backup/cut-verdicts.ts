@@ -68,9 +68,9 @@ export class CutVerdicts {
       verdictOf(await records.read(intent.transaction, times), intent);
     const verdict = await readVerdict();
     if (verdict) return verdict === 'aborted';
-    // A missing record means "undecided" only while the intent stands. Afterward, it may have been purged.
-    const standing = intentOf((await readChosen(coordinator, key, times)).cell);
-    if (standing && attemptOf(standing) === attemptOf(intent)) return true;
+    // A missing record means "undecided" only while the key has the intent. Afterward, it may have been purged.
+    const current = intentOf((await readChosen(coordinator, key, times)).cell);
+    if (current && attemptOf(current) === attemptOf(intent)) return true;
     return (await readVerdict()) === 'aborted';
   }
 }

@@ -20,6 +20,7 @@ export type BackupRecord =
   | {
       readonly backup: {
         readonly format: number;
+        /** The start time. Its name is part of the file format, and cannot change. */
         readonly begunAt: string;
         /** Absent in older backups, which have no checksums and no `keyspaceEnd` records. */
         readonly checksum?: 'sha256';

@@ -40,7 +40,7 @@ const jsonAfterComment = /^\s*(?:(?:\/\/|\/\*|#|```).*[\r\n]\s*)+(?:\[\s*)?\{\s*
 const escapedJsonArray = /^\[\{.*\}, \\n \{"/;
 const modelFlags = ['time-zone', 'dst', 'null', 'list-separator'];
 
-/** Returns a reader that tells JSON from CSV by the first character, unless `--format` is set. */
+/** Returns a reader that detects JSON or CSV from the first character, unless `--format` is set. */
 export function createRowReader(flags: Flags): RowReader {
   const encodingName = stringFlag(flags, 'encoding');
   const encoding = encodingName === undefined ? undefined : resolveEncoding(encodingName);

@@ -69,7 +69,7 @@ export class ConsensusCoordinator implements Consensus {
     // The prepare would fence the key's leader, or preempt this gateway's current round.
     if (placed.lead || this.#queues.get(refName(placed.ref))) return;
     const key = withEpochFence(placed);
-    // An older ballot has no grace period left, so a promise that is never used delays nobody.
+    // An older ballot has no grace period left, so an unused promise delays no other proposer.
     const preparing = ballots
       .next(key.ref, 0, { backdateMs: promiseGraceMs + 1 })
       .then((ballot) => prepare(clock, key, { ballot, plan: majorityPlan(key, plan) }))

@@ -46,7 +46,7 @@ const text = ['startsWith', 'contains'] as const;
 export type Operator =
   (typeof equality | typeof bounds | typeof text)[number] | 'ignoreCase' | 'has';
 
-/** Returns the operators of any type but an embedded one, which has a filter of its own. */
+/** Returns the operators of a field type. An embedded type has a nested filter instead. */
 export function operatorsOf(type: FieldType): readonly Operator[] {
   if (type.kind === 'list') return isComparable(type.item) ? ['has', 'isNull'] : ['isNull'];
   if (!isComparable(type)) return ['isNull'];

@@ -13,7 +13,7 @@ import { memberName } from '../../../models/aliases.ts';
 
 export const aggregateOperators = ['sum', 'avg', 'min', 'max'] as const;
 
-/** What a document selects on a connection. */
+/** The page and summaries that a document selects on a connection. */
 export interface Selection {
   readonly needsPage: boolean;
   /** One pass for each grouping, or one in all if there is none. Empty if no summary is selected. */
