@@ -683,7 +683,7 @@ export type MutationCreateTenantArgs = {
 
 
 export type MutationCreateUserTokenArgs = {
-  claims: Scalars['JSON']['input'];
+  claims?: InputMaybe<Scalars['JSON']['input']>;
   ttlSeconds?: InputMaybe<Scalars['Int']['input']>;
 };
 
@@ -2439,7 +2439,7 @@ export type MutationResolvers<ContextType = RequestContext, ParentType extends R
   createIndex?: Resolver<ResolversTypes['Index'], ParentType, ContextType, RequireFields<MutationCreateIndexArgs, 'input' | 'keyspace'>>;
   createKeyspace?: Resolver<ResolversTypes['Keyspace'], ParentType, ContextType, RequireFields<MutationCreateKeyspaceArgs, 'input'>>;
   createTenant?: Resolver<ResolversTypes['Tenant'], ParentType, ContextType, RequireFields<MutationCreateTenantArgs, 'input'>>;
-  createUserToken?: Resolver<ResolversTypes['UserToken'], ParentType, ContextType, RequireFields<MutationCreateUserTokenArgs, 'claims'>>;
+  createUserToken?: Resolver<ResolversTypes['UserToken'], ParentType, ContextType, Partial<MutationCreateUserTokenArgs>>;
   delete?: Resolver<ResolversTypes['DeletePayload'], ParentType, ContextType, RequireFields<MutationDeleteArgs, 'key' | 'keyspace' | 'sloppy'>>;
   deleteMany?: Resolver<ResolversTypes['DeleteManyPayload'], ParentType, ContextType, RequireFields<MutationDeleteManyArgs, 'keys' | 'keyspace'>>;
   deleteRange?: Resolver<ResolversTypes['DeleteRangePayload'], ParentType, ContextType, RequireFields<MutationDeleteRangeArgs, 'keyspace'>>;

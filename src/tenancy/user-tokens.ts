@@ -27,6 +27,8 @@ interface SigningKey {
   readonly secret: Buffer;
   /** The encoded JWT header, whose `kid` names this key. */
   readonly header: string;
+  /** The header of a visitor's token. Earlier releases refuse it, instead of showing rules its `iss` and `exp`. */
+  readonly visitorHeader: string;
 }
 
 /**
@@ -42,14 +44,20 @@ export class UserTokens {
     this.#clock = clock;
   }
 
-  /** Issues a token that expires no later than the issuer's credential. Throws BAD_USER_INPUT. */
+  /**
+   * Issues a token that expires no later than the issuer's credential. Without `claimsJson`, it is a visitor's. Throws
+   * BAD_USER_INPUT.
+   */
   issue(
     issuer: Principal,
-    request: { readonly claimsJson: string; readonly ttlSeconds?: number | null | undefined },
+    request: {
+      readonly claimsJson: string | undefined;
+      readonly ttlSeconds?: number | null | undefined;
+    },
   ): { token: string; expiresAtMs: number } {
     const [key] = this.#keys;
     if (!key) throw new Error('at least one signing key is required');
-    const claims = parseClaims(request.claimsJson);
+    const claims = request.claimsJson === undefined ? undefined : parseClaims(request.claimsJson);
     const ttlSeconds = checkInteger('ttlSeconds', request.ttlSeconds, ttlRange);
     const nowSeconds = this.#clock.nowMs() / 1_000;
     const exp = Math.min(
@@ -59,7 +67,7 @@ export class UserTokens {
     const { tenant, keyspaces, apiKey, configuredKey } = issuer;
     const quorate: Grant = { tenant, keyspaces, apiKey, configuredKey };
     const payload = { ...claims, iss: userTokenIssuer, iat: Math.floor(nowSeconds), exp, quorate };
-    const message = `${key.header}.${encode(payload)}`;
+    const message = `${claims ? key.header : key.visitorHeader}.${encode(payload)}`;
     const token = `${message}.${sign(key, message)}`;
     if (token.length <= maxTokenLength) return { token, expiresAtMs: exp * 1_000 };
     throw badInput(
@@ -87,16 +95,21 @@ export class UserTokens {
       throw unauthenticated(
         "Invalid token: it is not signed with one of this cluster's signing keys. Create a new one.",
       );
-    const payload = Buffer.from(token.slice(key.header.length + 1, end), 'base64url').toString();
+    const payload = Buffer.from(token.slice(token.indexOf('.') + 1, end), 'base64url').toString();
     const { quorate, ...claims } = JSON.parse(payload) as Claims & { quorate: Grant };
     const expiresAtMs = Number(claims['exp']) * 1_000;
     if (expiresAtMs <= this.#clock.nowMs()) throw unauthenticated('The token has expired.');
-    return { ...quorate, role: 'USER', claims, expiresAtMs, credential: subjectCredential(claims) };
+    const credential = subjectCredential(claims);
+    const visitor: Principal = { ...quorate, role: 'USER', expiresAtMs, credential };
+    return claims['sub'] === undefined ? visitor : { ...visitor, claims };
   }
 
   /** Compares the whole header, so a token cannot choose another algorithm. */
   #keyOf(token: string): SigningKey | undefined {
-    return this.#keys.find(({ header }) => token.startsWith(`${header}.`));
+    return this.#keys.find(
+      ({ header, visitorHeader }) =>
+        token.startsWith(`${header}.`) || token.startsWith(`${visitorHeader}.`),
+    );
   }
 }
 
@@ -104,7 +117,8 @@ export class UserTokens {
 function deriveKey(signingKey: string): SigningKey {
   const secret = Buffer.from(hkdfSync('sha256', signingKey, '', 'quorate user token', 32));
   const kid = hash('sha256', secret, 'hex').slice(0, 16);
-  return { secret, header: encode({ alg: 'HS256', typ: 'JWT', kid }) };
+  const headerOf = (id: string): string => encode({ alg: 'HS256', typ: 'JWT', kid: id });
+  return { secret, header: headerOf(kid), visitorHeader: headerOf(`${kid}-visitor`) };
 }
 
 function sign({ secret }: SigningKey, message: string): string {

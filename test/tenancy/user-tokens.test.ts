@@ -42,6 +42,19 @@ describe('a token from createUserToken', () => {
     expect(user.claims).not.toHaveProperty('quorate');
   });
 
+  test('without claims, is a visitor like a USER API key, and is limited like any token', async () => {
+    const { world, gateway, admin, prefix } = await setUp({ keyspaces: ['app-*'] });
+    const { token, expiresAtMs } = issue(gateway, admin, undefined);
+    const visitor = await openGateway(world).signIn(token);
+    expect(visitor).toMatchObject({ role: 'USER', keyspaces: ['app-*'], expiresAtMs });
+    expect(visitor.claims).toBeUndefined();
+    // An earlier release knows only the header of a user's token. It would show this token's claims to the rules.
+    const user = issue(gateway, admin, { sub: 'ada' }).token;
+    expect(decodeProtectedHeader(token)).not.toEqual(decodeProtectedHeader(user));
+    await gateway.tenants.revokeKey(prefix);
+    await expect(gateway.signIn(token)).rejects.toThrow('revoked');
+  });
+
   test('expires after its time to live, or with the issuing key', async () => {
     const { world, gateway, admin } = await setUp();
     const { token } = issue(gateway, admin, { sub: 'ada' }, 60);

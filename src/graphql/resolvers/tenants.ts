@@ -109,7 +109,7 @@ export const tenantMutations: Required<Pick<MutationResolvers, TenantMutationNam
     }),
   revokeApiKey: (_root, { prefix }, { tenants }) => tenants.revokeKey(prefix),
   createUserToken: (_root, { claims, ttlSeconds }, { tenants, principal }) => {
-    const request = { claimsJson: claims.text, ttlSeconds };
+    const request = { claimsJson: claims?.text, ttlSeconds };
     const { token, expiresAtMs } = tenants.userTokens.issue(principal, request);
     return { token, expiresAt: formatTime(expiresAtMs) };
   },
