@@ -7,14 +7,14 @@ interface Result {
   readonly errors?: readonly [{ readonly message: string }];
 }
 
-async function createToken(sub: string): Promise<{ status: number; body: object }> {
+async function createToken(sub: string | null): Promise<{ status: number; body: object }> {
   try {
     const response = await fetch(`${gatewayUrl}/graphql`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({
-        query: 'mutation ($claims: JSON!) { createUserToken(claims: $claims) { token } }',
-        variables: { claims: { sub } },
+        query: 'mutation ($claims: JSON) { createUserToken(claims: $claims) { token } }',
+        variables: { claims: sub === null ? null : { sub } },
       }),
     });
     const { data, errors } = (await response.json()) as Result;
@@ -26,12 +26,12 @@ async function createToken(sub: string): Promise<{ status: number; body: object 
   }
 }
 
-/** Serves `POST /dev-sign-in?user=ID` from Vite's local servers. */
+/** Serves `POST /dev-sign-in?user=ID` from Vite's local servers. Without `user`, the token is a visitor's. */
 export function devSignIn(): Plugin {
   const install = ({ middlewares }: { middlewares: Connect.Server }): void => {
     middlewares.use('/dev-sign-in', ({ method, url = '' }, response, next) => {
       if (method !== 'POST') return next();
-      const user = new URLSearchParams(url.split('?')[1]).get('user') ?? '';
+      const user = new URLSearchParams(url.split('?')[1]).get('user');
       void createToken(user).then(({ status, body }) => {
         response.writeHead(status, { 'content-type': 'application/json' });
         response.end(JSON.stringify(body));

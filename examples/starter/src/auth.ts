@@ -6,12 +6,14 @@ import { useState } from 'react';
 /** Tokens last an hour. */
 const renewalMs = 30 * 60_000;
 
-let current: { user: string; token: Promise<string>; renewAt: number } | undefined;
+let current: { user: string | null; token: Promise<string>; renewAt: number } | undefined;
 
-/** Returns the token of this tab's user. The client calls this often, so the token is kept in memory. */
-export async function getToken(): Promise<string | undefined> {
+/**
+ * Returns the token of this tab's user, or a visitor's if the tab is signed out: in development, a request without a
+ * token is an OPERATOR's. The client calls this often, so the token is kept in memory.
+ */
+export async function getToken(): Promise<string> {
   const user = sessionStorage.getItem('user');
-  if (user === null) return undefined;
   if (current?.user !== user || Date.now() > current.renewAt) {
     const next = { user, token: fetchToken(user), renewAt: Date.now() + renewalMs };
     next.token.catch(() => (next.renewAt = Date.now() + 1_000));
@@ -20,8 +22,9 @@ export async function getToken(): Promise<string | undefined> {
   return current.token;
 }
 
-async function fetchToken(user: string): Promise<string> {
-  const response = await fetch(`/dev-sign-in?${new URLSearchParams({ user })}`, { method: 'POST' });
+async function fetchToken(user: string | null): Promise<string> {
+  const query = new URLSearchParams(user === null ? {} : { user });
+  const response = await fetch(`/dev-sign-in?${query}`, { method: 'POST' });
   const { token, message } = (await response.json()) as { token: string; message?: string };
   if (!response.ok) throw new Error(message);
   return token;
