@@ -38,7 +38,14 @@ export function openDataDirectory(path: string): string {
 }
 
 /** The files and folders of a local cluster; `*` stands for any suffix. */
-const ownEntries = ['password*', 'signing-key*', 'cluster.json*', 'gateway.lock*', 'replica-*'];
+const ownEntries = [
+  'password*',
+  'signing-key*',
+  'cluster.json*',
+  'gateway.lock*',
+  'cluster.seeded*',
+  'replica-*',
+];
 
 /**
  * Keeps the password, the signing key and the databases out of the user's repository. If the directory holds other
@@ -76,6 +83,17 @@ export function loadOrCreateSecret(directory: string, name: string, random: Rand
     writeAtomically(path, `${secret}\n`);
     return secret;
   });
+}
+
+const seedMarker = 'cluster.seeded';
+
+/** Returns whether `quorate dev --seed` has finished an import into this cluster. */
+export function isSeeded(directory: string): boolean {
+  return existsSync(join(directory, seedMarker));
+}
+
+export function markSeeded(directory: string): void {
+  withDirectoryErrors(directory, () => writeAtomically(join(directory, seedMarker), ''));
 }
 
 export function readClusterRecord(directory: string): ClusterRecord | undefined {

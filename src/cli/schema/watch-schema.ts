@@ -8,7 +8,7 @@ import { readSchemaFile, sendPush } from './push-client.ts';
 import { formatBuilding } from './push.ts';
 
 export interface SchemaWatch {
-  /** Resolves when the first push has succeeded or failed. */
+  /** Resolves when the first push has failed, or has succeeded and `afterPush` has finished. */
   readonly started: Promise<void>;
   stop(): void;
 }
@@ -23,12 +23,14 @@ const keepsServing = 'Still serving the previous schema, if any. Save the file t
  * Pushes a file now and whenever it changes, allowing breaking changes.
  *
  * It polls by path, which also works for editors that save by renaming, and on mounts without change events. A save is
- * pushed once two reads agree, so that a half-written or briefly missing file is not.
+ * pushed once two reads agree, so that a half-written or briefly missing file is not. The next save waits for
+ * `afterPush`, which runs after each successful push and must not reject.
  */
 export function watchSchema(
   file: string,
   gateway: Pick<GatewayAddress, 'url' | 'apiKey'>,
   ctx: CliContext,
+  afterPush?: () => Promise<void>,
 ): SchemaWatch {
   const address = { ...gateway, clock: ctx.clock, timeoutMs: pushTimeoutMs };
   let isStopped = false;
@@ -43,7 +45,9 @@ export function watchSchema(
     const contents = readContents(file);
     const isDue = isDeepStrictEqual(contents, seen) && !isDeepStrictEqual(contents, handled);
     seen = contents;
-    const mustRetry = isDue && !(await push(file, contents, address, output));
+    const outcome = isDue ? await push(file, contents, address, output) : undefined;
+    if (outcome === 'pushed' && !isStopped) await afterPush?.();
+    const mustRetry = outcome === 'retry';
     if (isDue && !mustRetry) handled = contents;
     if (!isStopped) cancel = ctx.clock.after(mustRetry ? retryMs : pollMs, () => void poll());
   };
@@ -56,16 +60,16 @@ export function watchSchema(
   };
 }
 
-/** Returns false if the same contents may succeed later. */
+/** Returns `retry` if the same contents may succeed later. */
 async function push(
   file: string,
   contents: Contents,
   address: GatewayAddress,
   ctx: CliContext,
-): Promise<boolean> {
+): Promise<'pushed' | 'refused' | 'retry'> {
   if ('error' in contents) {
     ctx.printErr(`${contents.error}\n${keepsServing}`);
-    return true;
+    return 'refused';
   }
   const { sdl } = contents;
   try {
@@ -73,17 +77,17 @@ async function push(
     const response = await sendPush(address, { sdl, force: !isEmptySchema(sdl) }, ctx);
     if ('refused' in response) {
       ctx.printErr(formatRefusal({ file, sdl }, response.refused) + keepsServing);
-      return true;
+      return 'refused';
     }
     const result = response.pushSchema;
     const report = formatWarnings({ file, sdl }, result) + formatResult(file, result);
     ctx.print(report + result.building.map(formatBuilding).join(''));
-    return true;
+    return 'pushed';
   } catch (error) {
     const isFinal = error instanceof RejectedError && !error.isRetryable;
     const next = isFinal ? keepsServing : `Trying again in ${retryMs / 1_000} seconds.\n`;
     ctx.printErr(`Cannot push ${file}: ${(error as Error).message}\n${next}`);
-    return isFinal;
+    return isFinal ? 'refused' : 'retry';
   }
 }
 

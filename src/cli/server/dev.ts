@@ -18,6 +18,7 @@ import type { CliContext } from '../context.ts';
 import { migrateAll } from '../maintenance/migrate.ts';
 import { readSchemaFile } from '../schema/push-client.ts';
 import { watchSchema } from '../schema/watch-schema.ts';
+import { prepareSeed, type Seed } from '../transfer/seed/seed.ts';
 import { formatBanner } from './banner.ts';
 import { type DevSettings, loadDevConfig } from './dev-config.ts';
 import { type DevLayout, parseLayout } from './dev-layout.ts';
@@ -33,6 +34,7 @@ interface DevOptions extends DevSettings, DevLayout {
   readonly selection: DevLayout['selection'];
   readonly workers: number;
   readonly schemaFile: string | undefined;
+  readonly seedFile: string | undefined;
 }
 
 /** Starts the databases and then a gateway. They stop in reverse order, even after an error. */
@@ -41,6 +43,8 @@ export async function devCommand(flags: Flags, ctx: CliContext): Promise<number>
   const configure = loadDevConfig(stringFlag(flags, 'config'), options, ctx.env);
   await checkExtensions(configure());
   if (options.schemaFile !== undefined) readSchemaFile(options.schemaFile);
+  const { seedFile, directory } = options;
+  const seed = seedFile === undefined ? undefined : prepareSeed(seedFile, directory, ctx);
   const log = createLog(options.logLevel);
   const shutdown = listenForShutdown(log, ctx);
   ctx.printErr(formatStartMessage(options));
@@ -57,7 +61,7 @@ export async function devCommand(flags: Flags, ctx: CliContext): Promise<number>
       signingKeys: [loadOrCreateSecret(options.directory, 'signing-key', ctx.random)],
     });
     for (const warning of configWarnings(config, ctx.env)) log.warn(warning);
-    return await runGateway({ config, log, shutdown, cluster, options, ctx });
+    return await runGateway({ config, log, shutdown, cluster, options, seed, ctx });
   } finally {
     await view?.close();
     await cluster.stop();
@@ -84,11 +88,12 @@ interface DevRun {
   readonly shutdown: ShutdownSignal;
   readonly cluster: EmbeddedCluster;
   readonly options: DevOptions;
+  readonly seed: Seed | undefined;
   readonly ctx: CliContext;
 }
 
 async function runGateway(run: DevRun): Promise<number> {
-  const { config, log, shutdown, cluster, options, ctx } = run;
+  const { config, log, shutdown, cluster, options, seed, ctx } = run;
   const { workers: count, selection } = options;
   const { initialMembers } = selection;
   const replicaSource = initialMembers && { dataDirectory: options.directory };
@@ -97,10 +102,16 @@ async function runGateway(run: DevRun): Promise<number> {
   let resizing = Promise.resolve();
   const { schemaFile } = options;
   const address = { url: gateway.url, apiKey: undefined };
-  const watch = schemaFile === undefined ? undefined : watchSchema(schemaFile, address, ctx);
+  // A failed seed ends the command, so that nobody works with half of the sample data.
+  const { promise: failure, reject } = Promise.withResolvers<never>();
+  let seeding: Promise<void> | undefined;
+  const seedOnce = async (): Promise<void> =>
+    (seeding ??= seed?.(gateway.url, () => shutdown.isRequested()).catch(reject));
+  const watch =
+    schemaFile === undefined ? undefined : watchSchema(schemaFile, address, ctx, seedOnce);
   try {
-    // The banner comes after the first push, because scripts take it to mean that the API is ready.
-    await Promise.race([watch?.started, shutdown.exitCode]);
+    // The banner comes after the first push and the seed, because scripts take it to mean that the API is ready.
+    await Promise.race([failure, watch?.started, shutdown.exitCode]);
     if (!shutdown.isRequested()) {
       const { url } = gateway;
       const { directory: dataDirectory, roundTripMs } = options;
@@ -110,10 +121,10 @@ async function runGateway(run: DevRun): Promise<number> {
       ctx.print(formatBanner({ url, replicas, dataDirectory, roundTripMs, config: actual, color }));
       if (initialMembers) resizing = moveData(run, url);
     }
-    return await shutdown.exitCode;
+    return await Promise.race([failure, shutdown.exitCode]);
   } finally {
     watch?.stop();
-    await resizing;
+    await Promise.all([seeding, resizing]);
     await drainWithTimeout(gateway, { clock: ctx.clock, log, shutdown: config.shutdown });
   }
 }
@@ -152,6 +163,10 @@ function parseDevOptions(flags: Flags, { env }: CliContext): DevOptions {
   if (!logLevels.includes(logLevel)) {
     throw new UsageError(`--log-level must be one of ${logLevels.join(', ')}; got "${logLevel}".`);
   }
+  const schemaFile = stringFlag(flags, 'schema');
+  const seedFile = stringFlag(flags, 'seed');
+  if (seedFile !== undefined && schemaFile === undefined)
+    throw new UsageError('--seed requires --schema, which declares the models of its records.');
   const dataDir = stringFlag(flags, 'data-dir', env['QUORATE_DATA_DIR']) ?? '.quorate';
   const directory = openDataDirectory(dataDir);
   const layout = layoutIn(directory);
@@ -165,8 +180,16 @@ function parseDevOptions(flags: Flags, { env }: CliContext): DevOptions {
   const replicationFactor = factor ?? defaultReplicationFactor(selection);
   const workers = parseWorkerCount(flags);
   const listen = { port: port ?? 4000, host };
-  const schemaFile = stringFlag(flags, 'schema');
-  return { directory, ...layout, replicationFactor, listen, logLevel, workers, schemaFile };
+  return {
+    directory,
+    ...layout,
+    replicationFactor,
+    listen,
+    logLevel,
+    workers,
+    schemaFile,
+    seedFile,
+  };
 }
 
 const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'silent'];

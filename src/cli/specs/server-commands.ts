@@ -29,11 +29,13 @@ export const serverCommands = {
       'Starts embedded Postgres replicas and a gateway that needs no API key, with the tenant "demo" and the keyspaces "demo" and "profiles". Data is preserved between runs.',
       '--config adds keyspaces, access rules, API keys and other settings from a file in the format of "serve". Omit replicas, signingKeys, partitions and the settings that have an option below. "tenant" defaults to auth.anonymousTenant, or "demo". Configured rules replace the stored ones at every start.',
       '--schema pushes to the same default tenant. Breaking changes need no flag, but stored data must still fit. If a save is refused, its errors are printed and the previous schema stays in use.',
+      '--seed imports sample records after the first successful push, once per data directory. Its file is one JSON object, such as {"Profile": [{"id": "ada", "name": "Ada"}]}. The entire file is checked first, and a problem ends the command. An interrupted import finishes at the next start, and never changes a record that exists or was deleted. To start over, delete the data directory.',
       shutdown,
     ],
     options: {
       config: { value: 'FILE', help: 'Configuration file, in YAML or JSON' },
       schema: { value: 'FILE', help: 'Schema file to push at the start and on every save' },
+      seed: { value: 'FILE', help: 'JSON file with sample records to import once. Needs --schema' },
       replicas: {
         value: 'N',
         help: 'Number of replicas, from 1 to 16. Changing it moves existing data while the cluster serves requests',
@@ -72,6 +74,7 @@ export const serverCommands = {
     examples: [
       'quorate dev',
       'quorate dev --schema schema.graphql',
+      'quorate dev --schema schema.graphql --seed seed.json',
       'quorate dev --config quorate.yaml',
       'quorate dev --replicas 5 --zones a,b,c --port 4100',
       'quorate dev --regions eu,us --round-trip-ms 80',

@@ -29,15 +29,24 @@ const hints: readonly (readonly [RegExp, string])[] = [
   [/^"/, 'A string must end on its line, with tabs and backslashes escaped.'],
 ];
 
-/** Returns the first syntax error in a text whose lines end with LF, or undefined if there is none. */
-export function findSyntaxProblem(text: string): SyntaxProblem | undefined {
+/** Returns the line and column of an offset, as in `3:14`. */
+export function locate(text: string, offset: number): string {
+  const lines = text.slice(0, offset).split('\n');
+  return `${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`;
+}
+
+/**
+ * Returns the first syntax error in a text whose lines end with LF, or undefined if there is none. `endAdvice` is the
+ * advice for text that follows the first value.
+ */
+export function findSyntaxProblem(text: string, endAdvice = ''): SyntaxProblem | undefined {
   /** For each open object or list, the state that follows one of its values. */
   const open: State[] = [];
   let state: State = 'value';
   let previous = '';
   for (const { 0: token, index: offset } of text.matchAll(tokenPattern)) {
     const next = advance(state, token, open);
-    if (next === undefined) return { offset, message: describe(state, token, previous) };
+    if (next === undefined) return { offset, message: describe(state, token, previous, endAdvice) };
     [state, previous] = [next, token];
   }
   if (state === 'end') return undefined;
@@ -78,9 +87,9 @@ function isScalar(token: string): boolean {
   }
 }
 
-function describe(state: State, token: string, previous: string): string {
+function describe(state: State, token: string, previous: string, endAdvice: string): string {
   if (previous === ',' && /^[}\]]$/.test(token)) return `Remove the comma before "${token}".`;
   const hint = isScalar(token) ? undefined : hints.find(([pattern]) => pattern.test(token))?.[1];
-  const advice = hint ?? (state === 'end' ? 'A file holds one transaction.' : '');
+  const advice = hint ?? (state === 'end' ? endAdvice : '');
   return `Expected ${expectations[state]}; got ${truncate(token, 40)}. ${advice}`.trimEnd();
 }

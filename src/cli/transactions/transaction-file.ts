@@ -8,7 +8,7 @@ import { standardStreams, type CliContext } from '../context.ts';
 import { checkInputFile } from '../file-paths.ts';
 import { decodeChunks, FileError, resolveEncoding } from '../transfer/decode.ts';
 import { leaf, list, object, oneOf, ShapeError } from './json-shape.ts';
-import { findSyntaxProblem, type SyntaxProblem } from './json-syntax.ts';
+import { findSyntaxProblem, locate, type SyntaxProblem } from './json-syntax.ts';
 
 /** The arguments of `transact`. Every scalar and value is the `RawJson` from the file. */
 export interface TransactionFile {
@@ -81,13 +81,11 @@ export async function readTransactionFile(
 }
 
 function parseTransaction(text: string, name: string): TransactionFile {
-  const fail = ({ offset, message }: SyntaxProblem): UsageError => {
-    const lines = text.slice(0, offset).split('\n');
-    return new UsageError(`${name}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}: ${message}`);
-  };
+  const fail = ({ offset, message }: SyntaxProblem): UsageError =>
+    new UsageError(`${name}:${locate(text, offset)}: ${message}`);
   if (text.trim() === '')
     throw new UsageError(`${name} is empty. Expected a JSON object with checks and writes.`);
-  const problem = findSyntaxProblem(text);
+  const problem = findSyntaxProblem(text, 'A file holds one transaction.');
   if (problem) throw fail(problem);
   try {
     return transaction({ ...rootSource(text).span, text, path: '' }) as TransactionFile;

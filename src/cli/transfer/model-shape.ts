@@ -1,12 +1,13 @@
 import { editDistance } from '../../config/suggest.ts';
 import { toLabeledShape } from '../../models/current-names.ts';
-import type { RecordShape } from '../../models/model.ts';
+import type { RecordShape, Relation } from '../../models/model.ts';
 import { newField } from '../client/graphql-client.ts';
 import type { DataClient } from '../data/data-client.ts';
 import { looseName } from './columns.ts';
 
-interface ListedModel {
+export interface ListedModel {
   readonly shape: RecordShape;
+  readonly relations: readonly Relation[];
   /** The name in the schema file, if it is not the keyspace's. */
   readonly declaredAs?: string;
 }
@@ -45,7 +46,7 @@ export async function fetchShapes(client: DataClient): Promise<readonly RecordSh
   return [...shapes.values()].map(toLabeledShape);
 }
 
-async function fetchModels(client: DataClient): Promise<readonly ListedModel[]> {
+export async function fetchModels(client: DataClient): Promise<readonly ListedModel[]> {
   const { models: catalog } = await client.request<{
     models?: { models: readonly ListedModel[] };
   }>(`{ __typename ${newField('models', 'models')} }`, {});

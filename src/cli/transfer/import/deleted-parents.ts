@@ -88,13 +88,22 @@ export class DeletedParents {
 /** Returns those of up to 500 keys that were written and no longer exist. */
 export async function findDeleted(
   keys: readonly string[],
-  { client, keyspace }: ReadTarget,
+  target: ReadTarget,
 ): Promise<ReadonlySet<string>> {
-  if (keys.length === 0) return new Set();
+  const written = await findWritten(keys, target);
+  return new Set(written.keys().filter((key) => !written.get(key)));
+}
+
+/** Returns those of up to 500 keys that were ever written, and whether each still exists. */
+export async function findWritten(
+  keys: readonly string[],
+  { client, keyspace }: ReadTarget,
+): Promise<ReadonlyMap<string, boolean>> {
+  if (keys.length === 0) return new Map();
   const variables = { keyspace, keys: [...new Set(keys)], ...client.commonVariables() };
   const { getMany } = await client.request<Response>(query, variables);
-  const gone = getMany.entries.filter(({ current }) => !current.exists && current.updatedAt);
-  return new Set(gone.map(({ key }) => key));
+  const written = getMany.entries.filter(({ current }) => current.updatedAt);
+  return new Map(written.map(({ key, current }) => [key, current.exists]));
 }
 
 /** Returns the ID of the parent that a record refers to, if it has one. */

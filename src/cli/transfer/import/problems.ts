@@ -37,11 +37,22 @@ export class Problems {
     this.#count += count;
   }
 
-  /** Returns an error with one problem on each line. */
-  toError(...closing: readonly string[]): Error {
-    const lines = this.#listed.toSorted((a, b) => a.line - b.line).map(({ message }) => message);
-    const unlisted = this.#count - lines.length;
+  toError(...closing: readonly string[]): ProblemsError {
+    const listed = this.#listed.toSorted((a, b) => a.line - b.line);
+    return new ProblemsError(listed, this.#count - listed.length, closing);
+  }
+}
+
+/** An error whose message has one problem on each line. */
+export class ProblemsError extends Error {
+  readonly listed: readonly FileError[];
+  readonly unlisted: number;
+
+  constructor(listed: readonly FileError[], unlisted: number, closing: readonly string[]) {
+    const lines = listed.map(({ message }) => message);
     if (unlisted > 0) lines.push(`And ${formatQuantity(unlisted, 'more problem')}.`);
-    return new Error([...lines, ...closing].join('\n'));
+    super([...lines, ...closing].join('\n'));
+    this.listed = listed;
+    this.unlisted = unlisted;
   }
 }
