@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { renameSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findFreePorts } from '../../src/local-cluster/free-port.ts';
 import { levelOfSession } from '../../src/replica/postgres/gateway-names.ts';
@@ -39,7 +39,7 @@ export class Deployment {
   readonly #programs: RunningProgram[] = [];
 
   constructor(directory: string, replicas: readonly Database[]) {
-    this.#directory = directory;
+    this.#directory = mkdtempSync(join(directory, 'deployment-'));
     this.replicas = replicas;
   }
 

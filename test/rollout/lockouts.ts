@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { forEachLimited } from '../../src/runtime/limiter.ts';
 import { eventually } from '../support/store.ts';
 import { asOperator } from './api.ts';
 import { checkDetected } from './checks.ts';
@@ -17,6 +18,8 @@ export interface LockoutContext {
 }
 
 const startupMs = 120_000;
+/** Each cluster takes about 11 of a server's 100 connections, and spends much of its time waiting. */
+const concurrentClusters = 3;
 const notRefused = 'The old release does not report a newer one.';
 const stillServes = 'The old gateway still serves.';
 
@@ -52,10 +55,12 @@ export async function checkEachLockout(context: LockoutContext): Promise<void> {
   await report.check('control: without a newer feature, the check finds no lockout', async () =>
     checkDetected(await startOldAfter(context), [notRefused, stillServes]),
   );
-  for (const feature of features.filter(({ level }) => level > oldLevel))
-    await report.check(`locks the old release out: ${feature.name}`, () =>
+  const newer = features.filter(({ level }) => level > oldLevel);
+  await forEachLimited(newer, concurrentClusters, (feature) =>
+    report.check(`locks the old release out: ${feature.name}`, () =>
       startOldAfter(context, feature),
-    );
+    ),
+  );
 }
 
 async function startOldAfter({ emptyDeployment, oldRelease }: LockoutContext, feature?: Feature) {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** The directory of this checkout, which is the new release. */
 export const currentRelease = fileURLToPath(new URL('../../', import.meta.url));
@@ -26,4 +26,41 @@ export function extractRelease(commit: string, cache: string): string {
   });
   writeFileSync(marker, '');
   return directory;
+}
+
+/** The URLs of the modules behind the entry points of `quorate-client`. */
+export type ClientEntries = readonly string[];
+
+export const currentClient: ClientEntries = ['quorate-link', 'connect', 'react'].map(
+  (name) => new URL(`../../packages/client/src/${name}.ts`, import.meta.url).href,
+);
+
+/**
+ * Compiles the `quorate-client` of an extracted release, unless an earlier run has. Returns undefined if it has none.
+ * Its peer dependencies, such as React, are this checkout's, as they would be an application's.
+ */
+export function buildClient(release: string): ClientEntries | undefined {
+  const directory = join(release, 'packages/client');
+  if (!existsSync(directory)) return undefined;
+  const modules = join(directory, 'node_modules');
+  rmSync(modules, { recursive: true, force: true });
+  symlinkSync(join(currentRelease, 'node_modules'), modules);
+  const marker = join(directory, '.built');
+  if (!existsSync(marker)) {
+    const compiler = join(modules, 'typescript/bin/tsc');
+    const args = [
+      compiler,
+      '--project',
+      'tsconfig.build.json',
+      '--noCheck',
+      '--declaration',
+      'false',
+    ];
+    execFileSync(process.execPath, args, { cwd: directory, stdio: 'inherit' });
+    writeFileSync(marker, '');
+  }
+  const { exports } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
+  return ['.', './connect', './react'].map(
+    (name) => pathToFileURL(join(directory, exports[name].default)).href,
+  );
 }

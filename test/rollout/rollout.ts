@@ -11,6 +11,7 @@ import {
   type BackupContext,
 } from './backups.ts';
 import { checkDetected, checkRefusal, checkSame } from './checks.ts';
+import { ClientChecks } from './client/client-checks.ts';
 import {
   addReplica,
   checkSettingsRefused,
@@ -44,6 +45,7 @@ export async function runRollout(options: RolloutOptions): Promise<void> {
     const gateway = await state.deployment.serve('new', currentRelease);
     state.load.add(gateway);
     const newBackup = await runSideBySide(state, gateway);
+    await state.clients?.checkSideBySide(state.old, gateway);
     await tryFeatures(state, gateway);
     await finishUpgrade(state, gateway);
     await checkBackups(state, newBackup);
@@ -51,6 +53,23 @@ export async function runRollout(options: RolloutOptions): Promise<void> {
   } finally {
     await state.load.drain();
   }
+}
+
+/** Runs only the checks of the two releases' clients. */
+export async function runClientChecks({
+  deployment,
+  oldRelease,
+  report,
+}: RolloutOptions): Promise<void> {
+  const old = await deployment.serve('old', oldRelease);
+  const oldLevel = Math.min(...(await deployment.connectedLevels()));
+  const clients = await ClientChecks.prepare(report, old, oldRelease, oldLevel);
+  if (!clients) throw new Error('The old release has no client package.');
+  const gateway = await deployment.serve('new', currentRelease);
+  await clients.checkSideBySide(old, gateway);
+  await old.stop();
+  await waitForOldSessions(deployment);
+  await clients.checkEvolvedSchema(gateway);
 }
 
 async function runOldRelease(options: RolloutOptions) {
@@ -63,6 +82,7 @@ async function runOldRelease(options: RolloutOptions) {
   const earlyTokens = await issueTokens(old, apiKey, 'early');
   const trials: Trial[] = [];
   for (const feature of features) trials.push(await prepareTrial(old, feature));
+  const clients = await ClientChecks.prepare(report, old, oldRelease, oldLevel);
   const oldBackup = hasBackups(oldLevel)
     ? await backUp(deployment, oldRelease, join(directory, 'old.backup'))
     : undefined;
@@ -70,10 +90,20 @@ async function runOldRelease(options: RolloutOptions) {
   load.add(old);
   report.print(`The old release has gateway level ${oldLevel}.`);
   report.print(`Keyspaces: ${dataset.keyspaces.join(', ')}.\nTokens: ${tokenKinds.join(', ')}.`);
+  if (!clients) report.print('It has no client package.');
   const allReplicas = [...deployment.replicas, options.spare];
   return {
     ...options,
-    ...{ old, oldLevel, dataset, snapshot, apiKey, earlyTokens, trials, oldBackup, load },
+    old,
+    oldLevel,
+    dataset,
+    snapshot,
+    apiKey,
+    earlyTokens,
+    trials,
+    oldBackup,
+    load,
+    clients,
     allReplicas,
   };
 }
@@ -159,6 +189,7 @@ async function finishUpgrade(state: State, gateway: Gateway): Promise<void> {
     const third = await deployment.serve('configured', currentRelease, newerSettings(replicas));
     return expectSettingsApplied(third).finally(third.stop);
   });
+  await state.clients?.checkEvolvedSchema(gateway);
   await report.check('the old data is unchanged', () => checkData(state, gateway));
   await report.check('tokens from before the rollout work', () => state.earlyTokens(gateway));
   await load.drain();
