@@ -239,7 +239,7 @@ browserTest('a schema is previewed, pushed, corrected and removed', async () => 
   await click(page, 'Preview changes');
   await click(page, 'Line 14, column 10');
   expect(await editor.evaluate((input) => input.selectionStart)).toBe(sdl.indexOf('String'));
-  expect(await page.locator('.line-numbers .invalid').allInnerTexts()).toEqual(['14']);
+  expect(await page.locator('.line-number.invalid').allInnerTexts()).toEqual(['14']);
   await expectAccessible(page, 'problems');
   await editor.fill(
     `${sdl} type Note @model @allow(to: [READ], when: "value.n") { id: ID! n: Int }`,
@@ -259,6 +259,48 @@ browserTest('a schema is previewed, pushed, corrected and removed', async () => 
     { name: 'Task', storesModel: false },
   ]);
 });
+
+browserTest(
+  'long rules wrap, and the colors, numbers and problems stay with their text',
+  async () => {
+    const page = await (await newTenant()).open('models');
+    const editor = field(page, 'Schema (GraphQL SDL)');
+    const condition = `${"auth.sub in get('Note', id).a || ".repeat(12)}'<b>${'x'.repeat(150)}' == id`;
+    const rules = `\t@allow(to: [READ], when: "${condition}") # 漢字 😀\n`.repeat(8);
+    const sdl = `type Note @model\n${rules}{ id: ID!\n\n${'a: Int, '.repeat(30)} ? }\n`;
+    await editor.fill(sdl);
+    const copy = page.locator('.code-lines');
+    expect(await copy.locator('code').allTextContents()).toEqual(sdl.split('\n'));
+    // Both layers have the same number of rows at every width.
+    const mismatches = await editor.evaluate((input) => {
+      const box = input.parentElement;
+      const widths = Array.from({ length: 60 }, (_, step) => 300 + step * 7.3).filter((width) => {
+        box.style.width = `${width}px`;
+        input.style.height = '0';
+        const { scrollHeight, scrollWidth, clientWidth } = input;
+        return scrollHeight !== box.clientHeight || scrollWidth > clientWidth;
+      });
+      box.style.width = input.style.height = '';
+      return widths;
+    });
+    expect(mismatches).toEqual([]);
+    await click(page, 'Preview changes');
+    await click(page, 'Line 12, column 242');
+    expect(await editor.evaluate((input) => input.selectionStart)).toBe(sdl.indexOf('?'));
+    expect(await copy.locator('.invalid, mark').allTextContents()).toEqual(['12', '?']);
+    const { y } = await copy.locator('mark').boundingBox();
+    expect(y > 0 && y < 900).toBe(true);
+    await page.keyboard.press('Tab');
+    expect(await hasFocus(button(page, 'Preview changes'))).toBe(true);
+    // axe measures the contrast only of text that is neither inert nor covered.
+    await editor.fill('type A @b(c: 1, when: "has(d) || e") # f');
+    await editor.evaluate((input) => {
+      input.style.display = 'none';
+      input.previousElementSibling.inert = false;
+    });
+    await expectAccessible(page, 'colors');
+  },
+);
 
 browserTest('a push does not replace a concurrent one, and edits outlive the page', async () => {
   const tenant = await newTenant();

@@ -1,6 +1,6 @@
-import type { Ref } from 'preact';
 import { useRef } from 'preact/hooks';
 import { ErrorMessage } from '../ui/error-message.tsx';
+import { CodeInput } from './code-input.tsx';
 import { PushOutcome } from './push-outcome.tsx';
 import type { Problem, Schema } from './push-schema.ts';
 import { SchemaHistory } from './schema-history.tsx';
@@ -78,43 +78,5 @@ export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
       </section>
       {saved.version > 1 && <SchemaHistory saved={saved} draft={draft} onLoad={load} />}
     </>
-  );
-}
-
-interface CodeInputProps {
-  readonly inputRef: Ref<HTMLTextAreaElement>;
-  readonly text: string;
-  readonly problems: readonly Problem[];
-  readonly onChange: (text: string) => void;
-}
-
-const minRows = 14;
-
-/** A text area with line numbers. It grows with its text, so the numbers never have to follow its scrolling. */
-function CodeInput({ inputRef, text, problems, onChange }: CodeInputProps) {
-  const lines = text.split(/\r\n?|\n/);
-  const invalid = new Set(problems.map(({ line }) => line));
-  return (
-    <div class="code-input">
-      <div class="line-numbers" aria-hidden="true">
-        {lines.map((_, index) => (
-          <span key={index} class={invalid.has(index + 1) ? 'invalid' : undefined}>
-            {index + 1}
-          </span>
-        ))}
-      </div>
-      <textarea
-        ref={inputRef}
-        aria-label="Schema (GraphQL SDL)"
-        aria-invalid={problems.length > 0}
-        placeholder="The schema is empty."
-        wrap="off"
-        autocapitalize="off"
-        spellcheck={false}
-        rows={Math.max(minRows, lines.length + 1)}
-        value={text}
-        onInput={({ currentTarget }) => onChange(currentTarget.value)}
-      />
-    </div>
   );
 }
