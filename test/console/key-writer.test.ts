@@ -3,7 +3,7 @@ import { RequestError } from '../../console/src/api/client.ts';
 import { parseResponse, serializeRequest } from '../../console/src/api/exact-json.ts';
 import { KeyDocument } from '../../console/src/api/operations.generated.ts';
 import { expiryOfVersion } from '../../console/src/data/expiry.ts';
-import { isUncertain, KeyWriter } from '../../console/src/data/key-writer.ts';
+import { KeyWriter } from '../../console/src/data/key-writer.ts';
 import { withSignedWriteIds } from '../../src/service/signing/signed-write-ids.ts';
 import { sendBody, startMemoryEdge } from '../support/edge.ts';
 import { openOverMemory } from '../support/over-memory.ts';
@@ -219,36 +219,19 @@ test('a resubmitted write keeps its idempotency key as long as its context is th
   expect(idempotencyKeys.size).toBe(2);
 });
 
-const tooFew = 'not enough replicas are reachable (0 of 3; 1 required).';
-
-test.each([
-  [
-    'query Key',
-    'QUORUM_UNAVAILABLE',
-    `Cannot read from keyspace "lww": ${tooFew}`,
-    `Cannot write to keyspace "lww": ${tooFew}`,
-  ],
-  [
-    'mutation',
-    'QUORUM_UNAVAILABLE',
-    `Cannot read from keyspace "lww": ${tooFew}`,
-    `Cannot write to keyspace "lww": ${tooFew}`,
-  ],
-  [
-    'query Key',
-    'READ_TIMEOUT',
-    'Read from keyspace "lww" timed out.',
-    'Cannot write to keyspace "lww"',
-  ],
-  ['query Policy', 'UNREACHABLE', 'Cannot reach the gateway.', 'Cannot reach the gateway.'],
-])('if %s fails with %s, the write has certainly failed', async (operation, code, given, shown) => {
-  const failing = (document, variables) =>
-    document.toString().includes(operation)
-      ? Promise.reject(new RequestError(code, given))
-      : request(document, variables);
-  const key = newKey('lww');
-  const writer = new KeyWriter(failing, async () => {});
-  const error = await writer.write({ ...key.at, json: '1', level: 'QUORUM' }).catch((each) => each);
-  expect(error).toMatchObject({ code, message: expect.stringContaining(shown) });
-  expect([isUncertain(error), isUncertain(lost), await key.values()]).toEqual([false, true, []]);
-});
+test.each(['query Key', 'query Policy'])(
+  'if %s fails, the write is not sent',
+  async (operation) => {
+    const refusal = new RequestError('UNREACHABLE', 'Cannot reach the gateway.', {
+      outcome: 'NONE',
+    });
+    const failing = (document, variables) =>
+      document.toString().includes(operation)
+        ? Promise.reject(refusal)
+        : request(document, variables);
+    const key = newKey('lww');
+    const writer = new KeyWriter(failing, async () => {});
+    await expect(writer.write({ ...key.at, json: '1', level: 'QUORUM' })).rejects.toBe(refusal);
+    expect(await key.values()).toEqual([]);
+  },
+);

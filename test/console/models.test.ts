@@ -39,6 +39,15 @@ test.each([
   }),
 );
 
+test('an interrupted push is not reported as a conflict', async () => {
+  const error = new RequestError('CONFLICT', 'The push was interrupted.', { outcome: 'UNKNOWN' });
+  const send = async (document) => {
+    if (String(document).includes('mutation')) throw error;
+    return { pushedSchema: { version: 2, sdl: model('Other') } };
+  };
+  await expect(pushSchema(send, { version: 1, sdl: model('Note') }, [])).rejects.toBe(error);
+});
+
 test('a position becomes an offset that stays within its line', () => {
   const offset = (line, column) => offsetOf('ab\ncde\n', { line, column });
   expect([offset(1, 1), offset(2, 2), offset(1, 9), offset(9, 1)]).toEqual([0, 4, 2, 7]);

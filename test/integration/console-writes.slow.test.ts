@@ -238,7 +238,7 @@ browserTest(
     await page.getByLabel('Keys', { exact: true }).fill('5');
     await run('mutation { updateTenant(name: "limited", input: { quota: { keys: 9 } }) { name } }');
     await click(page, 'Save limits');
-    await page.getByText(/another operator set “Keys” to 9/).waitFor();
+    await page.getByText(/Could not save the limits\. Another operator set “Keys” to 9/).waitFor();
     expect(await limit()).toBe(9);
     await click(page, 'Save limits');
     await page.getByRole('button', { name: 'Edit limits' }).waitFor();
@@ -264,5 +264,41 @@ browserTest(
     );
     await page.getByRole('row', { name: /replica-1.*\+12 ms/ }).waitFor();
     await page.unrouteAll({ behavior: 'ignoreErrors' });
+  },
+);
+
+/** Each row has an action, its page, the label and text of an input, and its buttons. The last one submits. */
+const failingActions = [
+  ['save the value', 'write/NAME/k', ['Value (JSON)', '2'], ['Write']],
+  ['delete the key', 'keys/NAME/k', [], ['Delete', 'Confirm delete']],
+  ['create the keyspace', 'keyspaces?create=true', ['Name', 'new'], ['Create keyspace']],
+  ['push the schema', 'models', [], ['Start from an example', 'Preview changes', 'Push schema']],
+  ['create the API key', 'tenants/demo', [], ['Create API key']],
+];
+
+browserTest.each(failingActions)(
+  'a failure to %s says so',
+  async (action, path, input, buttons) => {
+    const space = await newKeyspace();
+    await space.put(1);
+    const page = await open(path.replace('NAME', space.name));
+    let extensions;
+    await intercept(page, 'mutation', (route) => {
+      if (route.request().postDataJSON().variables.dryRun) return route.fallback();
+      const message = 'Cannot read from keyspace "a": too few replicas.';
+      return route.fulfill({ json: { errors: [{ message, extensions }] } });
+    });
+    if (input.length > 0) await page.getByLabel(input[0], { exact: true }).fill(input[1]);
+    const submit = async (names, title) => {
+      for (const name of names) await click(page, name);
+      const alert = page.getByRole('alert').filter({ hasText: `${title} Too few replicas.` });
+      return alert.innerText();
+    };
+    extensions = { code: 'QUORUM_UNAVAILABLE', outcome: 'NONE' };
+    expect(await submit(buttons, `Could not ${action}.`)).not.toMatch(/Cannot read|may have/);
+    extensions = { code: 'CONTENDED', outcome: 'UNKNOWN' };
+    const again = buttons.filter((name) => name !== 'Start from an example');
+    const text = await submit(again, `The attempt to ${action} may or may not have succeeded.`);
+    expect(text).not.toMatch(/Cannot read|Could not|Nothing was|not applied/);
   },
 );

@@ -23,6 +23,12 @@ export class RequestError extends Error {
   }
 }
 
+/** Returns whether the request may have changed something although it failed. */
+export function isUncertain({ code, details: { outcome } }: RequestError): boolean {
+  if (outcome !== undefined) return outcome !== 'NONE';
+  return ['UNREACHABLE', 'WRITE_UNCERTAIN', 'INTERNAL_SERVER_ERROR'].includes(code);
+}
+
 export interface GraphqlResponse<Data> {
   readonly data?: Data | null;
   readonly errors?: readonly {
@@ -98,6 +104,25 @@ async function post<Data, Variables extends Readonly<Record<string, unknown>>>(
   secret: string | null,
   onRejected: () => void,
 ): Promise<Data> {
+  try {
+    return await exchange(document, variables, secret);
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    const { code, message, details, response } = error;
+    if (code === 'UNAUTHENTICATED') onRejected();
+    const isMutation = /^\s*mutation\b/.test(document.toString());
+    // An error inside a mutation's result occurred after the mutation ran.
+    const hasRun = (response?.errors?.[0]?.path?.length ?? 0) > 1;
+    const outcome = isMutation && (hasRun || isUncertain(error)) ? 'UNKNOWN' : 'NONE';
+    throw new RequestError(code, message, { ...details, outcome }, response);
+  }
+}
+
+async function exchange<Data, Variables extends Readonly<Record<string, unknown>>>(
+  document: TypedDocumentString<Data, Variables>,
+  variables: Variables,
+  secret: string | null,
+): Promise<Data> {
   const response = await fetch('/graphql', {
     method: 'POST',
     headers: {
@@ -118,7 +143,6 @@ async function post<Data, Variables extends Readonly<Record<string, unknown>>>(
   const [firstError] = errors ?? [];
   if (firstError) {
     const { code = 'INTERNAL_SERVER_ERROR', ...details } = firstError.extensions ?? {};
-    if (code === 'UNAUTHENTICATED') onRejected();
     throw new RequestError(code, firstError.message, details, body);
   }
   if (!data) throw new RequestError('UNREACHABLE', 'The gateway returned a response with no data.');
@@ -129,7 +153,11 @@ async function readResponse<Data>(response: Response): Promise<GraphqlResponse<D
   const text = await response.text().catch((error: unknown) => {
     throw toUnreachableError(error);
   });
-  if (text.startsWith('{')) return parseResponse(text) as GraphqlResponse<Data>;
+  try {
+    if (text.startsWith('{')) return parseResponse(text) as GraphqlResponse<Data>;
+  } catch {
+    // A proxy can cut a response short.
+  }
   throw new RequestError(
     'UNREACHABLE',
     `The gateway returned a non-JSON response (HTTP ${response.status}).`,

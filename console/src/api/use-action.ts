@@ -1,18 +1,20 @@
 import { useRef, useState } from 'preact/hooks';
 import { RequestError } from './client.ts';
+import { ActionError, type ActionName } from './failure.ts';
 
 export interface Action<Args extends readonly unknown[]> {
   readonly run: (...args: Args) => Promise<boolean>;
   readonly isRunning: boolean;
-  readonly error: RequestError | undefined;
+  readonly error: ActionError | undefined;
 }
 
 /** Tracks the progress and error of a user-triggered task. Calls made while it is running are ignored. */
 export function useAction<Args extends readonly unknown[]>(
+  name: ActionName | ((...args: NoInfer<Args>) => ActionName),
   task: (...args: Args) => Promise<unknown>,
 ): Action<Args> {
   const [isRunning, setRunning] = useState(false);
-  const [error, setError] = useState<RequestError>();
+  const [error, setError] = useState<ActionError>();
   const isBusy = useRef(false);
   const run = async (...args: Args): Promise<boolean> => {
     if (isBusy.current) return false;
@@ -24,7 +26,7 @@ export function useAction<Args extends readonly unknown[]>(
       return true;
     } catch (caught) {
       if (!(caught instanceof RequestError)) throw caught;
-      setError(caught);
+      setError(new ActionError(typeof name === 'string' ? name : name(...args), caught));
       return false;
     } finally {
       isBusy.current = false;

@@ -15,11 +15,20 @@ interface TopologyChangeProps {
   readonly onChanged: () => void;
 }
 
+const controls = {
+  'pause the move': PauseMoveDocument,
+  'resume the move': ResumeMoveDocument,
+  'roll back the move': CancelMoveDocument,
+};
+
 export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
-  const control = useAction(async (document: typeof PauseMoveDocument) => {
-    await request(document, {});
-    onChanged();
-  });
+  const control = useAction(
+    (name) => name,
+    async (name: keyof typeof controls) => {
+      await request<unknown, Record<string, never>>(controls[name], {});
+      onChanged();
+    },
+  );
   const { stage, paused, cancelled, done, waitsFor, notes } = move;
   return (
     <section class="move" aria-labelledby="move-title">
@@ -35,7 +44,7 @@ export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
       <p class="actions">
         <button
           type="button"
-          onClick={() => void control.run(paused ? ResumeMoveDocument : PauseMoveDocument)}
+          onClick={() => void control.run(paused ? 'resume the move' : 'pause the move')}
         >
           {paused ? 'Resume' : 'Pause'}
         </button>
@@ -44,7 +53,7 @@ export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
             label="Cancel and roll back"
             confirmLabel="Confirm rollback"
             warning="The data stays on its previous replicas, and the new copies are deleted."
-            onConfirm={() => void control.run(CancelMoveDocument)}
+            onConfirm={() => void control.run('roll back the move')}
           />
         )}
       </p>

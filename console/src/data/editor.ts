@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { pinRequest, type RequestError } from '../api/client.ts';
+import type { ActionName } from '../api/failure.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
 import { KeyWriter, type Rejection, type Write, type WriteResult } from './key-writer.ts';
@@ -21,12 +22,13 @@ const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 /** Runs `save` for one edit at a time, with a writer that keeps the identity that the component was mounted with. */
 export function useEditor<Edit>(
+  nameOf: (edit: Edit) => ActionName,
   save: (writer: KeyWriter, edit: Edit) => Promise<Rejection | { readonly kind: 'written' }>,
 ): EditorState<Edit> {
   const [writer] = useState(() => new KeyWriter(pinRequest(), sleep));
   const [lastEdit, setLastEdit] = useState<Edit>();
   const [rejection, setRejection] = useState<Rejection>();
-  const { run, isRunning, error } = useAction(async (edit: Edit) => {
+  const { run, isRunning, error } = useAction(nameOf, async (edit: Edit) => {
     setLastEdit(edit);
     setRejection(undefined);
     const result = await save(writer, edit);
@@ -43,7 +45,8 @@ export function useEditor<Edit>(
 export function useValueEditor(
   onResult: (result: WriteResult, write: Write) => void,
 ): EditorState<Write> {
-  return useEditor(async (writer, write: Write) => {
+  const nameOf = ({ json }: Write) => (json === null ? 'delete the key' : 'save the value');
+  return useEditor(nameOf, async (writer, write: Write) => {
     const result = await writer.write(write);
     onResult(result, write);
     return result;

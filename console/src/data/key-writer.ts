@@ -1,5 +1,5 @@
 import { backoffMs } from '../../../packages/client/src/backoff.ts';
-import { gatewayNowMs, RequestError, type Send } from '../api/client.ts';
+import { gatewayNowMs, isUncertain, RequestError, type Send } from '../api/client.ts';
 import {
   CompareAndSetDocument,
   DeleteDocument,
@@ -65,11 +65,6 @@ const retriedCodes = new Set(['UNREACHABLE', 'WRITE_UNCERTAIN', 'CONTENDED']);
 const changedCodes = new Set(['CONFLICT', 'NOT_FOUND']);
 const weakerReadCodes = new Set(['QUORUM_UNAVAILABLE', 'READ_TIMEOUT', 'LEVEL_NOT_ALLOWED']);
 
-export function isUncertain({ code, details }: RequestError): boolean {
-  if (code === 'UNREACHABLE') return details['outcome'] !== 'NONE';
-  return code === 'WRITE_UNCERTAIN' || details['outcome'] === 'UNKNOWN';
-}
-
 /**
  * Sends the console's data writes. It avoids overwriting unseen versions (see `Guard`), and reuses the idempotency key
  * for automatic retries and for resubmissions of the same write.
@@ -107,7 +102,7 @@ export class KeyWriter {
       } catch (error) {
         if (!(error instanceof RequestError)) throw error;
         const canRetry = !write.withoutRetry && retry < maxRetries && retriedCodes.has(error.code);
-        if (!canRetry) throw pending.uncertain ?? asWriteError(error, write);
+        if (!canRetry) throw pending.uncertain ?? error;
         await this.#sleep(backoffMs(retry, backoff));
       }
     }
@@ -242,21 +237,6 @@ async function trackUncertainty<Result>(pending: Pending, sent: Promise<Result>)
       pending.uncertain = error;
     throw error;
   }
-}
-
-/**
- * Rewords the error of a write none of whose attempts may have been applied. It often comes from a read, because both
- * the console and the gateway read a key before some writes.
- */
-function asWriteError({ code, message, details }: RequestError, { keyspace }: Write): RequestError {
-  const failure = `Cannot write to keyspace "${keyspace}"`;
-  const reworded =
-    code === 'READ_TIMEOUT'
-      ? `${failure}: the read that precedes the write timed out.`
-      : message.replace(/^Cannot read from keyspace "[^"]*"/, () => failure);
-  // If the write itself had been unreachable, it would be uncertain. So the request that failed was a read.
-  const outcome = code === 'UNREACHABLE' && { outcome: 'NONE' };
-  return new RequestError(code, reworded, { ...details, ...outcome });
 }
 
 /** Access rules can let a user write a key without reading it. The gateway then decides on the write alone. */

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
-import { request, type RequestError } from '../api/client.ts';
+import { isUncertain, request, type RequestError } from '../api/client.ts';
 import { ResolveWriteDocument, type WriteResolution } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
 import { KeyLink } from '../keys/key-link.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import type { EditorState } from './editor.ts';
-import { isUncertain, type Write } from './key-writer.ts';
+import type { Write } from './key-writer.ts';
 
 /** The key is empty if the gateway was to generate it. */
 type Target = Pick<Write, 'key' | 'withoutRetry'>;
@@ -74,15 +74,15 @@ function UncertainWrite({ error, keyspace, target, onNever }: UncertainWriteProp
   const { key, withoutRetry } = target;
   const { writeId } = error.details;
   const [resolution, setResolution] = useState<WriteResolution>();
-  const resolve = useAction(async (id: string) => {
+  const resolve = useAction('check the outcome', async (id: string) => {
     const { resolveWrite } = await request(ResolveWriteDocument, { keyspace, key, writeId: id });
     if (resolveWrite === 'NEVER') onNever();
     setResolution(resolveWrite);
   });
   if (resolution !== undefined) return <p role="status">{resolutionMessages[resolution]}</p>;
   const advice = withoutRetry
-    ? 'The write may have been applied. Read the key before you retry.'
-    : 'The write may have been applied. You can safely resubmit it unchanged: it is applied only once.';
+    ? 'Read the key before you retry.'
+    : 'You can safely resubmit the write unchanged: it is applied only once.';
   return (
     <>
       <ErrorMessage error={error} advice={advice} />

@@ -1,5 +1,5 @@
 import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { request, type RequestError } from '../api/client.ts';
+import { request } from '../api/client.ts';
 import { CreateIndexDocument, SampleValuesDocument } from '../api/operations.generated.ts';
 import { useAction } from '../api/use-action.ts';
 import { useQuery } from '../api/use-query.ts';
@@ -26,7 +26,7 @@ export function CreateIndexForm({ keyspace, onCreated, onCancel }: CreateIndexFo
   const form = useRef<HTMLFormElement>(null);
   const [draft, setDraft] = useState<Draft>({ name: '', fields: [''], unique: false });
   const [sent, setSent] = useState(draft);
-  const create = useAction(async () => {
+  const create = useAction('create the index', async () => {
     setSent(draft);
     const input = { ...draft, fields: draft.fields.map(toPath) };
     await request(CreateIndexDocument, { keyspace, input });
@@ -59,7 +59,7 @@ export function CreateIndexForm({ keyspace, onCreated, onCancel }: CreateIndexFo
         onChange={(fields) => setDraft({ ...draft, fields })}
       />
       <UniqueField isUnique={draft.unique} onChange={(unique) => setDraft({ ...draft, unique })} />
-      {error && refused === undefined && <CreateError error={error} />}
+      {error && refused === undefined && <ErrorMessage error={error} />}
       <p class="actions">
         <button class="primary" aria-disabled={create.isRunning}>
           {create.isRunning ? 'Creating…' : 'Create index'}
@@ -74,13 +74,6 @@ export function CreateIndexForm({ keyspace, onCreated, onCancel }: CreateIndexFo
 
 function textOf({ name, fields }: Draft, id: IndexInputId): string | undefined {
   return id === 'name' ? name : fields[id];
-}
-
-function CreateError({ error }: { readonly error: RequestError }) {
-  if (error.code !== 'UNREACHABLE' && error.code !== 'WRITE_UNCERTAIN')
-    return <ErrorMessage error={error} />;
-  const advice = 'The index may have been created. Check the list before you try again.';
-  return <ErrorMessage error={error} advice={advice} />;
 }
 
 interface UniqueFieldProps {

@@ -56,7 +56,7 @@ function KeyspaceIndexes({ keyspace, canManage }: KeyspaceIndexesProps) {
     setCreating(false);
     finish(message);
   };
-  const drop = useAction(async (name: string) => {
+  const drop = useAction('drop the index', async (name: string) => {
     setStatus('');
     const { dropIndex } = await request(DropIndexDocument, { keyspace, name });
     finish(dropIndex ? `Dropped index “${name}”.` : `Index “${name}” was already dropped.`);

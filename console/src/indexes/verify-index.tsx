@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { request, RequestError } from '../api/client.ts';
+import { ActionError } from '../api/failure.ts';
 import { VerifyIndexDocument } from '../api/operations.generated.ts';
 import { KeyLink } from '../keys/key-link.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
@@ -37,7 +38,7 @@ export function VerifyIndex({ keyspace, index }: VerifyIndexProps) {
       <p role="status" aria-busy={isRunning}>
         {total && summarize(total, isRunning)}
       </p>
-      {error && <ErrorMessage error={error} />}
+      {error && <ErrorMessage error={new ActionError('verify the index', error)} />}
       {total && <Findings keyspace={keyspace} total={total} />}
     </section>
   );

@@ -13,6 +13,7 @@ export function CreateKeyspace() {
   const [name, setName] = useState('');
   const [values, setValues] = useState(initialValues);
   const form = useSettingsForm({
+    action: 'create the keyspace',
     fields: ['name', ...settingNames.filter((setting) => applies(setting, values))],
     validate: () => ({
       ...(name.trim() === '' && { name: 'Enter a name.' }),

@@ -43,7 +43,7 @@ function DropDialog({ keyspace, onClose }: DropKeyspaceProps & { readonly onClos
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState('');
   useLayoutEffect(() => dialog.current?.showModal(), []);
-  const drop = useAction(async () => {
+  const drop = useAction('drop the keyspace', async () => {
     await request(DropKeyspaceDocument, { name });
     chooseKeyspace(undefined);
     navigate(linkTo(['keyspaces']), { replace: true });

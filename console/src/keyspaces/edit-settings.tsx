@@ -25,6 +25,7 @@ export function EditSettings({ keyspace, onClose }: EditSettingsProps) {
   );
   const edited = editedSettings(valuesOf(base), values);
   const form = useSettingsForm({
+    action: 'save the settings',
     fields: names.filter((name) => applies(name, values)),
     validate: () => findProblems(values, 'update'),
     save: async () => {

@@ -1,10 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { RequestError } from '../api/client.ts';
+import type { ActionName } from '../api/failure.ts';
 import { useAction } from '../api/use-action.ts';
 import { focusInvalid } from '../ui/text-field.tsx';
 import type { Problems } from './settings-input.ts';
 
 interface SettingsFormOptions {
+  readonly action: ActionName;
   /** The fields that are on screen. An error about one of them is shown below it. */
   readonly fields: readonly string[];
   readonly validate: () => Problems;
@@ -12,7 +14,7 @@ interface SettingsFormOptions {
 }
 
 /** Validates and submits a form of keyspace settings, and moves the focus to the first field with a problem. */
-export function useSettingsForm({ fields, validate, save }: SettingsFormOptions) {
+export function useSettingsForm({ action, fields, validate, save }: SettingsFormOptions) {
   const ref = useRef<HTMLFormElement>(null);
   const [problems, setProblems] = useState<Problems>({});
   useLayoutEffect(() => {
@@ -20,7 +22,7 @@ export function useSettingsForm({ fields, validate, save }: SettingsFormOptions)
     if (details) details.open = true;
     focusInvalid(ref.current);
   }, [problems]);
-  const { run, isRunning, error } = useAction(async () => {
+  const { run, isRunning, error } = useAction(action, async () => {
     const found = validate();
     setProblems(found);
     if (Object.keys(found).length > 0) return;

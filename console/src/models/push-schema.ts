@@ -1,7 +1,7 @@
 import { isEmptySchema } from '../../../src/models/empty-schema.ts';
 import type { SchemaProblem } from '../../../src/models/model.ts';
 import type { WriteLines } from '../../../src/models/write-summary.ts';
-import { RequestError, type Send } from '../api/client.ts';
+import { isUncertain, RequestError, type Send } from '../api/client.ts';
 import {
   PushedSchemaDocument,
   PushSchemaDocument,
@@ -74,7 +74,8 @@ async function sendPush(
       return { kind: 'plan', changes, warnings, writes: { writes, cutOffLookups } };
     return { kind: 'pushed', schema: { version, sdl }, building, preparing };
   } catch (error) {
-    if (!(error instanceof RequestError)) throw error;
+    // An interrupted push is resumed by the gateway, so it must not be reported as refused.
+    if (!(error instanceof RequestError) || isUncertain(error)) throw error;
     const { problems, changes } = error.details as { problems?: Problem[]; changes?: Changes };
     if (problems) return { kind: 'problems', problems };
     if (changes) return { kind: 'plan', changes, isRevised: true };

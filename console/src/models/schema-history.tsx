@@ -25,7 +25,7 @@ interface SchemaHistoryProps {
 export function SchemaHistory({ saved, draft, onLoad }: SchemaHistoryProps) {
   const list = useLoader(String(saved.version), () => request(SchemaHistoryDocument, {}));
   const [loaded, setLoaded] = useState<string>();
-  const load = useAction(async (version: number) => {
+  const load = useAction('load the version', async (version: number) => {
     const [file] = (await request(SchemaVersionDocument, { version })).pushedSchema?.history ?? [];
     if (!file) throw new RequestError('NOT_FOUND', `Version ${version} is no longer kept.`);
     setLoaded(file.sdl);

@@ -33,7 +33,8 @@ export function useSchemaDraft(tenant: string, loaded: Schema, onPushed: () => v
     addEventListener('beforeunload', warn);
     return () => removeEventListener('beforeunload', warn);
   }, [isDirty]);
-  const action = useAction(async (accepted?: Changes) => {
+  const nameOf = (accepted?: Changes) => (accepted ? 'push the schema' : 'preview the schema');
+  const action = useAction(nameOf, async (accepted?: Changes) => {
     const outcome = await (accepted
       ? pushSchema(request, draft, accepted)
       : previewSchema(request, draft));
@@ -47,7 +48,11 @@ export function useSchemaDraft(tenant: string, loaded: Schema, onPushed: () => v
       outcome: outcome?.kind === 'problems' || outcome?.kind === 'conflict' ? outcome : undefined,
     }));
   return {
-    ...{ ...state, isDirty, edit, isRunning: action.isRunning, error: action.error },
+    ...state,
+    isDirty,
+    edit,
+    isRunning: action.isRunning,
+    error: action.error,
     preview: () => void action.run(),
     push: (accepted: Changes) => void action.run(accepted),
     discard: () => setState({ saved, draft: saved }),

@@ -30,7 +30,7 @@ export function RulesEditor({ tenant, keyspace, loaded, isSavable }: RulesEditor
     if (!located) throw error;
     setRuleError(located);
   };
-  const save = useAction(async (base: readonly Rule[]) => {
+  const save = useAction('save the rules', async (base: readonly Rule[]) => {
     setRuleError(undefined);
     setHasSaved(false);
     const result = await saveRules(keyspace, base, draft.rules).catch(showAtRule);

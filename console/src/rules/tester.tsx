@@ -40,7 +40,7 @@ export function Tester({ keyspace, rules, onError }: TesterProps) {
   const claimsJson = 'json' in parsed ? parsed.json : undefined;
   const variables = { keyspace, key, operation, claimsJson, json, rules: rules.map(toInput) };
   const fingerprint = JSON.stringify(variables);
-  const check = useAction(async () => {
+  const check = useAction('check access', async () => {
     lastIdentity.current = identity;
     setChecked(undefined);
     const data = await request(CheckAccessDocument, variables).catch(onError);

@@ -27,7 +27,7 @@ const noVariables = {};
 export function ApiKeys({ caller, tenant }: ApiKeysProps) {
   const isOperator = hasRole(caller, 'OPERATOR');
   const { keys, error, refetch } = useKeys(tenant, isOperator);
-  const revoke = useAction(async (prefix: string) => {
+  const revoke = useAction('revoke the API key', async (prefix: string) => {
     await request(RevokeKeyDocument, { prefix });
     refetch();
   });

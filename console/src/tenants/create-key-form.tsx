@@ -31,7 +31,7 @@ export function CreateKeyForm({ tenant, onCreated }: CreateKeyFormProps) {
   const [expiry, setExpiry] = useState<ExpiryInput>({ choice: 'never', time: '' });
   const [created, setCreated] = useState<CreatedKey>();
   const parsed = parsePatterns(patterns);
-  const create = useAction(async (keyspaces: readonly string[] | null) => {
+  const create = useAction('create the API key', async (keyspaces: readonly string[] | null) => {
     const expires = parseKeyExpiry(expiry, gatewayNowMs());
     if ('problem' in expires) throw new RequestError('BAD_USER_INPUT', expires.problem);
     const variables = { tenant, role, keyspaces, name: name.trim() || null, ...expires };

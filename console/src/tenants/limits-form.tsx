@@ -51,7 +51,7 @@ export function LimitsForm({ tenant: { name, quota }, onDone }: LimitsFormProps)
   const [original, setOriginal] = useState(quota);
   const [inputs, setInputs] = useState<Readonly<Partial<Record<Limit, string>>>>({});
   const [levels, setLevels] = useState<readonly ConsistencyLevel[]>();
-  const save = useAction(async () => {
+  const save = useAction('save the limits', async () => {
     await saveChanges(name, { original, changed: changed(), onConflict: setOriginal });
     onDone();
   });
@@ -162,7 +162,7 @@ async function saveChanges(
   );
   if (conflicts.length > 0) {
     onConflict(latest);
-    const message = `Limits were not saved: another operator set ${listFormat.format(conflicts)} while you were editing. Save again to overwrite.`;
+    const message = `Another operator set ${listFormat.format(conflicts)} while you were editing. Save again to overwrite.`;
     throw new RequestError('CONFLICT', message);
   }
   await request(SetQuotaDocument, { name, quota: withChanges(latest, changed) });

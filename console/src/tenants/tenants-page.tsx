@@ -82,7 +82,7 @@ interface AllTenantsProps {
 
 function AllTenants({ caller, tenants, onCreated }: AllTenantsProps) {
   const [name, setName] = useState('');
-  const create = useAction(async () => {
+  const create = useAction('create the tenant', async () => {
     await request(CreateTenantDocument, { name });
     setName('');
     onCreated();

@@ -68,7 +68,7 @@ function CopiesForm(props: CopiesEditorProps & { readonly keyspace: KeyspaceCopi
   const { keyspace, members, isMoving, onStarted } = props;
   const { name, targetReplicationFactor: target } = keyspace;
   const [copies, setCopies] = useState<Copies>(keyspace);
-  const change = useAction(async () => {
+  const change = useAction('change the copies', async () => {
     await request(SetCopiesDocument, { name, input: toCopiesInput(keyspace, copies) });
     onStarted();
   });

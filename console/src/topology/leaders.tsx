@@ -20,7 +20,8 @@ const pollIntervalMs = 5_000;
 /** Moves leadership off a replica and back. It is hidden if no keyspace uses LEADER replication. */
 export function Leaders() {
   const { data, error, refetch } = useQuery(TopologyLeadersDocument, noVariables, pollIntervalMs);
-  const toggle = useAction(async ({ id: replica, moved }: Leader) => {
+  const nameOf = ({ moved }: Leader) => (moved ? 'return leadership' : 'move leadership');
+  const toggle = useAction(nameOf, async ({ id: replica, moved }: Leader) => {
     if (moved) await request(ReturnLeadersDocument, { replica });
     else await request(MoveLeadersDocument, { replica });
     refetch();

@@ -82,7 +82,7 @@ function useStaging(replicas: readonly TopologyReplicaFragment[]) {
   const [result, setResult] = useState<{ draft: typeof draft; shown?: ShownPlan }>();
   const edits = applicableEdits(draft.edits, replicas);
   const ids = unavailableLeavers(edits, replicas);
-  const planning = useAction(async () => {
+  const planning = useAction('plan the change', async () => {
     setResult({ draft });
     const acceptLoss = draft.acceptLoss && ids.length > 0;
     const { topologyPlan } = await request(PlanTopologyDocument, {
@@ -93,7 +93,9 @@ function useStaging(replicas: readonly TopologyReplicaFragment[]) {
   });
   const isStaged = result?.draft === draft;
   return {
-    ...{ edits, planning, isStaged },
+    edits,
+    planning,
+    isStaged,
     shown: isStaged ? result.shown : undefined,
     stage: (next: Edits): void => setDraft({ edits: next, acceptLoss: false }),
     loss: {

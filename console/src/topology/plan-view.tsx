@@ -40,7 +40,7 @@ const columns: readonly Column<PlanFragment['replicas'][number]>[] = [
 export function PlanView({ plan, changes, epoch, onCommitted }: PlanViewProps) {
   const title = useRef<HTMLHeadingElement>(null);
   useEffect(() => title.current?.focus(), [plan]);
-  const commit = useAction(async () => {
+  const commit = useAction('commit the plan', async () => {
     await request(CommitPlanDocument, { plan: plan.id });
     onCommitted();
   });

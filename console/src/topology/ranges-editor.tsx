@@ -61,7 +61,7 @@ export function RangesEditor(props: RangesEditorProps) {
 }
 
 interface RangeEdit {
-  readonly action: string;
+  readonly action: (typeof actions)[number][0];
   /** The key to split at, or the first key of the range to merge or move. Undefined until one is chosen. */
   readonly at?: string | undefined;
   readonly to: readonly string[];
@@ -82,7 +82,7 @@ function RangeForm(props: RangesEditorProps & { readonly ranges: readonly RangeF
   const { action, to } = edit;
   const starts = ranges.map(({ from }) => from).slice(action === 'merge' ? 1 : 0);
   const at = action === 'split' ? edit.at : (starts.find((from) => from === edit.at) ?? starts[0]);
-  const apply = useAction(async () => {
+  const apply = useAction(`${action} the range`, async () => {
     await sendEdit(ranges, { ...edit, at });
     setEdit({ action, to: [] });
     onStarted();

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { RequestError } from '../api/client.ts';
+import { ActionError, describeFailure } from '../api/failure.ts';
 import { isViewingAsUser } from '../api/user-session.ts';
 
 interface ErrorMessageProps {
@@ -14,8 +15,6 @@ const defaultAdvice: Readonly<Record<string, string>> = {
   QUORUM_UNAVAILABLE:
     'The Cluster page shows which replicas are down, and which consistency levels still work.',
   READ_TIMEOUT: 'Try again, or read at a weaker consistency level.',
-  WRITE_UNCERTAIN:
-    'The write may have been applied, or may still be applied. Read the key before you retry.',
   CONTENDED: 'Other clients are writing the same data, so this write was not applied. Try again.',
   INDEX_BUILDING: 'The Indexes page shows the progress of the build.',
   LEVEL_NOT_ALLOWED: 'Choose a different consistency level.',
@@ -32,18 +31,27 @@ const userViewAdvice: Readonly<Record<string, string>> = {
     'The limits for users apply in this view. They are counted separately from this user’s requests through an identity provider.',
 };
 
-export function ErrorMessage({
-  error,
-  advice = (isViewingAsUser() ? userViewAdvice : defaultAdvice)[error.code],
-  onRetry,
-}: ErrorMessageProps) {
+/** Replaces advice that suits only the loading of a page. */
+const actionAdvice: Readonly<Record<string, string>> = {
+  UNREACHABLE: 'Check that the gateway is running, and try again.',
+  READ_TIMEOUT: 'Try again.',
+};
+
+export function ErrorMessage({ error, advice, onRetry }: ErrorMessageProps) {
+  const failure = error instanceof ActionError ? describeFailure(error) : undefined;
+  const usualAdvice = {
+    ...(isViewingAsUser() ? userViewAdvice : defaultAdvice),
+    ...(failure && actionAdvice),
+  }[error.code];
+  // The usual advice assumes that nothing has changed.
+  const nextStep = advice ?? (failure?.check === undefined && usualAdvice);
   return (
     <div class="error-message" role="alert">
       <p>
-        <strong>{error.message}</strong>
+        <strong>{failure?.title ?? error.message}</strong> {failure?.reason}
       </p>
       <p>
-        {advice} <code>{error.code}</code>
+        {failure?.check} {nextStep} <code>{error.code}</code>
       </p>
       {onRetry && (
         <button type="button" onClick={onRetry}>

@@ -43,7 +43,7 @@ interface ExpiredTokenProps {
 
 /** Replaces the page once the user's token is invalid. The console never falls back to the caller's own credential. */
 export function ExpiredToken({ session, onRenewed }: ExpiredTokenProps) {
-  const renew = useAction(async () => {
+  const renew = useAction('get a token for the user', async () => {
     const renewed = await createSession(session);
     // The mode may have ended while the request was in flight.
     if (userSession.get() === session) onRenewed(renewed);

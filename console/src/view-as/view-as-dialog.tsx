@@ -15,7 +15,7 @@ export function ViewAsDialog({ onStart, onClose }: ViewAsDialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [identity, setIdentity] = useState(lastIdentity.current);
   useLayoutEffect(() => dialog.current?.showModal(), []);
-  const start = useAction(async () => {
+  const start = useAction('get a token for the user', async () => {
     const session = await createSession(identity);
     // The dialog may have been canceled while the request was in flight.
     if (!dialog.current?.open) return;

@@ -1,4 +1,5 @@
 import { request, RequestError } from '../../api/client.ts';
+import type { ActionName } from '../../api/failure.ts';
 import { KeyDocument, type StateFragment } from '../../api/operations.generated.ts';
 import { useEditor, type EditorState } from '../../data/editor.ts';
 import type { KeyWriter, Rejection, Write } from '../../data/key-writer.ts';
@@ -20,12 +21,17 @@ export function useRowEditor(
   source: Source,
   onSaved: (saved: Saved) => void,
 ): EditorState<RecordEdit> {
-  return useEditor(async (writer, edit: RecordEdit) => {
+  return useEditor(nameOf, async (writer, edit: RecordEdit) => {
     const result = await saveRow(writer, source, edit);
     if (result.kind === 'written')
       onSaved({ ...result, current: result.current ?? (await readBack(source, result.key)) });
     return result;
   });
+}
+
+function nameOf({ base, changes }: RecordEdit): ActionName {
+  if (!changes) return 'delete the row';
+  return base ? 'save the row' : 'add the row';
 }
 
 /** The write has succeeded, so a failed read must not be reported as its error. */

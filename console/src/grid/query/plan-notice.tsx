@@ -50,7 +50,7 @@ export function PlanNotice(props: PlanNoticeProps) {
 function IndexOffer(props: PlanNoticeProps & { readonly fields: readonly string[] }) {
   const { source, fields, canManage, onIndexCreated } = props;
   const name = suggestName(fields, source.indexes);
-  const create = useAction(async () => {
+  const create = useAction('create the index', async () => {
     await request(CreateIndexDocument, { keyspace: source.keyspace.name, input: { name, fields } });
     onIndexCreated();
   });
