@@ -1,25 +1,52 @@
+import { useOutbox } from 'quorate-client/react';
 import { useUser } from './auth.ts';
 import { Todos } from './todos.tsx';
 
 export function App() {
   const [user, setUser] = useUser();
+  if (!user) return <SignIn onSignIn={setUser} />;
   return (
     <main>
       <header>
+        <img src="/icon.svg" alt="" width="32" height="32" />
         <h1>To do</h1>
-        {user && <button onClick={() => setUser(null)}>Sign out {user}</button>}
+        <span className="user">{user}</span>
+        <button onClick={() => setUser(null)}>Sign out</button>
       </header>
-      {user ? (
-        <Todos key={user} ownerId={user} />
-      ) : (
-        <form action={(form) => setUser(String(form.get('user')))}>
-          <input name="user" aria-label="User" defaultValue="ada" required />
-          <button>Sign in</button>
-        </form>
-      )}
-      <p className="hint">
-        Sign in as the same user in a second window to see the list update live.
-      </p>
+      <Todos key={user} ownerId={user} />
+      <SyncStatus />
     </main>
+  );
+}
+
+function SignIn({ onSignIn }: { onSignIn: (user: string) => Promise<void> }) {
+  return (
+    <main className="card sign-in">
+      <img src="/icon.svg" alt="" width="48" height="48" />
+      <h1>To do</h1>
+      <p className="hint">A list that stays live and works offline.</p>
+      <form action={(form) => onSignIn(String(form.get('user')))}>
+        <label htmlFor="user">User name</label>
+        <input id="user" name="user" defaultValue="ada" autoCapitalize="off" required autoFocus />
+        <button className="primary">Sign in</button>
+      </form>
+      <p className="hint">In development, any name works without a password.</p>
+    </main>
+  );
+}
+
+/** Writes wait in the outbox until a gateway confirms them, also across reloads. */
+function SyncStatus() {
+  const { isOffline, waiting, error } = useOutbox();
+  const queued = waiting === 1 ? '1 change is' : `${waiting} changes are`;
+  return (
+    <footer>
+      {error && <p role="alert">{error.message}</p>}
+      <p role="status" className={isOffline ? 'offline' : 'hint'}>
+        {isOffline
+          ? `Offline. ${waiting > 0 ? queued : 'Changes are'} saved on this device.`
+          : 'Sign in with the same name in a second window to see live updates.'}
+      </p>
+    </footer>
   );
 }

@@ -1,65 +1,93 @@
-import { useMutation, useQuery } from '@apollo/client/react';
-import { useOutbox } from 'quorate-client/react';
-import {
-  CreateTodoDocument,
-  DeleteTodoDocument,
-  TodosDocument,
-  UpdateTodoDocument,
-} from './api.generated.ts';
+import { useMutation } from '@apollo/client/react';
+import { fieldErrors } from 'quorate-client/react';
+import { useState } from 'react';
+import { CreateTodoDocument, DeleteTodoDocument, UpdateTodoDocument } from './api.generated.ts';
+import { TitleForm, TodoItem } from './todo-item.tsx';
+import { TodoList } from './todo-list.tsx';
 
-/** The query stays live. Mutations appear immediately, and wait in the outbox while the browser is offline. */
+/** A mutation appears immediately and is rolled back if it fails. Offline it stays pending, so nothing awaits it. */
 export function Todos({ ownerId }: { ownerId: string }) {
-  const { data, error, fetchMore } = useQuery(TodosDocument, { variables: { ownerId } });
-  const [createTodo, created] = useMutation(CreateTodoDocument);
-  const [updateTodo, updated] = useMutation(UpdateTodoDocument);
-  const [deleteTodo, deleted] = useMutation(DeleteTodoDocument);
-  const outbox = useOutbox();
-  const failure = error ?? created.error ?? updated.error ?? deleted.error ?? outbox.error;
-  const page = data?.todosByOwner;
-  const todos = page?.nodes.filter((todo) => todo !== null);
+  const [createTodo] = useMutation(CreateTodoDocument);
+  const [updateTodo] = useMutation(UpdateTodoDocument);
+  const [deleteTodo] = useMutation(DeleteTodoDocument);
+  const [draft, setDraft] = useState('');
+  const [edit, setEdit] = useState<{ id: string; title: string }>();
+  const [failure, setFailure] = useState<{ verb: string; title: string; error: Error }>();
 
-  function add(form: FormData) {
-    const title = String(form.get('title'));
-    void createTodo({ variables: { input: { title } } });
+  function report(verb: string, title: string, mutation: Promise<unknown>, restore?: () => void) {
+    setFailure(undefined);
+    mutation.catch((error: Error) => {
+      setFailure({ verb, title, error });
+      restore?.();
+    });
+  }
+  function add(title: string) {
+    setDraft('');
+    const mutation = createTodo({ variables: { input: { title } } });
+    report('add', title, mutation, () => setDraft((typed) => typed || title));
+  }
+  function rename(id: string, title: string) {
+    setEdit(undefined);
+    const mutation = updateTodo({ variables: { id, input: { title } } });
+    report('save', title, mutation, () => setEdit((open) => open ?? { id, title }));
   }
 
+  // A failed @check appears below the field that holds the refused text, and any other failure above the list.
+  const titleError = fieldErrors(failure?.error)['title'];
+  const addError = failure?.verb === 'add' && failure.title === draft ? titleError : undefined;
+  const editError =
+    failure?.verb === 'save' && failure.title === edit?.title ? titleError : undefined;
   return (
     <>
-      <form action={add}>
-        <input name="title" aria-label="New item" placeholder="What needs doing?" required />
-        <button>Add</button>
-      </form>
-      <p role="status" className="hint">
-        {outbox.isOffline && 'Offline. Your changes are saved on this device. '}
-        {!todos && !error && 'Loading…'}
-        {todos?.length === 0 && 'Nothing to do yet.'}
-      </p>
-      {failure && <p role="alert">{failure.message}</p>}
-      <ul>
-        {todos?.map(({ id, title, isDone }) => (
-          <li key={id}>
-            <label>
-              <input
-                type="checkbox"
-                checked={isDone}
-                onChange={() => updateTodo({ variables: { id, input: { isDone: !isDone } } })}
-              />
-              {title}
-            </label>
-            <button
-              aria-label={`Delete ${title}`}
-              onClick={() => deleteTodo({ variables: { id } })}
-            >
-              Delete
-            </button>
-          </li>
-        ))}
-      </ul>
-      {page?.pageInfo.hasNextPage && (
-        <button onClick={() => fetchMore({ variables: { after: page.pageInfo.endCursor } })}>
-          Show more
-        </button>
+      <TitleForm
+        label="New item"
+        submitLabel="Add"
+        title={draft}
+        error={addError}
+        onChange={(title) => {
+          setDraft(title);
+          if (addError) setFailure(undefined);
+        }}
+        onSubmit={add}
+      />
+      {failure && !addError && !editError && (
+        <p role="alert">
+          Could not {failure.verb} “{failure.title}”. {titleError ?? failure.error.message}
+          <button onClick={() => setFailure(undefined)}>Dismiss</button>
+        </p>
       )}
+      <TodoList ownerId={ownerId}>
+        {({ id, title, isDone }) => (
+          <TodoItem
+            key={id}
+            title={title}
+            isDone={isDone}
+            onToggle={() =>
+              report('update', title, updateTodo({ variables: { id, input: { isDone: !isDone } } }))
+            }
+            onDelete={() => report('delete', title, deleteTodo({ variables: { id } }))}
+            onEdit={() => setEdit({ id, title })}
+          >
+            {edit?.id === id && (
+              <TitleForm
+                label="Title"
+                submitLabel="Save"
+                title={edit.title}
+                error={editError}
+                onChange={(next) => {
+                  setEdit({ id, title: next });
+                  if (editError) setFailure(undefined);
+                }}
+                onSubmit={(next) => rename(id, next)}
+                onCancel={() => {
+                  setEdit(undefined);
+                  if (editError) setFailure(undefined);
+                }}
+              />
+            )}
+          </TodoItem>
+        )}
+      </TodoList>
     </>
   );
 }
