@@ -72,6 +72,9 @@ const kinds = Object.entries({
   LEADER: { replication: 'LEADER', ...linearizable },
 });
 
+/** Returns the option that a revert needs even if it only restores missing keys. */
+const consentFor = ({ conflicts }) => (conflicts === 'LAST_WRITE_WINS' ? ' --accept-loss' : '');
+
 async function writeHistory(keyspace, { conflicts, minimumWriteLevel }, random) {
   const below = (limit) => Math.floor(random.next() * limit);
   const value = () => ({ n: below(50), tags: [`t${below(3)}`] });
@@ -126,7 +129,7 @@ test.each(kinds)(
         only(later, saved),
       ]);
 
-      const deleted = await revert(file, `${args} --only-deleted`);
+      const deleted = await revert(file, `${args} --only-deleted${consentFor(settings)}`);
       expect(deleted.counts.restored).toBe(dry.counts.restored);
       expect(await stateOf(keyspace, 'a/')).toEqual({ ...saved, ...later });
 
@@ -171,6 +174,25 @@ test.each(kinds)(
   },
 );
 
+test.each(kinds)(
+  'without --accept-loss, a write at the last moment is kept: %s',
+  async (_, settings) => {
+    const keyspace = await create(settings);
+    await put(keyspace, 'a', 1);
+    const file = await backUp(keyspace);
+    await remove(keyspace, 'a');
+    const race = (send) => put(keyspace, 'a', 2).then(send);
+    const result = await intercepting(/mutation/, race, () =>
+      revert(file, `--keyspace ${keyspace} --only-deleted`).catch(({ message }) => message),
+    );
+    expect([result, await stateOf(keyspace)]).toMatchObject(
+      consentFor(settings)
+        ? [expect.stringMatching(/^Nothing was changed.*LAST_WRITE_WINS.*--accept-loss/), {}]
+        : [{ counts: { conflicts: 1 } }, { a: ['2'] }],
+    );
+  },
+);
+
 test.each(kinds)('a write whose response is lost counts once: %s', async (_, settings) => {
   const keyspace = await create(settings);
   await put(keyspace, 'a', 1);
@@ -178,7 +200,7 @@ test.each(kinds)('a write whose response is lost counts once: %s', async (_, set
   await remove(keyspace, 'a');
   const lose = (send) => send().then(() => Promise.reject(new TypeError('fetch failed')));
   const { counts } = await intercepting(/mutation/, lose, () =>
-    revert(file, `--keyspace ${keyspace}`),
+    revert(file, `--keyspace ${keyspace}${consentFor(settings)}`),
   );
   expect([counts, await stateOf(keyspace)]).toEqual([{ restored: 1 }, { a: ['1'] }]);
 });

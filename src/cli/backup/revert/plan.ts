@@ -29,6 +29,8 @@ export class Plan {
   readonly referenced = new Set<string>();
   /** The number of writes that discard a later write. */
   readonly losses = { replaced: 0, deleted: 0 };
+  /** The keyspaces in which a planned write cannot be conditional. */
+  readonly unconditional = new Set<string>();
   readonly #targets: Targets;
   readonly #report: RevertReport;
 
@@ -71,6 +73,7 @@ export class Plan {
       else if (problem) this.#report.add(change, 'skipped', problem);
       else {
         if (action === 'replaced' || action === 'deleted') this.losses[action] += 1;
+        if (target.mode === 'last-write-wins') this.unconditional.add(keyspace);
         for (const parent of parents) this.referenced.add(idOf(parent));
         this.changes.push({ ...change, action, deletedParents, position: this.changes.length });
       }

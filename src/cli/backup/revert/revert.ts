@@ -185,6 +185,18 @@ async function createPlan(selected: readonly KeyspaceSummary[], revert: Revert):
   return plan;
 }
 
+function checkLossless({ losses: { replaced, deleted }, unconditional }: Plan): void {
+  const [keyspace] = unconditional;
+  if (keyspace !== undefined)
+    throw new Error(
+      `Nothing was changed: keyspace "${keyspace}" uses LAST_WRITE_WINS, which has no conditional write, so the revert could discard a write that a client makes meanwhile. List the changes with --dry-run, stop the keyspace's writers, and add --accept-loss.`,
+    );
+  if (replaced + deleted > 0)
+    throw new Error(
+      `Nothing was changed: the revert would discard later writes, by replacing ${formatQuantity(replaced, 'key')} and deleting ${formatQuantity(deleted, 'key')}. List them with --dry-run. Then add --accept-loss, or --only-deleted to keep them.`,
+    );
+}
+
 /** Writes the plan, or only reports it in a dry run. Prints the counts even if it stops early. Returns the exit code. */
 async function applyPlan(
   plan: Plan,
@@ -192,11 +204,7 @@ async function applyPlan(
   { flags, ctx, targets, report }: Revert,
 ): Promise<number> {
   const isDryRun = flags['dry-run'] === true;
-  const { replaced, deleted } = plan.losses;
-  if (replaced + deleted > 0 && !isDryRun && flags['accept-loss'] !== true)
-    throw new Error(
-      `Nothing was changed: the revert would discard later writes, by replacing ${formatQuantity(replaced, 'key')} and deleting ${formatQuantity(deleted, 'key')}. List them with --dry-run. Then add --accept-loss, or --only-deleted to keep them.`,
-    );
+  if (!isDryRun && flags['accept-loss'] !== true) checkLossless(plan);
   const { isStopped, dispose } = stopOnInterrupt();
   const schedule = new Schedule(plan, {
     targets,
