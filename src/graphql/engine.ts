@@ -1,5 +1,6 @@
 import {
   getOperationAST,
+  OperationTypeNode,
   type DocumentNode,
   type ExecutionResult,
   type GraphQLError,
@@ -25,7 +26,7 @@ import {
 } from './documents/documents.ts';
 import { heapLimitBytes } from '../runtime/heap.ts';
 import { tenantNameOf, type Principal } from '../tenancy/principal.ts';
-import { publicError } from './mask-errors.ts';
+import { publicError, withMutationOutcome } from './mask-errors.ts';
 import type { Api } from './models/endpoints/served-api.ts';
 import { createScanWarner, withPlan } from './models/queries/plan-report.ts';
 import type { Services } from './request-context.ts';
@@ -152,7 +153,7 @@ export function createEngine(
     async execute(operation) {
       const startedMs = services.clock.monotonicMs();
       const result = await execution(operation);
-      const masked = mask(result);
+      const masked = withPayloadErrors(mask(result), operation);
       recordOperation(operation, masked, services.clock.monotonicMs() - startedMs);
       warnOfScans?.(operation.context);
       return withPlan(masked, operation.context);
@@ -169,6 +170,16 @@ export function createEngine(
     },
     endSubscriptions: () => subscriptions.end(),
   };
+}
+
+function withPayloadErrors(
+  result: ExecutionResult,
+  { document, operationName }: Operation,
+): ExecutionResult {
+  const { errors } = result;
+  if (!errors || getOperationAST(document, operationName)?.operation !== OperationTypeNode.MUTATION)
+    return result;
+  return { ...result, errors: errors.map(withMutationOutcome) };
 }
 
 function createValidator(

@@ -57,6 +57,18 @@ export function publicError(error: unknown, { log, random, isExtended }: Deps): 
   );
 }
 
+/**
+ * Corrects a public error of a mutation. Below a root field, it concerns only the payload: the write has run, and
+ * sending the request again could apply it twice.
+ */
+export function withMutationOutcome(error: GraphQLError): GraphQLError {
+  const { message, path = [], extensions } = error;
+  if (path.length < 2 || extensions['outcome'] !== 'NONE' || !isPublicCode(extensions['code']))
+    return error;
+  const text = `The mutation has run, but a part of its result cannot be read. ${message}`;
+  return withExtensions(text, error, { ...extensions, outcome: 'UNKNOWN', retryable: false });
+}
+
 /** A plugin may use another copy of graphql-js. */
 export function isGraphqlError(error: unknown): error is GraphQLError {
   return (

@@ -100,6 +100,17 @@ describe('retry conditions', () => {
     expect(isRetried(get, failure)).toBe(true);
   });
 
+  test('a transient error in a payload is retried only with an idempotency key', () => {
+    const inPayload = (code: string) => {
+      const extensions = { code, retryable: false, outcome: 'UNKNOWN' };
+      return { data: null, errors: [{ message: 'no', path: ['put', 'entry'], extensions }] };
+    };
+    const keyed = put.replace('put(', 'put(idempotencyKey: "i", ');
+    expect(isRetried(put, inPayload('READ_TIMEOUT'))).toBe(false);
+    expect(isRetried(keyed, inPayload('READ_TIMEOUT'))).toBe(true);
+    expect(isRetried(keyed, inPayload('NOT_FOUND'))).toBe(false);
+  });
+
   test('nothing is retried if any error is permanent', () => {
     const errors = [...failed('READ_TIMEOUT').errors!, ...failed('FORBIDDEN').errors!];
     expect(isRetried(get, { data: null, errors })).toBe(false);

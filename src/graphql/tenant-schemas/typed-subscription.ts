@@ -5,6 +5,7 @@ import {
   type ExecutionArgs,
   type ExecutionResult,
 } from 'graphql';
+import { withExtension } from '../execution/plain-result.ts';
 import type { SchemaSelector } from './schema-selector.ts';
 import type { TenantSchema } from './tenant-schema.ts';
 
@@ -38,7 +39,10 @@ function createEventResolver(
     if (problem) throw schemaChangedError('It selects something that was changed or removed.');
     const result = await execute({ ...args, schema: current.schema, rootValue });
     if (result.data === undefined) throw schemaChangedError('Its variables no longer fit.');
-    return result;
+    if (result.data !== null) return result;
+    // An error has removed the whole event, and the subscriber must still be able to resume after it.
+    const cursor = (rootValue as { event?: { cursor: string } }).event?.cursor;
+    return cursor === undefined ? result : withExtension(result, 'cursor', cursor);
   };
 }
 

@@ -139,8 +139,21 @@ function isRetryableWithoutKey(
   return hasSingleRootField(operation) && depth <= 1;
 }
 
-function isRetryableWithKey({ extensions }: GraphqlError): boolean {
-  return extensions?.['retryable'] === true || extensions?.['code'] === 'WRITE_UNCERTAIN';
+/** The codes of a read that may succeed later. In a payload they are not `retryable`, because the write has run. */
+const transientReadCodes: unknown[] = [
+  'QUORUM_UNAVAILABLE',
+  'READ_TIMEOUT',
+  'SESSION_UNSATISFIED',
+  'OVERLOADED',
+  'CONTENDED',
+  'INDEX_BUILDING',
+  'KEYSPACE_RESTORING',
+];
+
+function isRetryableWithKey({ path = [], extensions = {} }: GraphqlError): boolean {
+  const { code, retryable, retryAfterMs } = extensions;
+  if (retryable === true || code === 'WRITE_UNCERTAIN') return true;
+  return path.length > 1 && (transientReadCodes.includes(code) || retryAfterMs !== undefined);
 }
 
 /** Returns true for network errors and for HTTP statuses that invite a retry. */
