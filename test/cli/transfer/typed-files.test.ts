@@ -388,3 +388,27 @@ test('duplicate keys are found through a temporary file', () => {
     false,
   ]);
 });
+
+test('unlabeled COPY text keeps its values, or a message names --format copy', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'"",;a\\\t\n'), minLength: 1, maxLength: 5 });
+  const escapes = { '\\': '\\\\', '\t': '\\t', '\n': '\\n' };
+  const escape = (value) => value.replace(/[\\\t\n]/g, (char) => escapes[char]);
+  const property = fc.asyncProperty(
+    fc.array(text, { minLength: 1, maxLength: 3 }),
+    fc.constantFrom(thing, undefined),
+    async (values, shape) => {
+      const content = `id\ttext\n${values.map((one, at) => `k${at}\t${escape(one)}\n`).join('')}`;
+      const messages = [];
+      const notify = (_kind, _line, message) => messages.push(message);
+      const reader = createRowReader({ key: 'id' });
+      const rows = await Array.fromAsync(reader(chunksOf(content), notify, shape)).catch(
+        ({ message }) => void messages.push(message),
+      );
+      const isNamed = messages.some((message) => message.includes('--format copy'));
+      // Only a keyspace without a model may continue after a warning.
+      if (isNamed && !(shape && rows)) return;
+      expect(rows.map(({ versions }) => JSON.parse(versions[0]).text)).toEqual(values);
+    },
+  );
+  return fc.assert(property, { seed: runSeed, numRuns: 300 });
+});

@@ -5,6 +5,7 @@
  * Source: the PostgreSQL manual, "COPY", section "Text Format".
  */
 import { FileError, countLineBreaks } from '../decode.ts';
+import { excerpt } from '../row.ts';
 import type { TableChoice } from '../tables.ts';
 import { maxRowChars, type CsvRecord } from './records.ts';
 
@@ -33,10 +34,34 @@ export function looksLikeCopy(start: string): boolean {
   return /(?:^|\t)\\N(?:\t|$)/m.test(start) && !/(?:^|\t)"[^\t\n]*""/m.test(start);
 }
 
-/** Returns true if a cell of a tab-separated file has one value as CSV and another in the text format. */
-export function differsInCopy(cell: string, isQuoted: boolean): boolean {
-  // A CSV writer would have had no reason to quote this cell.
-  return isQuoted ? /^[^",;\t\r\n]+$/.test(cell) : /\\[\\bfnrtv]/.test(cell);
+/**
+ * Passes on the CSV records of a tab-separated file that may be in the text format instead. Reports the first cell that
+ * the two read differently, and adds that possibility to a syntax error.
+ */
+export async function* checkedForCopy(
+  records: AsyncIterable<CsvRecord>,
+  report: (line: number, problem: string) => void,
+): AsyncGenerator<CsvRecord, void, void> {
+  let isReported = false;
+  try {
+    for await (const record of records) {
+      const { line, cells, quoted } = record;
+      const at = cells.findIndex((cell, index) => quoted[index] || /\\[\\bfnrtv]/.test(cell));
+      if (at >= 0 && !isReported) {
+        isReported = true;
+        const sign = quoted[at] ? 'quotation marks' : 'a backslash';
+        report(
+          line,
+          `cell ${at + 1}, ${excerpt(cells[at] ?? '')}, has ${sign}, which CSV and the text format of Postgres read differently. Pass --format csv or --format copy.`,
+        );
+      }
+      yield record;
+    }
+  } catch (error) {
+    if (isReported || !(error instanceof FileError)) throw error;
+    const hint = 'If the file is in the text format of Postgres, pass --format copy';
+    throw new FileError(error.line, `${error.problem} ${hint}`);
+  }
 }
 
 /** Splits text into records. Every cell that is not null counts as quoted, and a null is an unquoted empty cell. */

@@ -5,7 +5,7 @@ import type { Notify } from '../notices.ts';
 import { TableChoice } from '../tables.ts';
 import { isModelTable, type Syntax } from '../typed/csv-rows.ts';
 import { findKeyColumns, type ModelOptions } from '../typed/model-table.ts';
-import { copyRecords, dumpRecords, isDump, looksLikeCopy } from './copy.ts';
+import { checkedForCopy, copyRecords, dumpRecords, isDump, looksLikeCopy } from './copy.ts';
 import { findDialect, findHeader } from './header.ts';
 import { csvRecords, firstRecords, type CsvRecord, type Dialect } from './records.ts';
 
@@ -45,11 +45,17 @@ export function openTable(
   if (start.trim() === '' && !header) throw new FileError(1, 'the file is empty');
   const { line, text, dialect } = locateTable(start, options, model);
   const { delimiter } = dialect;
-  const syntax = chooseSyntax({ text, dialect }, options, model);
-  const records =
+  const guess = guessSyntax({ text, dialect }, options, model);
+  const syntax = guess === 'copy' ? 'copy' : 'csv';
+  let records =
     syntax === 'copy'
       ? copyRecords(prepend(text, rest), delimiter, line)
       : csvRecords(prepend(text, rest), dialect, line);
+  if (guess !== syntax)
+    records = checkedForCopy(records, (at, problem) => {
+      if (guess === 'csv or copy') throw new FileError(at, problem);
+      options.notify('unusual values', at, `${problem} The file is read as CSV.`);
+    });
   const given = header && { line: headerLine ?? 1, cells: header, quoted: header.map(() => false) };
   return { records: given ? prepend(given, records) : records, delimiter, syntax };
 }
@@ -90,16 +96,17 @@ function isKey(
 }
 
 /** Detects the text format of `COPY` only for a model. For another keyspace, a tab-separated file is CSV by default. */
-function chooseSyntax(
+function guessSyntax(
   { text, dialect }: { readonly text: string; readonly dialect: Dialect },
   { format, header }: LayoutOptions,
   model: ModelOptions | undefined,
-): Syntax {
+): Syntax | 'csv or copy' | 'csv by default' {
   if (format !== undefined) return format === 'copy' ? 'copy' : 'csv';
-  if (!model || dialect.delimiter !== '\t') return 'csv';
+  if (dialect.delimiter !== '\t') return 'csv';
   const [first] = firstRecords(text, dialect, 1);
   const names = header ?? first?.cells ?? [];
   const isQuoted = !header && first?.quoted.includes(true);
-  if (isQuoted || names.includes(exportedExpiry) || !isModelTable(names, model)) return 'csv';
+  if (isQuoted || names.includes(exportedExpiry)) return 'csv';
+  if (!model || !isModelTable(names, model)) return 'csv by default';
   return looksLikeCopy(text) ? 'copy' : 'csv or copy';
 }

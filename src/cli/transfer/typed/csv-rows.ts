@@ -1,14 +1,13 @@
 import { exportedExpiry, indexOfColumn } from '../columns.ts';
 import { fromTextCell } from '../csv/cells.ts';
-import { differsInCopy } from '../csv/copy.ts';
 import { unescapeInnerFormulas } from '../csv/inner-formulas.ts';
 import type { CsvRecord } from '../csv/records.ts';
 import { FileError } from '../decode.ts';
 import { excerpt, shellQuote, type Row } from '../row.ts';
 import { ModelTable, findKeyColumns, type Input, type ModelOptions } from './model-table.ts';
 
-/** How cells are escaped. `csv or copy` is a tab-separated file that has shown no sign of either. */
-export type Syntax = 'csv' | 'copy' | 'csv or copy';
+/** How cells are escaped. */
+export type Syntax = 'csv' | 'copy';
 
 /** Returns true if the columns are those of a model's table, and not the `key` and `value` of an export. */
 export function isModelTable(names: readonly string[], options: ModelOptions): boolean {
@@ -38,7 +37,7 @@ export function createModelRowReader(
     : modelOptions;
   const table = new ModelTable(names, keyIndexesOf(names, header.line, options), options);
   checkStrays(table, header);
-  const checkCell = createCellCheck(names, syntax === 'csv or copy' && !isExport, options);
+  const checkCell = createCellCheck(names, options);
   return ({ line, cells, quoted }, hasLiterals) => {
     const extra = cells.findLastIndex((cell, index) => index >= names.length && cell.trim() !== '');
     if (extra >= 0)
@@ -52,7 +51,7 @@ export function createModelRowReader(
         return isQuoted ? { text: cell, isLiteral: options.nullTexts.length === 0 } : undefined;
       const isLiteral = isQuoted && hasLiterals;
       if (!isExport) {
-        checkCell({ line, index, cell, isLiteral });
+        checkCell({ line, index, cell });
         return { text: cell, isLiteral };
       }
       const text = fromTextCell(unescapeInnerFormulas(cell));
@@ -88,16 +87,10 @@ function checkStrays({ strays }: ModelTable, { line, cells }: CsvRecord): void {
 /** Returns a check for cells that another program may have escaped in a way that CSV does not define. */
 function createCellCheck(
   names: readonly string[],
-  mayBeCopy: boolean,
   { notify }: ModelOptions,
-): (cell: { line: number; index: number; cell: string; isLiteral: boolean }) => void {
+): (cell: { line: number; index: number; cell: string }) => void {
   let hasWarned = false;
-  return ({ line, index, cell, isLiteral }) => {
-    if (mayBeCopy && differsInCopy(cell, isLiteral))
-      throw new FileError(
-        line,
-        `column "${names[index]}": ${excerpt(cell)} has ${isLiteral ? 'quotation marks' : 'a backslash'}, which CSV and the text format of Postgres read differently. Pass --format csv or --format copy`,
-      );
+  return ({ line, index, cell }) => {
     if (hasWarned || !/^'[=+\-@]/.test(cell)) return;
     hasWarned = true;
     notify(
