@@ -59,6 +59,8 @@ export interface AssembledRepair {
   readonly loop: RepairLoop;
   readonly retirer: Retirer;
   keyspaces(overrides?: PlanOverrides): Promise<readonly RepairKeyspace[]>;
+  readonly viewOf: (keyspace: Keyspace) => RepairKeyspace;
+  /** Gives a replica that has lost data what it needs to refuse writes under an outdated index or model. */
   installCatalogs(replica: GuardedReplica, overrides?: PlanOverrides): Promise<void>;
 }
 
@@ -115,9 +117,20 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     owner,
     everyMs,
   });
-  const install: AssembledRepair['installCatalogs'] = async (replica, overrides) =>
-    installCatalogs(clock, replica, await directory.all(overrides));
-  return { antiEntropy, reaper, loop, retirer, keyspaces, installCatalogs: install };
+  const install: AssembledRepair['installCatalogs'] = async (replica, overrides) => {
+    const all = await directory.all(overrides);
+    await installCatalogs(clock, replica, all);
+    await directory.requiredVersions.install(all, [replica]);
+  };
+  return {
+    antiEntropy,
+    reaper,
+    loop,
+    retirer,
+    keyspaces,
+    viewOf: toRepairKeyspace,
+    installCatalogs: install,
+  };
 }
 
 /** Returns true if any member holds a hint for the key or cannot be reached. */

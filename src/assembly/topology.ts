@@ -88,7 +88,9 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
     throttle: new MoveThrottle({ clock, share, members: () => cluster.members }),
     antiEntropy: repair.antiEntropy,
     async keyspaces() {
-      const keyspaces = await repair.keyspaces();
+      const all = await directory.all();
+      const keyspaces = all.map(repair.viewOf);
+      await directory.requiredVersions.install(all, cluster.joining);
       // Rows that are copied after this get their index entries as they arrive.
       if (indexBuilder.mayHaveIndexes) await indexBuilder.prepareJoiningReplicas();
       return affectedKeyspaces(keyspaces, manager.current);

@@ -140,6 +140,13 @@ export class Cluster {
     return allMembers(this.#topology).flatMap(({ id }) => this.#replicas.get(id) ?? []);
   }
 
+  /** The connected members that a move is adding, until it has switched to them. */
+  get joining(): readonly GuardedReplica[] {
+    const { members, move } = this.#topology;
+    if (move?.stage === 'NEW') return [];
+    return this.members.filter(({ id }) => members.every((old) => old.id !== id));
+  }
+
   /** The replicas that record proposer numbers. */
   get claimQuorum(): ClaimQuorum {
     return (this.#claimQuorum ??= claimQuorumOf(this.#topology, this.members));

@@ -145,9 +145,8 @@ export class IndexBuilder {
   /** Installs the catalogs on the replicas that a move is adding. Throws unless they can serve every ready index. */
   async prepareJoiningReplicas(): Promise<void> {
     const { cluster, directory, coordinator } = this.#deps;
-    const { members, move } = cluster.topology;
-    const joining = cluster.members.filter(({ id }) => members.every((old) => old.id !== id));
-    if (joining.length === 0 || move?.stage === 'NEW') return;
+    const { joining } = cluster;
+    if (joining.length === 0) return;
     await forEachLimited(await directory.all(), maxConcurrentChecks, async (keyspace) => {
       const build = await this.#resume(keyspace);
       if (!build) return;

@@ -84,7 +84,7 @@ export class Directory {
   /** One `Keyspace` object per record, because placements are memoized by object identity. */
   readonly #keyspaces = new WeakMap<KeyspaceRecord, Keyspace>();
   readonly #pendingRemovals = new Set<Promise<boolean>>();
-  readonly #requiredVersions: RequiredVersions;
+  readonly requiredVersions: RequiredVersions;
   readonly dropped: DroppedKeyspaces;
   /** Called after this gateway has dropped a keyspace with a unique index. */
   onUniqueDropped = (): void => undefined;
@@ -101,7 +101,7 @@ export class Directory {
       isTransient: ({ restoring }) => restoring === true,
       cache: cachePolicy,
     });
-    this.#requiredVersions = new RequiredVersions(deps, cluster);
+    this.requiredVersions = new RequiredVersions(deps, cluster);
     this.dropped = new DroppedKeyspaces({ ...deps, cluster, records: this.#records });
   }
 
@@ -349,13 +349,13 @@ export class Directory {
    */
   async replicate(tenant: string, name: string): Promise<void> {
     const record = await this.#records.replicate(keyOf(tenant, name));
-    if (record) await this.#requiredVersions.store(keyspaceOf(tenant, name, record));
+    if (record) await this.requiredVersions.store(keyspaceOf(tenant, name, record));
   }
 
   /** Throws QUORUM_UNAVAILABLE if a model's record is older than caches allow, and `replicate` has replaced it. */
   async checkWritable(keyspace: Keyspace, deadlineMs: number): Promise<void> {
     if (this.#records.getFresh(keyOf(keyspace.tenant, keyspace.name), cachedPolicy)) return;
-    await this.#requiredVersions.check(keyspace, deadlineMs);
+    await this.requiredVersions.check(keyspace, deadlineMs);
   }
 
   /** Like `reload`, but does nothing if the record is not cached. */

@@ -3,11 +3,14 @@ import { createLwwCell, lastWriteWins } from '../../causality/convergence.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { StoreError } from '../../errors.ts';
 import type { CellRef } from '../../replica/cell-ref.ts';
+import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from './keyspace.ts';
 
 const timeoutMs = 5_000;
+const maxConcurrentKeyspaces = 8;
 /** Must be less than `keyspaceCacheMs`, which a push waits after it has stored a version. */
 const recheckMs = 1_000;
 
@@ -30,13 +33,13 @@ export class RequiredVersions {
     this.#cluster = cluster;
   }
 
-  /** Throws QUORUM_UNAVAILABLE unless every member stores the keyspace's version. */
-  async store(keyspace: Keyspace): Promise<void> {
+  /** Throws QUORUM_UNAVAILABLE unless all these members store the keyspace's version. */
+  async store(keyspace: Keyspace, members = this.#cluster.members): Promise<void> {
     const dot = { actor: 'directory', counter: keyspace.version ?? 1 };
     const cell = createLwwCell({ dot, writeId: dot.actor, writtenAtUs: 0, value: 'true' });
     const next = { cell, stamp: lastWriteWins.stampOf(cell) };
     const options = deadlineIn(this.#clock, timeoutMs);
-    const storing = this.#cluster.members.map((member) =>
+    const storing = members.map((member) =>
       member.keepNewest(refOf(keyspace), next, options).catch(() => {
         throw new StoreError('QUORUM_UNAVAILABLE', `Replica "${member.id}" does not respond.`);
       }),
@@ -44,13 +47,25 @@ export class RequiredVersions {
     await Promise.all(storing);
   }
 
+  /**
+   * Gives members that are new or have lost data the current versions of all models, before they respond to `check`.
+   * These may be later than a push has required, which only refuses more writes.
+   */
+  async install(keyspaces: readonly Keyspace[], members: readonly GuardedReplica[]): Promise<void> {
+    const changed = keyspaces.filter(({ model, version = 1 }) => model && version > 1);
+    await forEachLimited(changed, maxConcurrentKeyspaces, (one) => this.store(one, members));
+  }
+
   /** Throws QUORUM_UNAVAILABLE if a later version is required, or if no member responds. */
   async check(keyspace: Keyspace, deadlineMs: number): Promise<void> {
     const ref = refOf(keyspace);
     const readMs = this.#clock.monotonicMs();
     if (readMs - (this.#known.get(ref.key)?.readMs ?? -Infinity) > recheckMs) {
-      // Later responses count too, because a member that was wiped or has just joined lacks the version.
-      const reading = this.#cluster.members.map(async (member) => {
+      const { members, joining, topology } = this.#cluster;
+      // A new member gets the versions during FILL. One that has lost data refuses reads until it has them.
+      const unfilled = topology.move?.stage === 'FILL' ? joining : [];
+      const filled = members.filter((member) => !unfilled.includes(member));
+      const reading = filled.map(async (member) => {
         const { cell } = await member.read(ref, { deadlineMs });
         const stored = cell.siblings[0]?.dot.counter ?? 0;
         const version = Math.max(stored, this.#known.get(ref.key)?.version ?? 0);
