@@ -74,6 +74,22 @@ test('a write that a second open tab claims is sent by that tab only', async () 
   expect((await world.stored('merge', 'likes')).value).toBe(1);
 });
 
+test('only a write with a bound has a format that older releases leave alone', async () => {
+  const first = await openTab();
+  world.network.cut();
+  for (const bound of [{}, { max: 1 }])
+    void first.page.now.doc.update([{ increment: { path: '/n', ...bound } }]);
+  await pass();
+  first.close();
+  expect([...rows.values()].map(({ text }) => JSON.parse(text).formatVersion)).toEqual([1, 4]);
+  const { page } = await openTab();
+  await reconnect();
+  expect([page.now.doc.value, page.now.outbox.error.message]).toEqual([
+    { n: 1 },
+    expect.stringMatching(/at most 1/),
+  ]);
+});
+
 test('a storage that fails is reported, and the write is still sent', async () => {
   const { page } = await openTab({ add: () => Promise.reject(new Error('quota exceeded')) });
   expect(await finish(page.now.likes.increment())).toBe(true);

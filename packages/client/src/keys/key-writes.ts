@@ -3,7 +3,7 @@ import { IdentityError } from '../errors.ts';
 import { andThen, type User } from '../identity/identity.ts';
 import { isTemporaryFailure } from '../outbox/resending.ts';
 import { randomId } from '../random-id.ts';
-import { rebase, sameJson } from '../sync/json.ts';
+import { boundsOf, rebase, sameJson } from '../sync/json.ts';
 import { nextCreatedAt, Queue, type QueueDeps } from '../sync/queue.ts';
 import type { EntryKey } from './documents.ts';
 import type { KeyState, Snapshot } from './key-state.ts';
@@ -35,7 +35,7 @@ export class KeyWrites {
 
   constructor(deps: QueueDeps & Omit<SenderDeps, 'queue'>) {
     this.#queue = new Queue<PendingWrite, void>(deps, {
-      format: { versions: [1], storedForm },
+      format: { versions: [1, 4], versionOf, storedForm },
       mustFollow: isSameKey,
       confirmAuthor: (write) => this.#authorship.get(write)?.verified,
       send: (write) => this.#send(write),
@@ -170,6 +170,11 @@ export class KeyWrites {
 
 function isSameKey(a: EntryKey, b: EntryKey): boolean {
   return a.key === b.key && a.keyspace === b.keyspace;
+}
+
+/** A release that knows only version 1 would send an increment without its bounds. */
+function versionOf({ edit }: PendingWrite): number {
+  return edit.kind === 'changes' && edit.changes.some(boundsOf) ? 4 : 1;
 }
 
 /** An updater function is stored as its result, so it cannot be stored until the key is read. */

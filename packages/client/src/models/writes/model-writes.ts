@@ -103,9 +103,9 @@ export class ModelWrites {
     });
     this.queue = new Queue<PendingMutation, Response>(deps, {
       format: {
-        // Version 1 belongs to the hooks. A release that knows only version 2 would drop `rest`.
-        versions: [2, 3],
-        versionOf: ({ rest }) => (rest?.length ? 3 : 2),
+        // Versions 1 and 4 belong to the hooks. Earlier releases would ignore `api` (5) or drop `rest` (3).
+        versions: [2, 3, 5],
+        versionOf: ({ api, rest }) => (api ? 5 : rest?.length ? 3 : 2),
         storedForm: (mutation) => mutation,
       },
       mustFollow: (mutation, earlier) => this.#order.mustFollow(mutation, earlier),
