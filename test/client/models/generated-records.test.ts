@@ -151,6 +151,28 @@ describe('a @generated model', () => {
     expect(await stored(id)).toMatchObject({ title: 'x', kind: 'bug', createdAt: read.createdAt });
   });
 
+  test('a copy may have _meta, relations, counters and sets, but not change them', async () => {
+    await world.run('ann', mutations.project, { id: 'q' });
+    const related = 'project { id name tasks(first: 2) { nodes { id } } }';
+    const page = await open(`id title projectId votes tags _meta { revision } ${related}`);
+    const read = page.task('a');
+    const save = (change) => finish(page.update('a', { ...read, ...change }));
+    for (const change of [
+      { project: { id: 'q' } },
+      { project: null },
+      { votes: 7 },
+      { tags: ['x'] },
+    ])
+      expect(await save(change)).not.toBe('OK');
+    for (const change of [{}, { projectId: 'q', title: 'x', votes: { increment: 1 } }])
+      expect(await save(change)).toBe('OK');
+    expect(await stored('a', 'title projectId votes')).toEqual({
+      title: 'x',
+      projectId: 'q',
+      votes: 1,
+    });
+  });
+
   test('never combines an update of a bounded counter', async () => {
     const page = await open();
     world.network.cut();

@@ -63,7 +63,13 @@ export class PendingEdits implements ValueType<Values> {
     return model && edits.reduce((last, edit) => this.#withEdit(model, last, edit), value);
   }
 
-  /** Returns whether a read of a record can have returned this value for a field that no update changes. */
+  /** Returns a record as the application sees it, if it is known. */
+  peek(model: string, id: string): View {
+    const record = this.#data().peek(model, id);
+    return record && this.viewOf(record);
+  }
+
+  /** Returns whether a read of a record can have returned this value for a field that no update can set. */
   hasShown(model: Model, id: string, { name, type, setTo }: Field, input: unknown): boolean {
     const record = this.#data().peek(model.name, id);
     const view = record && this.viewOf(record);

@@ -8,6 +8,7 @@ import {
   type Catalog,
   type Field,
   type Model,
+  type Relation,
   type Values,
 } from '../schema/catalog.ts';
 
@@ -42,10 +43,35 @@ export function withoutReadOnlyMembers(known: Known, request: Request): Values {
 function changedMembers({ edits }: Known, model: Model, id: string, input: Values): string[] {
   return Object.keys(input).filter((name) => {
     if (name === 'id') return String(input[name]) !== id;
+    if (name === '_meta') return false;
+    const relation = model.relations.find((other) => other.name === name);
+    if (relation) return isReassigned(edits, relation, input, edits.peek(model.name, id));
     const field = model.shape.fields.find((other) => other.name === name);
     // The update itself replaces this time, and the copy may be older than the known record.
     if (field?.setTo === 'updatedAt') return false;
-    return !field?.isImmutable || !edits.hasShown(model, id, field, input[name]);
+    // A counter or a set takes a change, such as `{ increment: 1 }`, and not its value.
+    const isReadOnly = field?.isImmutable ?? (field?.merge && input[name] !== null);
+    return !field || !isReadOnly || !edits.hasShown(model, id, field, input[name]);
+  });
+}
+
+/** Returns whether a relation shows other records than its ID field names, both in the input and in the known record. */
+function isReassigned(
+  edits: PendingEdits,
+  relation: Relation,
+  input: Values,
+  known: Values | null | undefined,
+): boolean {
+  if (relation.kind === 'hasMany') return false;
+  const related: unknown[] = [input[relation.name]].flat();
+  const shows = (id: unknown, at: number): boolean =>
+    related[at]
+      ? (membersOf(related[at])['id'] ?? id) === id
+      : !edits.peek(relation.model, String(id));
+  return [input, known].every((record) => {
+    if (record?.[relation.field] === undefined) return true;
+    const ids: unknown[] = [record[relation.field]].flat();
+    return ids.length !== related.length || !ids.every(shows);
   });
 }
 
