@@ -186,6 +186,36 @@ describe('a @generated model', () => {
   });
 });
 
+describe.each([
+  ['a @generated ID', generatedSdl, {}],
+  ['an ID of the client', generatedSdl.replaceAll(' @generated', ''), {}],
+  ['an ID of the application', generatedSdl.replaceAll(' @generated', ''), { id: 'mine' }],
+])('an invalid offline creation with %s', (_, schema, own) => {
+  test.each([
+    ['is saved by a later edit', ['y', 'z', 'good'], ['OK', 'OK', 'OK', 'OK', 'OK'], ['good']],
+    [
+      'survives a still later mistake',
+      ['good', 'y'],
+      ['OK', 'OK', 'OK', 'BAD_USER_INPUT'],
+      ['good'],
+    ],
+    ['fails if no edit is valid', ['y'], ['BAD_USER_INPUT', 'NOT_FOUND', 'BAD_USER_INPUT'], []],
+  ])('%s', async (_, codes, expected, saved) => {
+    await start(schema);
+    const page = await open('id title code');
+    world.network.cut();
+    const { id, ids, outcome } = await page.create({ ...own, code: 'x' });
+    const edits = [{ title: 'kept' }, ...codes.map((code) => ({ code }))].map((input) =>
+      page.update(id, input),
+    );
+    await reconnect();
+    expect(await Promise.all([outcome, ...edits])).toEqual(expected);
+    expect(page.tasks().filter(({ code }) => code)).toMatchObject(
+      saved.map((code) => ({ id: own.id ?? ids.at(-1), title: 'kept', code })),
+    );
+  });
+});
+
 describe('a creation whose ID has to change', () => {
   const withGenerated = sdl.replaceAll('id: ID!', 'id: ID! @generated');
   const push = (schema) => finish(world.gateway.push('ann', schema));

@@ -13,6 +13,7 @@ import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
 import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
+import { amendCreation, updatesOf } from './amend-creation.ts';
 import { combineUpdates } from './combine.ts';
 import {
   editsOf,
@@ -271,9 +272,10 @@ export class ModelWrites {
     return true;
   }
 
-  /** Sends a mutation, and repeats it if a gateway corrects an ID, or if a push made the gateway refuse it. */
+  /** Sends a mutation, and repeats it if a gateway corrects an ID, a later update amends it, or a push made it invalid. */
   async #sendPlanned(mutation: PendingMutation): Promise<() => Response> {
     const models = this.#models;
+    const amendments = new Set<number>();
     for (let corrections = 0; ;) {
       const { catalog } = models;
       const fitted = fitIds(catalog, models.author.id, mutation);
@@ -289,9 +291,9 @@ export class ModelWrites {
           await this.#changeIds(mutation, { request: mutation, renamings: [correction] });
           continue;
         }
+        if (this.#amend(mutation, error, amendments)) continue;
         const isIdRefused = refusesChosenId(error, mutation);
-        if (!isIdRefused && !(CombinedGraphQLErrors.is(error) && isDocumentRefused(error)))
-          throw error;
+        if (!isIdRefused && !refusesDocument(error)) throw error;
         await models.source.refresh();
         if (models.catalog !== catalog) continue;
         const { api = 'main' } = mutation;
@@ -302,6 +304,22 @@ export class ModelWrites {
         throw error;
       }
     }
+  }
+
+  /** Takes a refused creation's invalid fields from the first later update that sets one. `used` has their positions. */
+  #amend(mutation: PendingMutation, error: unknown, used: Set<number>): boolean {
+    if (mutation.uncertainSince !== undefined) return false;
+    const { writes } = this.queue;
+    const updates = updatesOf(mutation, writes.slice(writes.indexOf(mutation) + 1));
+    for (const [at, update] of updates.entries()) {
+      const amended = !used.has(at) && amendCreation(this.#models.catalog, mutation, update, error);
+      if (!amended) continue;
+      used.add(at);
+      Object.assign(mutation, amended);
+      this.#show();
+      return true;
+    }
+    return false;
   }
 
   /** Gives a mutation's records their new IDs, also in the mutations that name them. Those have not been sent. */
@@ -440,6 +458,10 @@ function wasRefused(error: unknown): boolean {
     CombinedGraphQLErrors.is(error) &&
     error.errors.every(({ path, extensions }) => !path && codes.includes(extensions?.['code']))
   );
+}
+
+function refusesDocument(error: unknown): boolean {
+  return CombinedGraphQLErrors.is(error) && isDocumentRefused(error);
 }
 
 /** Compares the parts of two contexts that reach a gateway. */

@@ -191,8 +191,11 @@ export class Bindings {
   /** The new variable of each argument, by the field's response key. Undefined removes the argument. */
   readonly #arguments = new Map<string, Map<string, string | undefined>>();
   readonly #definitions: string[] = [];
+  readonly #prefix: string;
 
-  constructor(variables: Values) {
+  /** `isBound` does not count the variables of another prefix as the client's. */
+  constructor(variables: Values, prefix = 'quorate') {
+    this.#prefix = prefix;
     this.variables = { ...variables };
   }
 
@@ -207,8 +210,8 @@ export class Bindings {
 
   set(owner: string, argument: string, type: string, value: unknown): void {
     let count = this.#definitions.length;
-    while (`quorate${count}` in this.variables) count++;
-    const name = `quorate${count}`;
+    while (`${this.#prefix}${count}` in this.variables) count++;
+    const name = `${this.#prefix}${count}`;
     this.#definitions.push(`$${name}: ${type}`);
     this.variables[name] = value;
     this.#argumentsOf(owner).set(argument, name);
