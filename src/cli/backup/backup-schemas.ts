@@ -68,6 +68,20 @@ export async function withSchemas(
   };
 }
 
+/** Returns the published schemas of the tenants whose models are among `keyspaces`. */
+export async function readSchemas(
+  assembled: AssembledStore,
+  keyspaces: readonly Keyspace[],
+): Promise<readonly BackupSchema[]> {
+  const schemas: BackupSchema[] = [];
+  const tenants = new Set(keyspaces.flatMap(({ tenant, model }) => (model ? tenant : [])));
+  await forEachLimited(tenants, maxConcurrentTenants, async (tenant) => {
+    const schema = await openSchemas(assembled).reload(tenant);
+    if (schema) schemas.push({ ...schema, tenant });
+  });
+  return schemas;
+}
+
 export async function readPublished(
   assembled: AssembledStore,
   tenant: string,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AssembledStore } from '../../assembly/store.ts';
+import { typeNameOf } from '../../models/names.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
@@ -27,7 +28,12 @@ import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
 import { foldsCase, hasModelEvolution, indexesOf, usesIndexes } from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
-import { hasWriteDirectives, withSchemas } from './backup-schemas.ts';
+import {
+  hasWriteDirectives,
+  readSchemas,
+  withSchemas,
+  type BackupSchema,
+} from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
 import { readCatalogAt, readLiveCatalog, type Catalog } from './backup-catalog.ts';
 import { fillTokens, scanCells, type KeyedCell } from './cell-scan.ts';
@@ -62,6 +68,8 @@ export interface Deployment {
 export interface Selection {
   readonly tenant?: string | undefined;
   readonly keyspace?: string | undefined;
+  /** The keyspace to use instead, for each tenant (by stored name) in which `keyspace` names a renamed model. */
+  readonly renamed?: ReadonlyMap<string, string>;
 }
 
 /**
@@ -88,7 +96,6 @@ export async function backupCommand(
     );
   checkDestination(first, ctx);
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;
-  const selection = parseSelection(flags);
   const databases = resolveDatabases(flags, ctx);
   const deployment = await openDatabases(databases, ctx, timeoutMs);
   try {
@@ -97,6 +104,7 @@ export async function backupCommand(
       ctx.printErr(
         `Warning: the backup will not include writes stored only on these unavailable replicas: ${unavailable.join(', ')}.\n`,
       );
+    const selection = await withLiveNames(parseSelection(flags), deployment.assembled);
     const isWanted = (keyspace: Keyspace): boolean => isSelected(selection, keyspace);
     const past =
       time && (await openPastCut(time, { databases, deployment, timeoutMs, isWanted }, ctx));
@@ -178,6 +186,31 @@ export function parseSelection(flags: Flags): Selection {
   return { tenant: stringFlag(flags, 'tenant'), keyspace: stringFlag(flags, 'keyspace') };
 }
 
+/** Lets `--keyspace` name a model by its name in a schema. A keyspace that has this name goes first. */
+export function withModelNames(
+  selection: Selection,
+  keyspaces: readonly Pick<Keyspace, 'tenant' | 'name'>[],
+  schemas: readonly Pick<BackupSchema, 'tenant' | 'compiled'>[],
+): Selection {
+  const taken = new Set(keyspaces.flatMap((one) => (isSelected(selection, one) ? one.tenant : [])));
+  const renamed = schemas.flatMap(({ tenant, compiled }) => {
+    const model = compiled.models.find((one) => typeNameOf(one) === selection.keyspace);
+    return model && !taken.has(tenant) ? [[tenant, model.name] as const] : [];
+  });
+  return { ...selection, renamed: new Map(renamed) };
+}
+
+/** Applies `withModelNames` with the cluster's current schemas. */
+export async function withLiveNames(
+  selection: Selection,
+  assembled: AssembledStore,
+): Promise<Selection> {
+  if (selection.keyspace === undefined) return selection;
+  const all = await assembled.directory.all();
+  const keyspaces = all.filter((one) => isSelected({ tenant: selection.tenant }, one));
+  return withModelNames(selection, keyspaces, await readSchemas(assembled, keyspaces));
+}
+
 /** Always excludes system keyspaces. Tenants and API keys are backed up as separate records. */
 export function isSelected(
   selection: Selection,
@@ -185,7 +218,9 @@ export function isSelected(
 ): boolean {
   if (tenant.startsWith('$')) return false;
   const { tenant: selectedTenant = tenantNameOf(tenant), keyspace = name } = selection;
-  return selectedTenant === tenantNameOf(tenant) && keyspace === name;
+  return (
+    selectedTenant === tenantNameOf(tenant) && (selection.renamed?.get(tenant) ?? keyspace) === name
+  );
 }
 
 /**

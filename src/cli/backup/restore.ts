@@ -12,7 +12,14 @@ import { revertOptions } from '../specs/maintenance-commands.ts';
 import { checkIndexes } from './backup-indexes.ts';
 import { restoreSchemas, startPreparation, type BackupSchema } from './backup-schemas.ts';
 import { openBackup, type BackupSource } from './backup-source.ts';
-import { isSelected, parseSelection, findUnavailable, type Deployment } from './backup.ts';
+import {
+  isSelected,
+  parseSelection,
+  withModelNames,
+  type Selection,
+  findUnavailable,
+  type Deployment,
+} from './backup.ts';
 import { CellLoader } from './cell-loader.ts';
 import { InvalidBackup } from './record-checker.ts';
 import type { BackupRecord } from './records.ts';
@@ -88,14 +95,14 @@ export async function restoreBackup(
   { open, timeoutMs, ...tenantOptions }: RestoreTarget,
   { flags, ctx }: { readonly flags: Flags; readonly ctx: CliContext },
 ): Promise<number> {
-  const { keyspaces, selected } = await verifySelection(source, flags);
+  const { selection, keyspaces, selected } = await verifySelection(source, flags);
   const deployment = await open();
   const progress = createProgressLine(ctx);
   let done = 0;
   try {
     const options = {
       ...tenantOptions,
-      selection: parseSelection(flags),
+      selection,
       intoRecreated: flags['into-recreated'] === true,
       staysOpen: flags['open'] === true,
       onCells: (cells: number): void => progress.show({ rows: cells, done }),
@@ -124,16 +131,21 @@ export async function restoreBackup(
 async function verifySelection(
   source: BackupSource,
   flags: Flags,
-): Promise<{ keyspaces: readonly KeyspaceSummary[]; selected: readonly BackupRecord[] }> {
-  const selection = parseSelection(flags);
+): Promise<{
+  selection: Selection;
+  keyspaces: readonly KeyspaceSummary[];
+  selected: readonly BackupRecord[];
+}> {
   const verify = async () => {
     const summary = await verifyRecords(source.records());
+    const schemas = summary.definitions.flatMap((one) => ('schema' in one ? one.schema : []));
+    const selection = withModelNames(parseSelection(flags), summary.keyspaces, schemas);
     const selected = selectRecords(summary.definitions, selection);
     selected.forEach(checkUserFeatures);
     selected.forEach(checkIndexes);
-    return { summary, selected };
+    return { summary, selection, selected };
   };
-  const { summary, selected } = await verify().catch((error: unknown) => {
+  const { summary, selection, selected } = await verify().catch((error: unknown) => {
     if (!(error instanceof InvalidBackup)) throw error;
     throw new InvalidBackup(`${error.message} Nothing was changed.`, { cause: error });
   });
@@ -148,7 +160,7 @@ async function verifySelection(
     throw new Error(
       `Nothing was changed: the backup of ${incomplete.join(', ')} is incomplete, so --replace would drop keys that it cannot restore. Restore without --replace, select other keyspaces, or add --accept-loss.`,
     );
-  return { keyspaces, selected };
+  return { selection, keyspaces, selected };
 }
 
 /**

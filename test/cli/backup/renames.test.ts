@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
+import { withLiveNames, writeBackup } from '../../../src/cli/backup/backup.ts';
 import { connect } from '../../graphql/models/push/support.ts';
 import { temporaryFiles } from '../rules/files.ts';
 import { openSite, recorder, restore } from './cluster.ts';
@@ -38,4 +38,20 @@ test('replacing one keyspace does not undo the rename of another model', async (
   const { code } = await restore(file, from, { keyspace: 'Tag', replace: true });
   expect(code).toBe(0);
   expect(await site.push(renamed)).toMatchObject({ applied: false });
+});
+
+test.each(['Sale', 'Order'])('--keyspace %s selects a renamed model', async (keyspace) => {
+  const site = connect(from.assembled, keyspace.toLowerCase());
+  const other = 'type Other @model { id: ID! text: String }';
+  await site.push(`${other} type Order @model { id: ID! total: Int }`);
+  await site.put('Order', 'a', { total: 1 });
+  await site.push(`${other} type Sale @model @renamed(from: "Order") { id: ID! total: Int }`);
+  const flags = { tenant: keyspace.toLowerCase(), keyspace };
+  const selection = await withLiveNames(flags, from.assembled);
+  const { ctx, seen } = recorder();
+  await writeBackup(file, { deployment: from, selection, json: true }, ctx);
+  expect(JSON.parse(seen.out).keyspaces).toHaveLength(1);
+
+  expect((await restore(file, to, flags)).code).toBe(0);
+  expect(await connect(to.assembled, flags.tenant).value('Order', 'a')).toEqual({ total: 1 });
 });
