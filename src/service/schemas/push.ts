@@ -116,8 +116,9 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
   const isNewVersion = current?.sdl !== sdl || !isSameJson(current.compiled, compiled);
   if (isNewVersion && changes.length === 0)
     changes.push({ description: 'Store the file. No keyspace changes.', breaking: false });
-  if (lease && !force && changes.some(({ breaking }) => breaking)) throw forceRequired(changes);
+  // This goes first, because `force` would not help.
   refuse(await findDataProblems({ ...deps, onPage: async () => lease?.renew() }, scope));
+  if (lease && !force && changes.some(({ breaking }) => breaking)) throw forceRequired(changes);
   return { version: current?.version ?? 0, keyspaces, targets, changes, isNewVersion };
 }
 

@@ -106,6 +106,7 @@ test('stored records that do not fit refuse even a forced push, with a bounded l
     expect(problem.message).toMatch(/"rank" is required/);
     expect(problem.ids).toHaveLength(20);
     expect(problem.ids).not.toContain('fits');
+    expect((await failure(here.push(note + task('rank: Int!')))).details).toEqual(details);
     expect(await here.state()).toEqual(before);
     await here.push(task('rank: Int level: Int! @default(value: 0)'), { force: true });
     expect(await here.value('Task', 'fits')).toMatchObject({ old: 1 });
