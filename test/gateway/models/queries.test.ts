@@ -37,7 +37,8 @@ test('an ADMIN who asks for the plan sees the index and the examined records', a
   const { edge, connect } = await start();
   const planOf = async (as, query, extensions = { plan: true }) => {
     const { text } = await sendBody(edge, JSON.stringify({ query, extensions }), bearer(as));
-    return JSON.parse(text).extensions?.plan;
+    const { plan, planError } = JSON.parse(text).extensions ?? {};
+    return plan ?? planError;
   };
   const indexed = count('{ owner: { eq: "ada" } }');
   const plan = [{ model: 'Task', index: 'byOwner', isFullScan: false, examined: 2, advice: null }];
@@ -45,7 +46,7 @@ test('an ADMIN who asks for the plan sees the index and the examined records', a
   expect(await planOf('a', count('{ title: { eq: "x" } }'))).toMatchObject([
     { index: null, isFullScan: true, examined: 3, advice: expect.stringContaining('@index') },
   ]);
-  expect(await planOf('a:WRITER', indexed)).toBeUndefined();
+  expect(await planOf('a:WRITER', indexed)).toMatch(/requires the ADMIN role.*has WRITER/);
   expect(await planOf('a', indexed, {})).toBeUndefined();
   const { payload } = await (await connect('a')).ask(indexed, { extensions: { plan: true } });
   expect(payload.extensions.plan).toEqual(plan);

@@ -7,7 +7,14 @@ import { plansOf } from './operation-runner.ts';
 
 /** Adds `extensions.plan` if an ADMIN asked for it. Other roles must not learn how many records their rules hide. */
 export function withPlan(result: ExecutionResult, context: RequestContext): ExecutionResult {
-  if (!context.preferences.showsPlan || !hasRole(context.principal.role, 'ADMIN')) return result;
+  if (!context.preferences.showsPlan) return result;
+  const { role } = context.principal;
+  if (!hasRole(role, 'ADMIN'))
+    return withExtension(
+      result,
+      'planError',
+      `The plan requires the ADMIN role; this credential has ${role}.`,
+    );
   const plan = plansOf(context).map(({ model, index = null, isFullScan, examined, advice }) => ({
     model,
     index,
