@@ -52,6 +52,15 @@ test('an ADMIN who asks for the plan sees the index and the examined records', a
   expect(payload.extensions.plan).toEqual(plan);
 });
 
+test('a negative size or offset is refused even if only a count is selected', async () => {
+  const { ask } = await start();
+  for (const field of ['first', 'last', 'offset']) {
+    const { errors } = await ask('a', `{ tasks(${field}: -1) { totalCount } }`);
+    expect(errors).toMatchObject([{ extensions: { code: 'BAD_USER_INPUT', field } }]);
+    expect((await ask('a', `{ tasks(${field}: 0) { totalCount } }`)).data.tasks.totalCount).toBe(3);
+  }
+});
+
 test('a range on an index of one field is pointed to `where`, which uses the index', async () => {
   const { ask, edge } = await start();
   const { errors } = await ask('a', '{ tasksByOwner(owner: { from: "b" }) { nodes { id } } }');

@@ -6,6 +6,7 @@ import type { Query } from '../../../queries/query.ts';
 import type { PageArguments } from '../../../service/indexes/index-api.ts';
 import { joinTokens } from '../../../service/join-tokens.ts';
 import { levels } from '../../../service/levels.ts';
+import { checkInteger } from '../../../service/request/validation.ts';
 import type { ClientReceipt, ConsistencyOptions, Page } from '../../../service/store.ts';
 import { batched, sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
@@ -76,6 +77,9 @@ export function requestParser({ model, indexed }: Filtered, models: Models) {
     const isRefined = (args[argument] ?? args[orderName] ?? offset) !== undefined;
     const { needsPage, requests } = selectionOf(model, info);
     if (!isRefined && requests.length === 0) return undefined;
+    // Reading a page checks these against its limits, which do not apply to a count.
+    for (const name of needsPage ? [] : ['first', 'last', offsetName])
+      checkInteger(name, args[name] as number | undefined, { min: 0, max: 2 ** 31 - 1 });
     return {
       filter: toFilter(model, args[argument], { models, principal, info, argument }),
       order: toOrder(model, args[orderName], orderName),
