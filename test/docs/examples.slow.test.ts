@@ -1,12 +1,17 @@
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { startDevCluster } from '../support/dev-cluster.ts';
 import { type RealEdge, startRealEdge } from '../support/real-edge.ts';
 import { type Example, parseExamples } from './examples/parse.ts';
 import { findMissingPrograms, gatewaySetupOf, runExamples } from './examples/runner.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const read = (path: string): string => readFileSync(root + path, 'utf8');
+const textOf = (path: string): string => readFileSync(root + path, 'utf8');
+// The README's first example stops two databases, so it gets its own cluster.
+const headline = textOf('README.md').split('\n## A typed schema')[0]!;
+const read = (path: string): string =>
+  textOf(path).replace(headline, (text) => text.replace(/.+/g, ''));
 const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root })
   .filter(
     (path) =>
@@ -52,6 +57,24 @@ for (const page of pages) {
     180_000,
   );
 }
+
+test('the first example of README.md works', async () => {
+  const dev = await startDevCluster();
+  try {
+    const link = {
+      line: 0,
+      language: 'sh',
+      directive: '',
+      argument: '',
+      code: `ln -s '${dev.data}' .quorate`,
+    };
+    const examples = parseExamples(headline);
+    expect(examples.at(-1)?.expected).toContain('QUORUM_UNAVAILABLE');
+    await runExamples([link, ...examples], dev.origin);
+  } finally {
+    await dev.stop();
+  }
+}, 180_000);
 
 describe('control: a broken example fails', () => {
   let gateway: RealEdge;
