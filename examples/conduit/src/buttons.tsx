@@ -1,5 +1,6 @@
 /** Both buttons change immediately, with their counts, and wait in the outbox while the user is offline. */
 import { useMutation } from '@apollo/client/react';
+import type { MouseEvent } from 'react';
 import {
   FavoriteDocument,
   FollowDocument,
@@ -13,16 +14,10 @@ import { go, paths } from './routes.ts';
 import { useMe } from './session.ts';
 
 export function FavoriteButton({ article }: { article: PreviewFragment }) {
-  const me = useMe();
-  const report = useReport();
-  const [favorite] = useMutation(FavoriteDocument);
+  const [favorite] = useMutation(FavoriteDocument, { variables: { articleId: article.id } });
   const [unfavorite] = useMutation(UnfavoriteDocument);
   const [mine] = article.myFavorite.nodes;
-  function toggle() {
-    if (!me) go(paths.signIn);
-    else if (mine) unfavorite({ variables: { id: mine.id } }).catch(report);
-    else favorite({ variables: { articleId: article.id } }).catch(report);
-  }
+  const toggle = useClick(() => (mine ? unfavorite({ variables: { id: mine.id } }) : favorite()));
   return (
     <button className="favorite" aria-pressed={!!mine} onClick={toggle}>
       <svg role="img" aria-label="Favorite" viewBox="0 0 24 24">
@@ -34,19 +29,23 @@ export function FavoriteButton({ article }: { article: PreviewFragment }) {
 }
 
 export function FollowButton({ person }: { person: FollowableFragment }) {
-  const me = useMe();
-  const report = useReport();
-  const [follow] = useMutation(FollowDocument);
+  const [follow] = useMutation(FollowDocument, { variables: { followeeId: person.id } });
   const [unfollow] = useMutation(UnfollowDocument);
   const [mine] = person.myFollow.nodes;
-  function toggle() {
-    if (!me) go(paths.signIn);
-    else if (mine) unfollow({ variables: { id: mine.id } }).catch(report);
-    else follow({ variables: { followeeId: person.id } }).catch(report);
-  }
+  const toggle = useClick(() => (mine ? unfollow({ variables: { id: mine.id } }) : follow()));
   return (
     <button onClick={toggle}>
       {mine ? 'Unfollow' : 'Follow'} {person.username}
     </button>
   );
+}
+
+/** Returns a handler that sends a mutation, or asks a visitor to sign in. A double click counts once. */
+function useClick(mutate: () => Promise<unknown>) {
+  const me = useMe();
+  const report = useReport();
+  return ({ detail: clicks }: MouseEvent) => {
+    if (!me) go(paths.signIn);
+    else if (clicks <= 1) mutate().catch(report);
+  };
 }
