@@ -70,6 +70,11 @@ export class Summarizer {
     return keys.length;
   }
 
+  /** Adds records without their values. The request must have no aggregates or groups. */
+  addCount(records: number): void {
+    this.#total.count += records;
+  }
+
   result(): GroupedSummary {
     const byKey = [...this.#groups.values()].sort((a, b) =>
       compareKeys(a.folded, b.folded, this.#collations),

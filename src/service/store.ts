@@ -65,6 +65,8 @@ export interface ConsistencyOptions {
   readonly onScanned?: ((rows: number) => void) | undefined;
   /** True if the client selected no values. They are then discarded early and do not count toward the response size. */
   readonly omitValues?: boolean | undefined;
+  /** Set for a count. A page of a range or `find` may then have some of its rows in `bareKeys`. */
+  readonly allowsBareKeys?: boolean | undefined;
   /** If true, a read at a session level waits for a majority, so that its token need not list the keys. */
   readonly isUnlisted?: boolean | undefined;
   /** If true, a `getMany` at a majority does not list its keys in a token that already relies on a majority. */
@@ -140,9 +142,11 @@ export interface GetManyResult extends StoreResult {
 export interface Page {
   readonly receipt: ClientReceipt;
   readonly edges: readonly { readonly entry: Entry; readonly cursor: string }[];
+  /** The keys of the rows that have no edge, in any order. See `ConsistencyOptions.allowsBareKeys`. */
+  readonly bareKeys?: readonly string[] | undefined;
   readonly hasNextPage: boolean;
   readonly hasPreviousPage: boolean;
-  /** Set only if the page ended early, after scanning many deleted keys. Otherwise use the edges' cursors. */
+  /** Set only if the page has bare keys, or ended early after scanning many deleted keys. Otherwise use the edges' cursors. */
   readonly startCursor?: string;
   readonly endCursor?: string;
 }

@@ -221,8 +221,9 @@ test('control: an index that misses a record is caught', async () => {
     async find(caller, args, options) {
       const page = await store.find(caller, args, options);
       // The first and last edges stay, because the next read continues from one of them.
-      const isAffected = /Choice/.test(args.index) && page.edges.length > 2;
-      return isAffected ? { ...page, edges: page.edges.toSpliced(1, 1) } : page;
+      const spoil = (rows) => (rows?.length > 2 ? rows.toSpliced(1, 1) : rows);
+      if (!/Choice/.test(args.index)) return page;
+      return { ...page, edges: spoil(page.edges), bareKeys: spoil(page.bareKeys) };
     },
   }));
   for (const name of ['forward', 'backward', 'skipForward', 'count', 'summary'])

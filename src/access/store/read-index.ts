@@ -1,7 +1,15 @@
 import type { Verdict } from '../../rules/decide.ts';
+import { forEachLimited } from '../../runtime/limiter.ts';
+import { joinTokens } from '../../service/join-tokens.ts';
 import { policies } from '../../service/policies.ts';
-import { checkPage } from '../../service/request/validation.ts';
-import type { ConsistencyOptions, RangeResult, Request } from '../../service/store.ts';
+import { minConcurrentPages } from '../../service/read/find.ts';
+import { checkCount, checkPage } from '../../service/request/validation.ts';
+import type {
+  ConsistencyOptions,
+  FindEachResult,
+  RangeResult,
+  Request,
+} from '../../service/store.ts';
 import { QueryFields } from '../query-fields.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { allowsEveryKey, planScan } from '../scan-plan.ts';
@@ -57,9 +65,37 @@ export async function findVisible(
   return withSessionAfterFilter(request, options, { scope: {}, visible, minStampUs }, result);
 }
 
+/**
+ * Runs each query as a `find` would, with its own lookups and their limits. They share the rules and the deadline. If
+ * the user may read every key, they stay one call of the store.
+ */
+export async function findEachVisible(
+  request: UserRequest,
+  args: Request<'findEach'>,
+  options: ConsistencyOptions,
+): Promise<FindEachResult> {
+  const { store } = request.deps;
+  const { keyspace, index, queries } = args;
+  checkCount(queries.length, 'queries');
+  // This request has read no lookups, so a rule that needs one leaves the decision to each query.
+  if (allowsEveryKey(readableKeys(request))) return store.scan(request.call(options), args);
+  const pages: RangeResult[] = [];
+  await forEachLimited(queries.entries(), minConcurrentPages, async ([at, query]) => {
+    const one = { ...query, kind: 'find', keyspace, index } as const;
+    pages[at] = await findVisible(request.fork(), one, options);
+  });
+  const sessions = pages.map(({ session }) => session);
+  const session = (await joinTokens(store, request.caller, sessions)) ?? options.session ?? '';
+  return { pages, session };
+}
+
+function readableKeys(request: UserRequest) {
+  return planScan(request.rules, request, { operation: 'READ', bounds: {} });
+}
+
 /** Returns the verdict on the query's matches, unless the keys alone decide the whole keyspace. */
 function planQuery(request: UserRequest, fields: QueryFields): Verdict | 'NO_KEY' | 'EVERY_KEY' {
-  const candidates = planScan(request.rules, request, { operation: 'READ', bounds: {} });
+  const candidates = readableKeys(request);
   if (candidates.length === 0) return 'NO_KEY';
   return allowsEveryKey(candidates) ? 'EVERY_KEY' : fields.decide();
 }

@@ -7,7 +7,9 @@ import type {
   DeleteManyResult,
   Entry,
   EntryResult,
+  FindEachResult,
   GetManyResult,
+  Page,
   PutManyResult,
   RangeResult,
   SnapshotResult,
@@ -63,15 +65,28 @@ export class Responses {
     return Object.assign(this.entries(result), { ticket: result.ticket });
   }
 
-  range(page: RangeResult): RangeResult {
-    const { hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
-    return Object.assign(this.common(page), {
+  range(result: RangeResult): RangeResult {
+    return Object.assign(this.common(result), this.#rowsOf(result));
+  }
+
+  pages({ pages, session }: FindEachResult): FindEachResult {
+    return {
+      pages: pages.map((page) => ({ receipt: redactReceipt(page.receipt), ...this.#rowsOf(page) })),
+      session: this.token(session),
+    };
+  }
+
+  /** Only a read that the rules allow in full has bare keys. See `unfilteredOptions`. */
+  #rowsOf(page: Page): Omit<Page, 'receipt'> {
+    const { bareKeys, hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
+    return {
       edges: page.edges.map((edge) => new UserEdge(this, edge)),
+      ...(bareKeys && { bareKeys }),
       hasNextPage,
       hasPreviousPage,
       ...(startCursor !== undefined && { startCursor: this.token(startCursor) }),
       ...(endCursor !== undefined && { endCursor: this.token(endCursor) }),
-    });
+    };
   }
 
   /** The response has the fields of every kind of write. Only a failed `compareAndSet` lacks a write ID. */

@@ -80,6 +80,7 @@ export function unfilteredOptions(
   return {
     ...options,
     omitValues: false,
+    allowsBareKeys: false,
     responseSize: undefined,
     isUnlisted: true,
     refusesStale,

@@ -1,11 +1,7 @@
 import { StoreError } from '../../errors.ts';
-import { forEachLimited } from '../../runtime/limiter.ts';
 import { withoutBound } from '../../service/cache/bound.ts';
 import { isInConflict } from '../../service/entry.ts';
-import { joinTokens } from '../../service/join-tokens.ts';
-import { minConcurrentPages } from '../../service/read/find.ts';
 import { requestTimes } from '../../service/request/request-plan.ts';
-import { checkCount } from '../../service/request/validation.ts';
 import { toData } from '../../service/store-layer.ts';
 import type {
   Call,
@@ -25,7 +21,7 @@ import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
 import { deleteKeys, deleteVisibleRange } from './delete-keys.ts';
-import { findVisible } from './read-index.ts';
+import { findEachVisible, findVisible } from './read-index.ts';
 import { checkKeys, getKey, getKeys } from './read-keys.ts';
 import { readVisibleRange } from './read-range.ts';
 import { Responses } from './responses.ts';
@@ -101,15 +97,9 @@ function createUserData(deps: AccessDeps): Data {
       ),
     range: scan,
     find: scan,
-    findEach: withRules(deps, async (request, args, options, responses) => {
-      const pages = await findEachVisible(request, args, options);
-      const sessions = pages.map(({ session }) => session);
-      const session = (await joinTokens(store, request.caller, sessions)) ?? options.session ?? '';
-      return {
-        pages: pages.map((page) => responses.range(page)),
-        session: responses.token(session),
-      };
-    }),
+    findEach: withRules(deps, async (request, args, options, responses) =>
+      responses.pages(await findEachVisible(request, args, options)),
+    ),
     conflicts: scan,
     put: write,
     update: write,
@@ -152,21 +142,6 @@ function scanVisible(
   if (args.kind === 'find') return findVisible(request, args, options);
   if (args.kind === 'range') return readVisibleRange(request, { args, options });
   return readVisibleRange(request, { args, options: withoutBound(options), filter: isInConflict });
-}
-
-/** Runs each query as a `find` would, with its own lookups and their limits. They share the rules and the deadline. */
-async function findEachVisible(
-  request: UserRequest,
-  { keyspace, index, queries }: Request<'findEach'>,
-  options: ConsistencyOptions,
-): Promise<readonly RangeResult[]> {
-  checkCount(queries.length, 'queries');
-  const pages: RangeResult[] = [];
-  await forEachLimited(queries.entries(), minConcurrentPages, async ([at, query]) => {
-    const args = { ...query, kind: 'find', keyspace, index } as const;
-    pages[at] = await findVisible(request.fork(), args, options);
-  });
-  return pages;
 }
 
 /** Returns the number of items that extend a request's default timeout. */

@@ -18,8 +18,8 @@ export interface Dependencies {
   /** For a page: a change to a key in this range or, with `index`, one that gives a key a position in it. */
   readonly range?: { readonly from: string; readonly to: string | undefined };
   readonly index?: IndexDefinition | undefined;
-  /** For a page: its rows, which can be read again on their own. */
-  readonly rows?: readonly { readonly key: string }[];
+  /** For a page: the keys of its rows, which can be read again on their own. */
+  readonly rows?: readonly string[];
 }
 
 export interface EntryContent<T> {
@@ -114,7 +114,7 @@ export class CacheEntry<T = unknown> implements Charged {
   /** Records a change that concerns the entry. Returns false if the entry cannot be validated any more. */
   survives(key: string): boolean {
     const rows = this.dependencies?.rows;
-    if (!rows?.some((row) => row.key === key)) return false;
+    if (!rows?.includes(key)) return false;
     this.changedRows = (this.changedRows ?? new Set<string>()).add(key);
     return this.changedRows.size <= Math.ceil(maxChangedShare * rows.length);
   }

@@ -10,6 +10,7 @@ import { keyAfter, type KeyBounds } from '../../placement/key-bounds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { ReadOptions } from '../read/reader.ts';
+import { staysBare, withBareKeys, type PlaceOf, type Row, type Rows } from './bare-keys.ts';
 import { asFresh, freshPlan } from './bound.ts';
 import type { CacheEntry, Dependencies, Witnesses } from './cache-entry.ts';
 import type { CacheLookup } from './cache-lookup.ts';
@@ -18,15 +19,7 @@ import type { Filled } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
 import { cellBytes, detached, detachedCell, nextExpiryMs } from './sizes.ts';
 
-interface Row {
-  readonly key: string;
-  readonly cell: Cell;
-  readonly position?: string;
-}
-
-interface Page {
-  readonly rows: readonly Row[];
-  readonly more: boolean;
+interface Page extends Rows {
   readonly receipt: Receipt;
   readonly basis?: PageBasis | undefined;
 }
@@ -49,6 +42,8 @@ export interface PageRequest<P extends Page> {
   readonly variant: string;
   /** Reports whether a row with this cell would keep its place on the page. */
   readonly keepsPlace: (row: Row, cell: Cell) => boolean;
+  /** Set for a forward page whose caller needs only keys. The result may then have `bareKeys`. */
+  readonly placeOf?: PlaceOf | undefined;
   readonly read: (readOptions: ReadOptions) => Promise<P>;
 }
 
@@ -105,13 +100,14 @@ class PageRead<P extends Page> {
   #pageBytes: number | undefined;
 
   constructor(deps: PageDeps, lookup: CacheLookup<P, P>, request: PageRequest<P>) {
-    const { bounds, index, limit, reverse, variant, readOptions } = request;
+    const { bounds, index, limit, reverse, variant, readOptions, placeOf } = request;
     this.#deps = deps;
     this.#lookup = lookup;
     this.#request = request;
     // Neither keys nor terms contain NUL. An upper bound may be empty, which differs from none.
     const range = `${bounds.from ?? ''}\0${bounds.to ?? '\0'}`;
-    this.#name = `${readOptions.level.floor} ${index?.id} ${limit} ${reverse} ${range}\0${variant}`;
+    const shape = `${limit} ${reverse} ${placeOf !== undefined}`;
+    this.#name = `${readOptions.level.floor} ${index?.id} ${shape} ${range}\0${variant}`;
   }
 
   async page(): Promise<P> {
@@ -175,10 +171,11 @@ class PageRead<P extends Page> {
 
   /** Rows to keep are copied, because they would keep alive everything that the scan has passed. */
   async #readPage(): Promise<P> {
-    const { keyspace, read, readOptions } = this.#request;
+    const { keyspace, read, readOptions, placeOf } = this.#request;
     const lookup = this.#lookup;
     lookup.count('miss');
-    const page = await read(readOptions);
+    const full = await read(readOptions);
+    const page = placeOf ? withBareKeys(full, placeOf) : full;
     this.#pageBytes = pageBytes(page, keyspace);
     const isBounded = lookup.isBounded || lookup.table.entries.get(this.#name)?.isBounded;
     if (!isBounded && !lookup.cache.mayWatch(this.#pageBytes)) return page;
@@ -199,9 +196,9 @@ class PageRead<P extends Page> {
   /** Returns the page's rows with new cells for `keys`, or undefined if the witnesses would now give another page. */
   async #readRows(page: P, { keys, witnesses }: ChangedRows): Promise<readonly Row[] | undefined> {
     const { coordinator, cluster } = this.#deps;
-    const { keyspace, readOptions, keepsPlace, limit } = this.#request;
-    // The byte limit has ended this page, so smaller rows would make room for more.
-    if (page.more && page.rows.length < limit) return undefined;
+    const { keyspace, readOptions, keepsPlace, limit, bounds, placeOf } = this.#request;
+    // The byte limit has ended this page, so smaller rows would make room for more. A count can do without them.
+    if (!placeOf && page.more && page.rows.length < limit) return undefined;
     const ids = witnesses.spans.map(({ tail }) => tail.replica.id);
     const placed = keys.map((key) => preferring(ids, cluster.placeKey(keyspace, key)));
     const { plan } = readOptions;
@@ -209,11 +206,14 @@ class PageRead<P extends Page> {
     const rows = [...page.rows];
     for (const [at, key] of keys.entries()) {
       const [result, index] = [results[at], rows.findIndex((row) => row.key === key)];
-      const row = rows[index];
-      if (!result || !row || intentOf(result.cell) || !keepsPlace(row, result.cell))
+      if (!result || !agreeingReplicas(result.receipt)?.every((id) => ids.includes(id)))
         return undefined;
-      if (!agreeingReplicas(result.receipt)?.every((id) => ids.includes(id))) return undefined;
-      rows[index] = { ...row, cell: result.cell };
+      const [row, { cell }] = [rows[index], result];
+      const stays = row
+        ? !intentOf(cell) && keepsPlace(row, cell)
+        : placeOf && staysBare(page, { key, cell }, { bounds, placeOf });
+      if (!stays) return undefined;
+      if (row) rows[index] = { ...row, cell };
     }
     const bytes = rows.reduce((sum, { cell }) => sum + valueBytes(cell), 0);
     return rows.length === 1 || bytes <= coordinator.pageBytes ? rows : undefined;
@@ -221,15 +221,15 @@ class PageRead<P extends Page> {
 
   #toFilled(page: P, sentWallMs: number): Filled<P> {
     const { keyspace, index, bounds, reverse } = this.#request;
-    const { rows, basis, receipt } = page;
+    const { rows, bareKeys = [], basis, receipt } = page;
     const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
     const isSettled = basis && !all.some(({ cell }) => intentOf(cell));
     const { from, to } = scannedRange(bounds, { reverse, next: basis?.next });
     const dependencies = {
-      keys: index ? all.map(({ key }) => key) : [],
+      keys: index ? all.map(({ key }) => key).concat(bareKeys) : [],
       range: { from: detached(from), to: to && detached(to) },
       index,
-      rows,
+      rows: rows.map(({ key }) => key).concat(bareKeys),
     };
     return {
       name: this.#name,
@@ -241,9 +241,10 @@ class PageRead<P extends Page> {
   }
 }
 
-function pageBytes({ rows, basis }: Page, keyspace: Keyspace): number {
+function pageBytes({ rows, bareKeys = [], basis }: Page, keyspace: Keyspace): number {
   const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
   let bytes = 1_000;
+  for (const key of bareKeys) bytes += 200 + 2 * key.length;
   for (const { key, cell, position = '' } of all)
     bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
   return bytes;

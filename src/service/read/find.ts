@@ -9,6 +9,7 @@ import type { SkipReason } from '../../indexing/encoding.ts';
 import { contains, select, selectSkipped, type Selection } from '../../indexing/selection.ts';
 import { skippedTerm, termAt } from '../../indexing/terms.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
+import type { Rows } from '../cache/bare-keys.ts';
 import { asFresh } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
@@ -76,7 +77,7 @@ export async function find(
     path: 'range',
     mayBeStale: true,
   });
-  const read = await startIndexRead(deps, scope, args.index);
+  const read = await startIndexRead(deps, scope, args.index, options);
   const page = await readQuery(deps, read, args, options);
   return requests.finish(scope, await requests.fitSession(scope, sessionAfter(read, [page])), page);
 }
@@ -95,7 +96,7 @@ export async function findEach(
     mayBeStale: true,
     times: requestTimes(options, coordinator.clock, timeouts, queries.length - 1),
   });
-  const read = await startIndexRead(deps, scope, index);
+  const read = await startIndexRead(deps, scope, index, options);
   const pages: Page[] = [];
   const maxRunning = concurrentPages(coordinator.pageBytes / scope.keyspace.maxValueBytes, queries);
   await forEachLimited(queries.entries(), maxRunning, async ([at, query]) => {
@@ -125,12 +126,14 @@ interface IndexRead {
   readonly readOptions: ReadOptions & ResolvedLevel;
   /** Reads the keys that the session lists, once. Undefined at a level that ignores the session. */
   readonly knownCells: (() => Promise<KnownCells | undefined>) | undefined;
+  readonly allowsBareKeys: boolean;
 }
 
 async function startIndexRead(
   deps: FindDeps,
   scope: RequestScope,
   name: string,
+  { allowsBareKeys = false }: ConsistencyOptions,
 ): Promise<IndexRead> {
   const { keyspace, resolved, session } = scope;
   const index = await resolveIndex(deps, scope, name);
@@ -140,7 +143,7 @@ async function startIndexRead(
     resolved.level.floor === 'none'
       ? undefined
       : () => (reading ??= readSessionKeys(deps, keyspace, withBoundForSession(readOptions)));
-  return { keyspace, index, readOptions, knownCells };
+  return { keyspace, index, readOptions, knownCells, allowsBareKeys };
 }
 
 async function readQuery(
@@ -153,7 +156,8 @@ async function readQuery(
   const { keyspace, readOptions } = read;
   const selection = select(read.index, query);
   const page = await readPage(deps, read, selection, query);
-  options.onScanned?.(page.rows.length);
+  const { bareKeys } = page;
+  options.onScanned?.(page.rows.length + (bareKeys?.length ?? 0));
   const nowMs = coordinator.clock.nowMs();
   const omitValues = shouldOmitValues(keyspace, options);
   const reverse = query.last !== undefined;
@@ -166,6 +170,7 @@ async function readQuery(
   }
   const result = {
     edges,
+    ...(bareKeys && { bareKeys }),
     hasNextPage: reverse ? query.before !== undefined : page.more,
     hasPreviousPage: reverse ? page.more : query.after !== undefined,
     receipt: withLevel(keyspace, readOptions, page.receipt),
@@ -209,7 +214,7 @@ export async function listSkippedKeys(
   const isStronger = minimumReadLevel === 'ALL' || minimumReadLevel === 'EACH_QUORUM';
   const options = { level: isStronger ? minimumReadLevel : 'QUORUM' } as const;
   const scope = await deps.requests.start(caller, args.keyspace, { options, path: 'range' });
-  const read = await startIndexRead(deps, scope, args.index);
+  const read = await startIndexRead(deps, scope, args.index, options);
   const { keyspace, index } = read;
   const { rows, more, upTo } = await readPage(deps, read, selectSkipped(index, args.reason), args);
   const last = upTo ?? rows.at(-1)?.position;
@@ -241,10 +246,10 @@ async function resolveIndex(
 
 async function readPage(
   deps: FindDeps,
-  { keyspace, readOptions, knownCells }: IndexRead,
+  { keyspace, readOptions, knownCells, allowsBareKeys }: IndexRead,
   selection: Selection,
   args: IndexQuery,
-): Promise<FoundPage> {
+): Promise<IndexPage> {
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
   const { clock } = deps.coordinator;
@@ -257,7 +262,7 @@ async function readPage(
   const { merges, isLww } = policies[keyspace.conflicts];
   const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
   const known = knownCells && (await knownCells());
-  const page = await readCachedPage(deps, {
+  const page = await readCachedPage<IndexPage>(deps, {
     limit,
     reverse,
     keyspace,
@@ -266,6 +271,7 @@ async function readPage(
     index: selection.index,
     variant: `${from}\0${to}${placement}`,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
+    placeOf: allowsBareKeys && !reverse ? positionOf : undefined,
     read,
   });
   if (!known || reflectsAll(page, { ...scan, known })) return page;
@@ -278,11 +284,12 @@ interface IndexSelection {
   readonly selection: Selection;
 }
 
+type IndexPage = FoundPage & Pick<Rows, 'bareKeys'>;
 type KnownCells = ReadonlyMap<string, Cell>;
 type IndexScan = Pick<FindOptions, 'limit' | 'reverse' | 'bounds' | 'positionOf' | 'known'>;
 
 /** Reports whether a page that was read without the session's keys would be the same with them. */
-function reflectsAll({ rows, basis }: FoundPage, scan: IndexScan): boolean {
+function reflectsAll({ rows, bareKeys, basis }: IndexPage, scan: IndexScan): boolean {
   const { known = [], bounds, reverse, positionOf } = scan;
   const evaluated = new Map(
     [...rows, ...(basis?.others ?? [])].map(({ key, cell }) => [key, cell]),
@@ -291,6 +298,7 @@ function reflectsAll({ rows, basis }: FoundPage, scan: IndexScan): boolean {
   return [...known].every(([key, cell]) => {
     const own = evaluated.get(key);
     if (own) return digestOf(own) === digestOf(cell);
+    if (bareKeys?.includes(key)) return false;
     const position = positionOf(key, cell);
     return position === undefined || !contains({ from, to }, position);
   });

@@ -9,6 +9,7 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput } from '../../errors.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { checkBound, checkPage } from '../request/validation.ts';
+import type { PlaceOf, Rows } from '../cache/bare-keys.ts';
 import { readCachedPage, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -50,6 +51,7 @@ interface RangeRequest {
   readonly args: RangeArguments;
   readonly readOptions: ReadOptions;
   readonly omitValues?: boolean | undefined;
+  readonly allowsBareKeys?: boolean | undefined;
 }
 
 /** A page whose values are not returned may be this many times larger, because they are discarded after the read. */
@@ -64,14 +66,18 @@ function withLargerPages(rangeDeps: RangeDeps): RangeDeps {
 export async function readRange(
   baseDeps: RangeDeps,
   keyspace: Keyspace,
-  { args, readOptions, omitValues = false }: RangeRequest,
+  { args, readOptions, omitValues = false, allowsBareKeys }: RangeRequest,
 ): Promise<Page> {
   const rangeDeps = omitValues ? withLargerPages(baseDeps) : baseDeps;
   const { deps, cluster, signer, reader, cache } = rangeDeps;
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = applyCursors(rangeBounds(args), signer, keyspace, args);
   const size = { limit, reverse };
-  const reading = readCachedPage(
+  // A session level checks every row's cell against the session.
+  const mayBeBare = allowsBareKeys && !reverse && readOptions.level.floor === 'none';
+  const placeOf: PlaceOf = (key, cell) =>
+    toEntry(keyspace, key, { cell, nowMs: deps.clock.nowMs() }).live.length > 0 ? key : undefined;
+  const reading = readCachedPage<RangePage & Pick<Rows, 'bareKeys'>>(
     { coordinator: deps, cluster, cache },
     {
       ...size,
@@ -80,6 +86,7 @@ export async function readRange(
       bounds,
       variant: omitValues ? 'keys' : 'values',
       keepsPlace: (_row, cell) => isLive(cell, deps.clock.nowMs()),
+      placeOf: mayBeBare ? placeOf : undefined,
       read: (options) => {
         const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, options);
         const placed = cluster.placeRange(keyspace, bounds);
@@ -102,6 +109,7 @@ export async function readRange(
       ? {}
       : { [reverse ? 'startCursor' : 'endCursor']: signCursor(signer, keyspace, upTo) }),
     edges: rows.map((entry) => new Edge(omitValues ? withoutValues(entry) : entry, signer)),
+    ...(page.bareKeys && { bareKeys: page.bareKeys }),
     // A cursor implies that a key existed on its other side. Whether it still exists is not checked.
     hasNextPage: reverse ? args.before !== undefined : covered.more,
     hasPreviousPage: reverse ? covered.more : args.after !== undefined,

@@ -24,9 +24,9 @@ export async function range(
   const { session, ...page } = await readRange(
     { deps: coordinator, cluster, signer, cache, reader },
     keyspace,
-    { args, readOptions, omitValues },
+    { args, readOptions, omitValues, allowsBareKeys: options.allowsBareKeys },
   );
-  options.onScanned?.(page.edges.length);
+  options.onScanned?.(page.edges.length + (page.bareKeys?.length ?? 0));
   if (!omitValues)
     for (const { entry } of page.edges) options.responseSize?.add(valueBytes(entry.cell));
   return requests.finish(scope, await requests.fitSession(scope, session), {

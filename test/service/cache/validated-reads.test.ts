@@ -153,6 +153,82 @@ describe.each(kinds)('a %s', (kind) => {
   });
 });
 
+describe.each(['range', 'find'])('a %s for a count', (kind) => {
+  const bare = { allowsBareKeys: true };
+  const keysOf = ({ edges, bareKeys = [] }) => [
+    ...bareKeys,
+    ...edges.map(({ entry }) => entry.key),
+  ];
+
+  test.each(['SIBLINGS', 'MERGE', 'LAST_WRITE_WINS'])(
+    'of a %s keyspace has the keys of an ordinary one, on all pages, after every write elsewhere',
+    async (conflicts) => {
+      const { here, there, clock } = await openGroups({ conflicts });
+      const random = seededRandom(11);
+      const pick = (list) => list[Math.floor(random.next() * list.length)];
+      let bareHits = 0;
+      // Without `equal`, a key can also move within a page, and between pages.
+      const args = kind === 'find' ? { index: 'byGroup', to: '3', first: 3 } : requests.range;
+      async function walk(options, after?) {
+        const page = await here.call(kind, { ...args, after }, options);
+        if (page.receipt.validated && page.bareKeys?.length > 0) bareHits += 1;
+        const cursor = page.endCursor ?? page.edges.at(-1)?.cursor;
+        return [keysOf(page).sort(), ...(page.hasNextPage ? await walk(options, cursor) : [])];
+      }
+      for (let step = 0; step < 120; step++) {
+        const [key, group] = [pick([...'abcdefghix']), pick([1, 1, 2, 3])];
+        const action = pick(['put', 'put', 'put', 'expiring', 'delete', 'wait']);
+        if (action === 'delete') await there.call('delete', { key });
+        else if (action === 'wait') await clock.advance(700);
+        else await there.put(key, { group, step }, action === 'put' ? {} : { ttlSeconds: 1 });
+        const pages = await walk(bare);
+        expect([step, pages.flat().sort()]).toEqual([
+          step,
+          (await walk({ bypassesCache: true })).flat().sort(),
+        ]);
+      }
+      expect(bareHits).toBeGreaterThan(30);
+    },
+  );
+
+  test('is kept although its values are too large for that, and reads only a row that changes', async () => {
+    const options = { readCache: { maxBytes: 200_000 } };
+    const { read, warm, there, countCalls } = await openGroups({}, options);
+    const large = { group: 1, text: 'x'.repeat(50_000) };
+    for (const key of 'bd') await there.put(key, large);
+    await warm(kind, bare);
+    await there.put('d', { ...large, isNew: true });
+    const scans = countCalls('scan', 'sum');
+    expect(keysOf(await read(kind, bare))).toEqual(['b', 'd', 'f']);
+    expect(countCalls('scan', 'sum')).toBe(scans);
+    expect(rowsOf(await read(kind)).rows).toHaveLength(3);
+  });
+
+  test.each([
+    ['put', { key: 'c', value: '{"group":1}' }, ['b', 'c', 'd']],
+    ['delete', { key: 'd' }, ['b', 'f', 'h']],
+  ])("reflects a session's %s that the witnesses lack", async (method, args, keys) => {
+    const { bench, read, warm, there } = await openGroups();
+    const level = 'SESSION';
+    await warm(kind, { ...bare, level });
+    const only = bench.replica('eu-3');
+    for (const replica of bench.replicas) if (replica !== only) replica.only('swap', 'refuse');
+    const { session } = await there.call(method, args, { level });
+    for (const replica of bench.replicas) replica.all(undefined);
+    expect(keysOf(await read(kind, { ...bare, level, session })).sort()).toEqual(keys);
+  });
+
+  test('keeps the cell of a version whose dependencies a session must inherit', async () => {
+    const { read, warm, there } = await openGroups();
+    const level = 'CAUSAL';
+    const { session } = await there.put('z', { group: 2 }, {}, { level });
+    await there.put('c', { group: 1 }, {}, { level, session });
+    await warm(kind, bare);
+    const { edges, bareKeys } = await read(kind, bare);
+    expect([bareKeys, keysOf({ edges })]).toEqual([['b', 'd'], ['c']]);
+  });
+});
+
 test('LINEARIZABLE reads and the reads of a deletion are never validated', async () => {
   const { read, here, countCalls } = await openGroups();
   for (let reads = 0; reads < 3; reads++) {

@@ -149,6 +149,12 @@ export const validatedReadControls: readonly Control[] = [
   },
   {
     ...common,
+    name: 'a count ignores a key that enters it',
+    violation: /^count of .* although /,
+    defects: () => ({ link: ignoringNewTerms }),
+  },
+  {
+    ...common,
     name: 'a relation shares a poll that is older than its parent',
     defects: () => ({ store: withFixedHorizon }),
   },

@@ -23,7 +23,7 @@ import { mapInSlices } from '../../../runtime/time-slices.ts';
 import { maxBatchSize } from '../../../service/request/validation.ts';
 import type { Entry } from '../../../service/store.ts';
 import { Exhausted, type ScanBudget } from './runner-budget.ts';
-import type { QueryReads } from './runner-reads.ts';
+import { lengthOf, type QueryReads } from './runner-reads.ts';
 import { toRow } from './runner-rows.ts';
 import { OpenScan } from './runner-scan.ts';
 
@@ -54,6 +54,8 @@ export interface Examined {
 export interface Task extends Planned {
   /** Set if the task needs only IDs. It is the part of a record that each one counts as. */
   readonly keyWeight?: number | undefined;
+  /** Required with `keyWeight`. Takes the matches that the store returned as bare keys. */
+  addKeys?(keys: readonly string[]): void;
   /** Returns the scans to read next, or none if the task is finished. */
   next(): readonly OpenScan[];
   /** The size of a scan's first read. Default: a share of one call. */
@@ -82,6 +84,8 @@ interface Step {
 /** The rows that one store call asks for, and the size of the values that it may return. */
 const [rowsPerCall, bytesPerCall] = [5_000, 32 * 1_048_576];
 const [minFirstSize, maxFirstSize] = [10, 250];
+/** The first size of scans that are read together. Pages of this size share a statement on each replica. */
+const maxSharedSize = 100;
 /** Beyond these, reading a relation first is given up, and each record's relation is checked instead. */
 const leadingLimits = { ranges: 200, records: 5_000 };
 
@@ -145,7 +149,8 @@ export class Execution {
     const wanted: Omit<Step, 'size'>[] = [];
     for (const task of tasks) for (const scan of task.next()) wanted.push({ task, scan });
     const shareOfCall = Math.floor(this.#rowsPerCall / wanted.length);
-    const usualSize = Math.min(maxFirstSize, Math.max(minFirstSize, shareOfCall));
+    const maxSize = wanted.length > 1 ? maxSharedSize : maxFirstSize;
+    const usualSize = Math.min(maxSize, Math.max(minFirstSize, shareOfCall));
     return wanted.map(({ task, scan }) => {
       const grown = Math.min(maxPageSize, Math.max(4 * scan.lastSize, minFirstSize));
       const size = scan.lastSize === 0 ? (task.firstSize ?? usualSize) : grown;
@@ -185,7 +190,7 @@ export class Execution {
       const records = examining instanceof Promise ? await examining : examining;
       const pause = reads.pause();
       if (pause) await pause;
-      const count = scan.scan.source.kind === 'keys' ? size : records.length;
+      const count = scan.scan.source.kind === 'keys' ? size : lengthOf(batch);
       budget.spend(count, task.keyWeight);
       report.examined += count;
       results.push({ task, scan, size, batch, records });
@@ -195,6 +200,7 @@ export class Execution {
     for (const { task, scan, size, batch, records } of results) {
       scan.advance(batch, size);
       task.add(scan, records);
+      if (batch.bareKeys) task.addKeys?.(batch.bareKeys);
     }
     return true;
   }

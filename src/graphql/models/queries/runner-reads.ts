@@ -40,10 +40,15 @@ export type Read =
 /** The part of a page that a scan needs. The edges of keys have no cursors. */
 export type Batch = Omit<Page, 'receipt'>;
 
+export function lengthOf({ edges, bareKeys }: Batch): number {
+  return edges.length + (bareKeys?.length ?? 0);
+}
+
 export interface ReadContext {
   readonly model: Model;
   /** True for a model that a filter reaches through a relation. */
   readonly isRelated: boolean;
+  /** True for a count, which needs only keys. */
   readonly omitValues: boolean;
   /** Counts the bytes that these reads hold. */
   readonly meter?: ConsistencyOptions['responseSize'];
@@ -63,6 +68,8 @@ export class IndexUnavailable extends Error {
 
 /** After this many rows, a query's pages would only push more useful ones out of the read cache. */
 const maxCachedRows = 5_000;
+/** The part of a row that a bare key counts as. */
+const bareKeyWeight = 1 / 4;
 const sliceMs = 10;
 const emptyBatch: Batch = { edges: [], hasNextPage: false, hasPreviousPage: false };
 
@@ -113,8 +120,10 @@ export class QueryReads {
     }
     for (const read of reads)
       if (read.kind === 'range') batches.set(read, await this.#range(read.args, context));
-    for (const batch of batches.values()) this.#rows += batch?.edges.length ?? 0;
-    return reads.map((read) => batches.get(read) ?? emptyBatch);
+    const results = reads.map((read) => batches.get(read) ?? emptyBatch);
+    for (const { edges, bareKeys = [] } of results)
+      this.#rows += edges.length + bareKeyWeight * bareKeys.length;
+    return results;
   }
 
   /** Returns the receipt and session of all reads. If there was none, an empty one checks the options and gives both. */
@@ -213,6 +222,7 @@ export class QueryReads {
       ...(isRelated ? relatedOptions(base, model) : base),
       session: this.#latest.session,
       omitValues,
+      allowsBareKeys: omitValues,
       responseSize: meter,
       onScanned: this.#budget.onScanned,
       bypassesCache: this.#rows >= maxCachedRows || base.bypassesCache,

@@ -5,7 +5,7 @@ import type { Scan, Source } from '../../../queries/plan.ts';
 import type { Place } from '../../../queries/scan-marks.ts';
 import type { IndexPlace } from '../../../service/indexes/index-api.ts';
 import type { Entry } from '../../../service/store.ts';
-import type { Batch, Read } from './runner-reads.ts';
+import { lengthOf, type Batch, type Read } from './runner-reads.ts';
 
 /** The part of a source between two cursors, in the source's own order. */
 interface Window {
@@ -80,7 +80,7 @@ export class OpenScan {
     }
     const { edges } = batch;
     const stop = this.isReverse ? batch.startCursor : batch.endCursor;
-    this.count += edges.length;
+    this.count += lengthOf(batch);
     this.isDone = !(this.isReverse ? batch.hasPreviousPage : batch.hasNextPage);
     this.hasNextRow = !this.isDone && stop === undefined;
     this.stoppedAt = stop;

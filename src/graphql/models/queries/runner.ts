@@ -285,7 +285,12 @@ async function readSummaries(
     });
     const needsValues = !isCount || scans.some(({ isExact }) => !isExact);
     const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
-    const task: Task = needsValues ? all : { ...all, keyWeight };
+    const addKeys = (keys: readonly string[]): void => {
+      const before = seen?.size ?? 0;
+      if (seen) for (const key of keys) seen.add(key);
+      summarizer.addCount(seen ? seen.size - before : keys.length);
+    };
+    const task: Task = needsValues ? all : { ...all, keyWeight, addKeys };
     return { task, summarizer };
   });
   await execution.run(

@@ -3,7 +3,7 @@ import { StoreError } from '../../../../src/errors.ts';
 import { matches } from '../../../../src/queries/matches.ts';
 import * as f from '../../../queries/filters.ts';
 import { runSeed as seed } from '../../../support/seed.ts';
-import { admin, user } from '../support.ts';
+import { admin, user, withModels } from '../support.ts';
 import { idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
 
 const { and, eq, not, or, related } = f;
@@ -156,6 +156,48 @@ describe('store calls', () => {
       expect(reads.map(({ method }) => method)).toEqual(Array(5).fill('findEach'));
       expect(found[0].receipt.validated).toBe(true);
     }));
+
+  test("a USER's repeated counts take one call if the rules hide nothing, and never include a hidden record", () =>
+    withModels(
+      `type Post @model @allow(to: [READ]) {
+        id: ID!
+        title: String
+        likes: LikeConnection! @hasMany(index: "byPost")
+        votes: VoteConnection! @hasMany(index: "byPost")
+      }
+      type Like @model @index(name: "byPost", fields: ["postId"]) @allow(to: [READ]) { id: ID!  postId: ID! }
+      type Vote @model @index(name: "byPost", fields: ["postId"]) @allow(to: [READ], when: "id != 'a0'") { id: ID!  postId: ID! }`,
+      async ({ put, run, reads, services, world }) => {
+        world.network.delay = () => 1;
+        for (const postId of 'ab') {
+          await put('Post', postId, {});
+          for (const model of ['Like', 'Vote'])
+            for (const n of '012') await put(model, postId + n, { postId });
+        }
+        const query =
+          '{ votes { totalCount } posts { nodes { likes { totalCount } votes { totalCount } } } }';
+        const countsFor = async (as) => {
+          await services.clock.sleep(100);
+          reads.length = 0;
+          return JSON.stringify(await run(query, { as, compiled: true }), [
+            'data',
+            'votes',
+            'posts',
+            'nodes',
+            'likes',
+            'totalCount',
+          ])
+            .match(/\d+/g)
+            .join();
+        };
+        for (let n = 0; n < 4; n++) {
+          expect(await countsFor(admin)).toBe('6,3,3,3,3');
+          expect(await countsFor(user('ada'))).toBe('5,2,3,3,3');
+        }
+        const ofLikes = reads.filter(({ keyspace }) => keyspace === 'Like');
+        expect(ofLikes.map(({ method }) => method)).toEqual(['findEach']);
+      },
+    ));
 
   test('a relation is read first if an index finds it, and otherwise once for each batch', () =>
     withRunner(async ({ fill, count, reads }) => {
@@ -422,7 +464,8 @@ describe('a USER', () => {
       );
       // Each hidden record stands for a stretch at which the store ends a page.
       const range = async (as, args, options) => {
-        const found = await store.range(admin, { ...args, first: 1 }, { ...options });
+        const unfiltered = { ...options, allowsBareKeys: false };
+        const found = await store.range(admin, { ...args, first: 1 }, unfiltered);
         const [edge] = found.edges;
         if (!edge?.entry.live[0].value.includes('99')) return found;
         options.onScanned(10_000);

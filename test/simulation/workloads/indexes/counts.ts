@@ -54,13 +54,13 @@ function withShortPages(store: Store, first: number): Store {
   });
 }
 
-/** Counts or lists the matches of a random filter. Returns undefined if that fails. */
+/** Counts or lists the matches of a filter, which is random by default. Returns undefined if that fails. */
 export async function randomCount(
   driver: SimulatedDriver,
   { keyspace, indexes }: Space,
   random: Random,
+  conditions = randomConditions(random),
 ): Promise<Count | undefined> {
-  const conditions = randomConditions(random);
   const filter: Filter = { kind: 'and', filters: conditions.map(toFilter) };
   const queries = [{ model: keyspace, filter, order: [] }];
   const [pageSize, lists] = [pick(random, [2, 3, 100]), random.next() < 0.3];

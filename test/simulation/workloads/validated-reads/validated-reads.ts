@@ -1,13 +1,15 @@
 import type { Random } from '../../../../src/runtime/random.ts';
 import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
 import type { LevelName } from '../../../../src/service/levels.ts';
+import { checkCounts, type Count } from '../../checkers/indexes/counts.ts';
 import { writesIn, type Scan } from '../../checkers/indexes/history.ts';
 import { checkIndexes } from '../../checkers/indexes/indexes.ts';
 import type { Scenario } from '../../scenario.ts';
 import { calm } from '../../world/network.ts';
 import type { World } from '../../world/world.ts';
 import { IndexClient, type Space, type View } from '../indexes/client.ts';
-import { byRange, byTag, byTeam, byVotes, pick } from '../indexes/data.ts';
+import { randomCount } from '../indexes/counts.ts';
+import { byRange, byTag, byTeam, byVotes, domains, pick } from '../indexes/data.ts';
 import { IndexFaults } from '../indexes/faults.ts';
 import { createIndex, waitForReadmission } from '../indexes/indexes.ts';
 import { countHits, pagesOf, randomViews } from '../indexes/views.ts';
@@ -33,6 +35,7 @@ interface Run {
   readonly space: Space;
   readonly faults: IndexFaults;
   readonly views: View[];
+  readonly counts: Count[];
   readonly violations: string[];
   isWriting: boolean;
 }
@@ -42,7 +45,7 @@ const runs = new WeakMap<World, Run>();
 /** Clients repeat a few reads through one gateway, while others write through another. Each seed has one keyspace. */
 export const validatedReads: Scenario = {
   name: 'validated-reads',
-  guarantee: 'getMany, range and find from the cache',
+  guarantee: 'getMany, range, find and counts from the cache',
   checker:
     'as for find: pages have every key that matches throughout, and fresh rows; a later field of a query is no older than an earlier one',
   setting: {
@@ -70,6 +73,8 @@ export const validatedReads: Scenario = {
     const run = runs.get(world)!;
     void cutOffWriter(world);
     const readers = [read(world, run), read(world, run), readRelations(world, run)];
+    // A further client's polls can hide a missing one, so most runs have none.
+    if (world.options.seed % 4 === 0) readers.push(count(world, run));
     await Promise.all([write(world, run), write(world, run), disturb(world, run)]);
     run.isWriting = false;
     await Promise.all(readers);
@@ -81,11 +86,12 @@ export const validatedReads: Scenario = {
     run.violations.push(...(await client.compareAtRest(run.views)));
   },
   check(world) {
-    const { space, violations } = runs.get(world)!;
+    const { space, counts, violations } = runs.get(world)!;
     const hits = countHits([space]);
     const isEnough = hits >= minHits || world.options.operationsMax < Infinity;
     const tooFew = `too few pages came from a cache: ${hits} (minimum ${minHits})`;
-    return [...checkIndexes(space).violations, ...violations, ...(isEnough ? [] : [tooFew])];
+    const found = [...checkIndexes(space).violations, ...checkCounts(space, counts)];
+    return [...found, ...violations, ...(isEnough ? [] : [tooFew])];
   },
 };
 
@@ -109,7 +115,7 @@ async function setup(world: World): Promise<void> {
   };
   const views = randomViews(world.randomFor('views'));
   const faults = new IndexFaults(world, [space]);
-  const run = { space, faults, views, violations: [], isWriting: true };
+  const run = { space, faults, views, counts: [], violations: [], isWriting: true };
   runs.set(world, run);
   const { client } = newClient(world, run, places.writing);
   // The other keys enter the pages later.
@@ -154,6 +160,19 @@ async function read(world: World, run: Run): Promise<void> {
     await world.sleep(random.next() * 60);
     const scan = await client.read(pick(random, run.views));
     if (scan?.session !== undefined && random.next() < 0.1) await writeAnyKey(reader, 'SESSION');
+  }
+}
+
+/** Repeats counts that need only keys: of the whole keyspace, of one index range, and of several. */
+async function count(world: World, run: Run): Promise<void> {
+  const { driver, random } = newClient(world, run, places.reading);
+  const teams = domains['team']!;
+  const ofTeams = (values: typeof teams) => [{ member: 'team', values, isNegated: false }];
+  const filters = [[], ofTeams(teams.slice(0, 1)), ofTeams(teams)];
+  while (run.isWriting) {
+    await world.sleep(random.next() * 150);
+    const result = await randomCount(driver, run.space, random, pick(random, filters));
+    if (result) run.counts.push(result);
   }
 }
 
