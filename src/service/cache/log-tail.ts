@@ -1,4 +1,5 @@
 import type { Deps } from '../../coordinator/deps.ts';
+import { hedgeLimits } from '../../coordinator/hedging.ts';
 import type { Topology } from '../../placement/membership.ts';
 import type { PolledChange, PollResult } from '../../replica/change-poller.ts';
 import type { ChangePosition } from '../../replica/change-source.ts';
@@ -27,7 +28,7 @@ export interface Follower {
 
 export interface TailDeps {
   readonly coordinator: Pick<Deps, 'clock' | 'hedging'>;
-  readonly cluster: Pick<Cluster, 'topology' | 'isRemote'>;
+  readonly cluster: Pick<Cluster, 'topology' | 'isRemote' | 'replicas'>;
 }
 
 interface Poll {
@@ -95,7 +96,25 @@ export class LogTail {
   isResponsive(leftMs: number): boolean {
     const { replica } = this;
     if (this.#isOverdue || leftMs < 2 * this.#hedgeMs) return false;
-    return replica.state === 'UP' && !replica.isFull && !replica.statsFor('read').slow;
+    if (replica.state !== 'UP' || replica.isFull) return false;
+    return !replica.statsFor('read').slow || this.#isQuickerThanScans();
+  }
+
+  /**
+   * Reports whether a poll of this slow replica still takes less time than a scan of any other. Busy replicas take turns
+   * at being the slow one. If each turn replaced its hits with scans, those scans would keep them busy.
+   */
+  #isQuickerThanScans(): boolean {
+    const { coordinator, cluster } = this.#deps;
+    const nowMs = coordinator.clock.monotonicMs();
+    const reads = this.replica.statsFor('read');
+    const pollMs = Math.max(reads.latestMedian() ?? 0, reads.silentForMs(nowMs));
+    const scansMs = cluster.replicas.flatMap((other) =>
+      other === this.replica
+        ? []
+        : (other.statsFor('scan').p95(nowMs, hedgeLimits.minSamples) ?? []),
+    );
+    return scansMs.length > 0 && pollMs < Math.min(...scansMs);
   }
 
   /**

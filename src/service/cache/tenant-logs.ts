@@ -4,7 +4,7 @@ import { LogTail, type Follower, type Span, type TailDeps } from './log-tail.ts'
 import type { Payoff } from './payoff.ts';
 
 export interface LogDeps extends TailDeps {
-  readonly cluster: Pick<Cluster, 'topology' | 'isRemote' | 'replica'>;
+  readonly cluster: TailDeps['cluster'] & Pick<Cluster, 'replica'>;
 }
 
 /** A tail that a read has needed within this time is likely to be needed by the relations of the next query. */

@@ -102,10 +102,14 @@ export class Watcher implements Follower {
 
   /** Applies the changes that arrived during a read to the entries that it has just produced. */
   replay({ delivered }: Watch, added: ReadonlySet<CacheEntry>): void {
+    if (delivered.length === 0 || added.size === 0) return;
+    // Every read in flight replays the same changes, so each searches only its own entries.
+    const router = new EntryRouter(policies[this.#options.keyspace.conflicts].merges);
+    for (const entry of added) if (entry.dependencies) router.add(entry, entry.dependencies);
     for (const { span, changes } of delivered)
       for (const change of changes)
-        for (const entry of this.#router.route(change))
-          if (added.has(entry) && entry.witnesses?.spans.includes(span)) this.#apply(entry, change);
+        for (const entry of router.route(change))
+          if (entry.witnesses?.spans.includes(span)) this.#apply(entry, change);
   }
 
   onChanges(span: Span, changes: readonly PolledChange[]): void {

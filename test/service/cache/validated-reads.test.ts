@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { evaluateLatencies } from '../../../src/replica/guard/traffic.ts';
 import { seededRandom } from '../../../src/runtime/random.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { openCache, valueOf } from './support.ts';
@@ -248,6 +249,30 @@ test.each(['range', 'find'])('a %s reads only the row whose other fields changed
     expect(rowsOf(await read(kind)).rows[1]).toEqual(['d', { group: 1, isNew: true }]);
   expect(countCalls('scan', 'sum')).toBe(scans);
 });
+
+test.each([
+  [1, undefined],
+  [80, true],
+])(
+  'polls a slow witness only if that beats a scan, which takes %i ms',
+  async (scanMs, validated) => {
+    const { bench, here, read, warm, clock } = await openGroups();
+    const delays = { scan: { afterMs: scanMs } };
+    for (const replica of bench.replicas) replica.fate = (call) => delays[call];
+    for (let reads = 0; reads < 40; reads++)
+      await read('find', { bypassesCache: true, level: 'ALL' });
+    await warm('find');
+    for (let reads = 0; reads < 15; reads++) await here.get({ level: 'ALL' });
+    const { replica } = (await read('find')).receipt.replicas.find(({ status }) => status === 'OK');
+    const isRead = (call) => call === 'read' || call === 'poll';
+    bench.replica(replica).fate = (call) => (isRead(call) ? { afterMs: 30 } : delays[call]);
+    for (let reads = 0; reads < 15; reads++) await here.get({ level: 'ALL' });
+    const { cluster } = here.gateway;
+    evaluateLatencies(cluster.replicas, clock.monotonicMs());
+    expect(cluster.replica(replica).statsFor('read').slow).toBe(true);
+    expect((await read('find')).receipt.validated).toBe(validated);
+  },
+);
 
 test('a page notices a key whose value is too large for a poll', async () => {
   const { read, warm, there } = await openGroups({ maxValueBytes: 400_000 });
