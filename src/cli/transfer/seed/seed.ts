@@ -17,8 +17,10 @@ export type Seed = (url: string, isStopped: () => boolean) => Promise<void>;
 export function prepareSeed(path: string, directory: string, ctx: CliContext): Seed {
   const startOver = `To start over, stop Quorate and delete ${directory}, which deletes all data.`;
   if (isSeeded(directory))
-    return () =>
-      Promise.resolve(ctx.print(`Skipped ${path}: the data is already seeded. ${startOver}\n`));
+    return () => {
+      ctx.print(`Skipped ${path}: the data is already seeded. ${startOver}\n`);
+      return Promise.resolve();
+    };
   const file = new SeedFile(path);
   return async (url, isStopped) => {
     // The variables for other commands, such as QUORATE_API_KEY, may belong to another cluster.
@@ -36,7 +38,10 @@ export function prepareSeed(path: string, directory: string, ctx: CliContext): S
       const advice = `Stopped importing ${path}. The next start imports the missing records.`;
       throw new Error(`${(error as Error).message}\n${advice}`, { cause: error });
     }
-    if (isStopped()) return ctx.print(`Stopped importing ${path}. The next start finishes it.\n`);
+    if (isStopped()) {
+      ctx.print(`Stopped importing ${path}. The next start finishes it.\n`);
+      return;
+    }
     markSeeded(directory);
     const kept =
       written < total ? `, and skipped ${formatCount(total - written)} written earlier` : '';
