@@ -35,14 +35,10 @@ export function useUser(): [string | null, (user: string | null) => Promise<void
   const client = useApolloClient();
   const [user, setUser] = useState(() => sessionStorage.getItem('user'));
   async function switchTo(next: string | null) {
-    if (next === null) {
-      sessionStorage.removeItem('user');
-      void signOut(client);
-    } else {
-      sessionStorage.setItem('user', next);
-      // If no token arrives, the first query shows why.
-      await signIn(client).catch(() => undefined);
-    }
+    if (next === null) sessionStorage.removeItem('user');
+    else sessionStorage.setItem('user', next);
+    // A visitor has a token too, so both cases are a change of user. If no token arrives, the first query shows why.
+    await signIn(client).catch(() => (next === null ? signOut(client) : undefined));
     setUser(next);
   }
   return [user, switchTo];
