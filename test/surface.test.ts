@@ -44,18 +44,24 @@ test.each(directories)('the schema has no breaking changes (%s)', (directory) =>
   expect(broken(schema, directory)).toEqual([]);
 });
 
-test('a schema file still generates the API that it did, and a renamed model is detected', () => {
-  const [base, models, api] = ['schema', 'models', 'models-api'].map((name) =>
-    offered(`9b841c0f/${name}.graphql`),
-  );
-  const breaks = (sdl) =>
-    findBreakingChanges(
-      buildSchema(base + api),
-      buildSchema(schema + print(typedApi(compile(sdl)).document)),
+test.each([
+  ['models', 'Task'],
+  ['every-directive', 'Seat'],
+])(
+  '%s.graphql still generates the API that it did, and a renamed %s is detected',
+  (file, model) => {
+    const [base, models, api] = ['schema', file, `${file}-api`].map((name) =>
+      offered(`9b841c0f/${name}.graphql`),
     );
-  expect(breaks(models)).toEqual([]);
-  expect(breaks(models.replaceAll('Task', 'Card'))).not.toEqual([]);
-});
+    const breaks = (sdl) =>
+      findBreakingChanges(
+        buildSchema(base + api),
+        buildSchema(schema + print(typedApi(compile(sdl)).document)),
+      );
+    expect(breaks(models)).toEqual([]);
+    expect(breaks(models.replaceAll(model, 'Card'))).not.toEqual([]);
+  },
+);
 
 test('control: a removed field is detected, and an added one is allowed', () => {
   const without = schema.replace('hasNextPage: Boolean!', 'hasMore: Boolean!');
@@ -100,13 +106,6 @@ test('the package keeps its entry points', () => {
   const { exports: doors, bin } = JSON.parse(read('../package.json'));
   expect(Object.keys(doors)).toEqual(expect.arrayContaining(names.doors));
   expect(Object.keys(bin)).toContain('quorate');
-});
-
-test('the console keeps its page URLs', () => {
-  const pages = [...read('../console/src/shell/pages.tsx').matchAll(/^ {2}(\w+): \{/gm)];
-  expect(pages.map(([, name]) => name)).toEqual(
-    expect.arrayContaining(['cluster', 'keys', 'conflicts', 'write', 'tenants', 'audit']),
-  );
 });
 
 describe('the public surface of each recorded commit is preserved', () => {

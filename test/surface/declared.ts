@@ -1,7 +1,7 @@
 /** The parts of the public surface that the source declares, each as a list of one-line facts. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { parse } from 'graphql';
+import { parse, print } from 'graphql';
 import ts from 'typescript';
 import { z } from 'zod';
 import { changeFields, planFields } from '../../src/cli/admin/topology-format.ts';
@@ -28,6 +28,28 @@ export const commandLine = (): string[] =>
       ([flag, option]) => `${name} --${flag}${'value' in option ? ' VALUE' : ''}`,
     ),
   ]);
+
+/** The exit codes that each command documents, besides those of all commands. */
+export const exitCodes = (): string[] =>
+  Object.entries(commands).flatMap(([name, spec]) =>
+    Object.keys(spec.exitCodes ?? {}).map((code) => `${name}: ${code}`),
+  );
+
+/** The directives of a schema file, with their locations and arguments. */
+export const directives = (): string[] =>
+  parse(read('directives.graphql'))
+    .definitions.filter(({ kind }) => kind === 'DirectiveDefinition')
+    .flatMap(({ name, locations, repeatable, arguments: args }) =>
+      [
+        ...locations.map(({ value }) => `on ${value}`),
+        ...(repeatable ? ['repeatable'] : []),
+        ...args.map((arg) => `${arg.name.value}: ${print(arg.type)}`),
+      ].map((fact) => `@${name.value} ${fact}`),
+    );
+
+/** The names of the console's pages, which are part of their URLs. */
+export const consolePages = (): string[] =>
+  [...read('console/src/shell/pages.tsx').matchAll(/^ {2}(\w+): \{/gm)].map(([, name]) => name);
 
 /** The JSON members that `quorate topology` prints for a plan and a change. The test gateway has no replica to add. */
 export const topologyOutput = (): string[] =>
@@ -87,7 +109,7 @@ export async function metrics(): Promise<string[]> {
     ]);
 }
 
-/** The programs and entry points of both packages, and the values and types that each entry point exports. */
+/** The programs and entry points of both packages, the values and types that each entry point exports, and the members of those types. */
 export const packageExports = (): string[] =>
   ['package.json', 'packages/client/package.json'].flatMap((path) => {
     const { name, exports, bin = {} } = JSON.parse(read(path));
@@ -103,7 +125,7 @@ export const packageExports = (): string[] =>
   });
 
 function exportsOf(path: string): string[] {
-  const options = { noLib: true, types: [] };
+  const options = { lib: ['lib.es5.d.ts'], types: [] };
   const host = ts.createCompilerHost(options);
   // Follows relative imports only: loading the types of React and Apollo would take seconds.
   host.resolveModuleNameLiterals = (literals, from) =>
@@ -121,7 +143,21 @@ function exportsOf(path: string): string[] {
       .getProperties()
       .map(({ name }) => name),
   );
+  const membersOf = (symbol): string[] => {
+    const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
+    return checker
+      .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(target))
+      .filter(
+        ({ name, declarations = [] }) =>
+          !name.startsWith('#') &&
+          !declarations.some((one) => one.getSourceFile().isDeclarationFile),
+      )
+      .map(({ name }) => `member ${symbol.name}.${name}`);
+  };
   return checker
     .getExportsOfModule(module)
-    .map(({ name }) => (values.has(name) ? name : `type ${name}`));
+    .flatMap((symbol) => [
+      values.has(symbol.name) ? symbol.name : `type ${symbol.name}`,
+      ...membersOf(symbol),
+    ]);
 }

@@ -1,5 +1,8 @@
 /** The parts of the public surface that only a running gateway shows, each as a list of one-line facts. */
 import { hash } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { runAt } from '../support/command.ts';
 import { send, sendBody, type Edge } from '../support/edge.ts';
 import { startRealEdge } from '../support/real-edge.ts';
@@ -72,10 +75,12 @@ export async function requestErrors(edge: Edge): Promise<string[]> {
   );
 }
 
-/** Each runs with --json, in this order. PREFIX stands for the prefix of the API key created before. */
+/** Each runs with --json, in this order. PREFIX stands for the prefix of the API key created before, and FILE for the command's entry in `inputs`. */
 const commandLines = [
   'keyspace create log --partitioner RANGE --split-keys m',
   'keyspace list',
+  'keyspace show log',
+  'keyspace update log --max-siblings 9',
   'put log a 1 --ttl 3600',
   'get log a',
   'cas log b 2 --absent',
@@ -102,18 +107,45 @@ const commandLines = [
   'tenant create shop --quota {"keys":10}',
   'tenant update shop --quota {"keys":20}',
   'tenant list',
+  'tenant show shop',
   'tenant key create shop --role READER',
   'tenant key list shop',
   'tenant key revoke PREFIX',
   'tenant drop shop',
+  'push FILE',
+  'schema',
+  'transact FILE',
+  'snapshot Account/a',
+  'rules set demo FILE',
+  'rules get demo',
+  'rules check demo READ a --sub ada',
+  'rules test FILE',
+  'token --sub ada',
 ];
+
+const rules = [{ keys: 'a', allow: ['READ'], when: 'has(auth.sub)' }];
+const inputs = {
+  'push FILE': 'type Account @model(minimumWriteLevel: LINEARIZABLE) { id: ID! n: Int }',
+  'transact FILE': '{"writes":[{"put":{"keyspace":"Account","key":"a","value":{"n":1}}}]}',
+  'rules set demo FILE': JSON.stringify(rules),
+  'rules test FILE': JSON.stringify({
+    rules: { demo: rules },
+    cases: [{ name: 'a visitor', key: 'a', operation: 'READ', expect: 'deny' }],
+  }),
+};
 
 /** The path and type of every member of the JSON that commands print. A null or an array has a path only. */
 export async function jsonOutput(edge: Edge): Promise<string[]> {
   const facts: string[] = [];
   let prefix = '';
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-surface-'));
+  const file = join(directory, 'input');
   for (const line of commandLines) {
-    const args = line.replace('PREFIX', prefix).split(' ');
+    if (line in inputs) writeFileSync(file, inputs[line]);
+    const args = line
+      .replace('PREFIX', prefix)
+      .split(' ')
+      .map((arg) => (arg === 'FILE' ? file : arg));
     const { code, out, err } = await runAt(
       edge,
       args[0] === 'export' ? args : [...args, '--json'],
@@ -124,10 +156,11 @@ export async function jsonOutput(edge: Edge): Promise<string[]> {
     );
     if (code !== 0) throw new Error(`"quorate ${line}" exited with code ${code}: ${out}${err}`);
     prefix = /qk_[0-9a-f]+/.exec(out)?.[0] ?? prefix;
-    const documents = out.startsWith('{\n') ? [out] : out.trimEnd().split('\n');
+    const documents = /^[{[]\n/.test(out) ? [out] : out.trimEnd().split('\n');
     const name = line.replace(/ --.*/, '');
     facts.push(...documents.flatMap((text) => describeJson(JSON.parse(text), `${name} `)));
   }
+  rmSync(directory, { recursive: true });
   return facts;
 }
 

@@ -13,9 +13,14 @@ if (directory === undefined)
 mkdirSync(directory); // Fails if it exists: a recorded surface never changes.
 copyFileSync('schema.graphql', join(directory, 'schema.graphql'));
 copyFileSync('deploy/quorate.yaml', join(directory, 'quorate.yaml'));
-const models = readFileSync('examples/board/schema.graphql', 'utf8');
-writeFileSync(join(directory, 'models.graphql'), models);
-writeFileSync(join(directory, 'models-api.graphql'), print(typedApi(compile(models)).document));
+for (const [name, path] of [
+  ['models', 'examples/board/schema.graphql'],
+  ['every-directive', 'test/surface/every-directive.graphql'],
+]) {
+  const sdl = readFileSync(path, 'utf8');
+  writeFileSync(join(directory, `${name}.graphql`), sdl);
+  writeFileSync(join(directory, `${name}-api.graphql`), print(typedApi(compile(sdl)).document));
+}
 const edge = await startSurfaceGateway();
 try {
   const surface: Record<string, string[]> = {};

@@ -1,8 +1,11 @@
 import type { Edge } from '../support/edge.ts';
 import {
   commandLine,
+  consolePages,
+  directives,
   environment,
   errorCodes,
+  exitCodes,
   metrics,
   packageExports,
   settings,
@@ -22,4 +25,7 @@ export const sections: Readonly<Record<string, (edge: Edge) => string[] | Promis
   headers,
   metrics,
   packageExports,
+  exitCodes,
+  directives,
+  consolePages,
 };
