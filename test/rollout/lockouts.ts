@@ -19,7 +19,7 @@ export interface LockoutContext {
 
 const startupMs = 120_000;
 /** Each cluster takes about 11 of a server's 100 connections, and spends much of its time waiting. */
-const concurrentClusters = 3;
+const concurrentClusters = 5;
 const notRefused = 'The old release does not report a newer one.';
 const stillServes = 'The old gateway still serves.';
 
