@@ -1,6 +1,6 @@
 import type { Control } from './controls/controls.ts';
-import { runScenario } from './run.ts';
-import type { Scenario, Violations } from './scenario.ts';
+import { runScenario, type RunResult } from './run.ts';
+import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 
 /** Result of running one control. */
@@ -21,17 +21,24 @@ export async function catchControl(
   const scenario = scenarioNamed(control.scenario);
   for (let run = 0; run < control.within; run += 1) {
     const seed = firstSeed + run;
-    const { violations } = await runScenario(scenario, { seed, defects: control.defects() });
+    const result = await runScenario(scenario, { seed, defects: control.defects() });
     onRun();
-    const sentence = findCatch(control, violations);
+    const sentence = findCatch(control, result);
     if (sentence !== undefined) return { control, seeds: run + 1, sentence };
   }
   return { control, seeds: undefined, sentence: '' };
 }
 
-/** Returns the first violation that counts as catching the control. */
-export function findCatch({ violation }: Control, violations: Violations): string | undefined {
-  return violations.find((message) => violation?.test(message) ?? true);
+/**
+ * Returns the first violation that counts as catching the control. A defect can also delay requests or make them fail.
+ * That does not show that the checker works, so it counts only if the control names it.
+ */
+export function findCatch(
+  { violation }: Control,
+  { violations, findings }: Pick<RunResult, 'violations' | 'findings'>,
+): string | undefined {
+  if (violation) return violations.find((message) => violation.test(message));
+  return findings.find((message) => !message.startsWith('too few '));
 }
 
 export function scenarioNamed(name: string): Scenario {

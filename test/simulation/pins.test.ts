@@ -1,7 +1,10 @@
 import { expect, jest, test } from '@jest/globals';
-import { scenarioNamed } from './catch.ts';
+import { findCatch, scenarioNamed } from './catch.ts';
 import { controls } from './controls/controls.ts';
+import type { Defects } from './controls/defects.ts';
+import { withOverrides } from './controls/stores.ts';
 import { checkPin, findPin, pinKey, readPins } from './pins.ts';
+import { runScenario } from './run.ts';
 import { scenarios } from './scenarios.ts';
 
 const control = controls.find(({ scenario }) => scenario === 'one-lww')!;
@@ -33,6 +36,24 @@ test('the search keeps a pin that works, and stops at the bound of the control',
   expect(await findPin(control, pin)).toBe(pin);
   const harmless = { ...control, within: 2, defects: () => ({}) };
   await expect(findPin(harmless, undefined)).rejects.toThrow('No seed from 1 to 2 catches');
+});
+
+test.each([
+  ['a late response', /was given 800 ms/, (world) => world.sleep(1_000)],
+  ['an unexplained error', /no fault explains/, () => Promise.reject(new Error('broken'))],
+])('%s catches only a control that names it', async (_, violation, beforeRead) => {
+  const defects: Defects = {
+    store: ({ store }, world) =>
+      withOverrides(store, { get: (...args) => beforeRead(world).then(() => store.get(...args)) }),
+  };
+  const result = await runScenario(scenarioNamed(control.scenario), { seed: 1, defects });
+  expect(findCatch(control, result)).toBeUndefined();
+  expect(findCatch({ ...control, violation }, result)).toMatch(violation);
+});
+
+test('a run in which too little happened catches no control', () => {
+  const findings = ['too few finds succeeded: 0 (minimum 20)'];
+  expect(findCatch(control, { violations: findings, findings })).toBeUndefined();
 });
 
 test('a seed on which the intact product fails too is reported, not pinned', async () => {

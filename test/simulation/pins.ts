@@ -47,8 +47,8 @@ export async function findPin(control: Control, current: number | undefined): Pr
 
 async function isCaught(control: Control, seed: number): Promise<boolean> {
   const options = { seed, defects: control.defects() };
-  const { violations } = await runScenario(scenarioNamed(control.scenario), options);
-  return findCatch(control, violations) !== undefined;
+  const result = await runScenario(scenarioNamed(control.scenario), options);
+  return findCatch(control, result) !== undefined;
 }
 
 /** Scenarios and seeds on which the intact product has passed. Many controls share one. */

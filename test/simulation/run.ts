@@ -17,7 +17,10 @@ export interface RunOptions {
 }
 
 export interface RunResult {
+  /** Everything that went wrong, including late responses, unexplained errors and a run that hangs. */
   readonly violations: Violations;
+  /** The violations that the scenario's `check` found. */
+  readonly findings: Violations;
   readonly history: readonly Operation[];
   readonly operations: number;
   /** See `World.cacheHits`. */
@@ -44,12 +47,14 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     defects: options.defects ?? {},
   });
   const violations: string[] = [];
+  let findings: Violations = [];
   const { stackTraceLimit } = Error;
   // Injected faults create thousands of errors per second, and their stack traces are useless.
   Error.stackTraceLimit = 0;
   try {
     await world.schedule.run(runPhases(scenario, world), limitMs);
-    violations.push(...hangs(world.history.operations), ...scenario.check(world));
+    findings = scenario.check(world);
+    violations.push(...hangs(world.history.operations), ...findings);
   } catch (error) {
     const isStuck = error instanceof Stuck;
     const why = error instanceof Error ? error.message : String(error);
@@ -61,6 +66,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   }
   return {
     violations: [...world.problems, ...violations],
+    findings,
     history: world.history.operations,
     operations: world.operations,
     cacheHits: world.cacheHits,

@@ -16,13 +16,13 @@ export interface Scenario {
   readonly setting?: Partial<Setting>;
   /** Returns the options that depend on the seed. They override `setting`. */
   readonly vary?: (seed: number, setting: Partial<Setting>) => Partial<Setting>;
-  readonly faults?: Faults;
+  readonly faults?: Faults | undefined;
   /** Mean interval between topology changes. Default: no changes. */
   readonly movesEveryMs?: number;
   /** Time in which the product's own repair must converge. The simulator then repairs nothing. */
   readonly healsWithinMs?: number;
   /** Interval at which the simulator compares one key between two replicas. */
-  readonly repairEveryMs?: number;
+  readonly repairEveryMs?: number | undefined;
   /** Number of concurrent comparisons. Default: 2. */
   readonly repairLoops?: number;
   /** Disables replica comparison, even after the faults end. */
@@ -34,6 +34,7 @@ export interface Scenario {
   readonly clients: (world: World, thinkMs?: number) => Promise<unknown>;
   /** Runs after the faults have ended. */
   readonly afterwards?: (world: World) => Promise<unknown>;
+  /** Checks the guarantee. If too little happened to prove it, the message must start with "too few". */
   readonly check: (world: World) => Violations;
 }
 

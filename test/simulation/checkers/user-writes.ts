@@ -188,5 +188,5 @@ function checkResponse(write: RecordWrite, writes: readonly RecordWrite[]): stri
 
 function checkProgress(writes: readonly RecordWrite[]): string[] {
   const count = writes.filter(({ isCutOff, status }) => isCutOff && status === 'ok').length;
-  return count < minCutOffWrites ? [`only ${count} writes succeeded in cut-off regions`] : [];
+  return count < minCutOffWrites ? [`too few writes succeeded in cut-off regions: ${count}`] : [];
 }

@@ -83,7 +83,10 @@ export interface Control {
   readonly scenario: string;
   /** Maximum number of seeds needed to catch it. */
   readonly within: number;
-  /** The violation that counts as catching it, if the scenario has several checkers. Default: any. */
+  /**
+   * The violation that counts as catching it. Default: any broken guarantee that the scenario's `check` finds, but not
+   * a late response, an unexplained error or a run in which too little happened.
+   */
   readonly violation?: RegExp;
   /** Called once per run, because some defects are stateful. */
   readonly defects: () => Defects;
@@ -176,8 +179,9 @@ export const controls: readonly Control[] = [
   },
   {
     name: 'no write-back: repair in the background only',
-    scenario: 'quorum',
+    scenario: 'quorum-partial',
     within: 50,
+    violation: /goes back behind/,
     defects: () => ({ store: withoutWriteBack }),
   },
   {
@@ -504,6 +508,7 @@ export const controls: readonly Control[] = [
     name: 'what is refused is tried again without end',
     scenario: 'availability',
     within: 10,
+    violation: /^the run hangs: a request is still open/,
     defects: () => ({ store: neverRefusing }),
   },
   {

@@ -22,9 +22,8 @@ export function withOverrides<T extends object>(base: T, methods: NoInfer<Partia
 /** Reads respond before repairing stale replicas. */
 export function withoutWriteBack({ store, cluster, deps }: AssembledStore, world: World): Store {
   return withOverrides(store, {
-    async get(caller, args, options) {
-      const keyspace = await store.keyspace(caller, args.keyspace);
-      if (!keyspace) return store.get(caller, args, options);
+    async get(_caller, args, options) {
+      const keyspace = world.keyspaces.find(({ name }) => name === args.keyspace)!;
       const startMs = deps.clock.monotonicMs();
       const deadlineMs = startMs + (options.timeoutMs ?? world.options.requestMs);
       const plan = { need: 2, writeBack: false, startMs, deadlineMs };

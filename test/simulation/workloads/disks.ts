@@ -1,6 +1,8 @@
 import { Client } from '../client.ts';
 import type { Scenario } from '../scenario.ts';
+import { Disks } from '../world/disks.ts';
 import type { Faults } from '../world/nemesis.ts';
+import type { World } from '../world/world.ts';
 import { linearizable } from './linearizable.ts';
 import { quorum } from './quorum.ts';
 
@@ -27,7 +29,7 @@ export const quorumDisks: Scenario = {
   faults,
   clients: (world) => quorum.clients(world, 120),
   async afterwards(world) {
-    await admitted(world);
+    await waitForVotes(world, 'orders', 'k1');
     await quorum.afterwards?.(world);
   },
 };
@@ -49,11 +51,40 @@ export const linearizableDisks: Scenario = {
   guarantee: 'LINEARIZABLE, through lost disks and older copies',
   setting: { ...linearizable.setting, identity },
   faults,
+  setup: (world) => linearizable.setup(world).then(() => loseAcceptedWrite(world)),
   clients: (world) => linearizable.clients(world, 250),
 };
 
+/**
+ * Lets A and B accept a write, wipes A, and reads while only A and C are reachable. That read must fail, because
+ * neither has the write. Random faults seldom get there, because repair and later writes refill a disk too soon.
+ */
+export async function loseAcceptedWrite(world: World): Promise<void> {
+  const { network, gateways, servers } = world;
+  const [keyspace, key, level] = ['locks', 'quiet', 'LINEARIZABLE'] as const;
+  await waitForVotes(world, keyspace, key);
+  const [a, b, c] = world.owners(world.keyspaces[0]!, key);
+  const isolate = (replica: string): void => {
+    network.heal();
+    for (const { name } of gateways) network.cut(name, replica);
+  };
+  const client = new Client(world, { keyspace, read: level, write: level, blind: true });
+  isolate(c!);
+  await client.insist(() => client.write(key, world.newValue()));
+  new Disks(world).lose(
+    servers.find(({ id }) => id === a)!,
+    false,
+  );
+  isolate(b!);
+  for (let attempt = 0; attempt < 4; attempt += 1) await client.read(key);
+  network.heal();
+  // A write survives only one loss at a time, so A must vote again before the random faults start.
+  await waitForVotes(world, keyspace, key);
+  await client.read(key);
+}
+
 /** Waits until a read at ALL shows that every replica votes again. */
-async function admitted(world: Parameters<Scenario['clients']>[0]): Promise<void> {
-  const client = new Client(world, { keyspace: 'orders', read: 'ALL', write: 'ALL' });
-  await client.insist(() => client.read('k1'));
+async function waitForVotes(world: World, keyspace: string, key: string): Promise<void> {
+  const client = new Client(world, { keyspace, read: 'ALL', write: 'ALL' });
+  await client.insist(() => client.read(key));
 }

@@ -4,7 +4,7 @@ import { checkStaleness } from '../checkers/staleness.ts';
 import { Client } from '../client.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';
-import { linearizableDisks } from './disks.ts';
+import { linearizableDisks, loseAcceptedWrite } from './disks.ts';
 import { contend, linearizable } from './linearizable.ts';
 import { resolveLinearizable } from './resolve.ts';
 
@@ -47,6 +47,7 @@ export const leaderDisks: Scenario = {
   guarantee: 'LEADER, through lost disks and older copies',
   setting: { ...linearizableDisks.setting, ...leader.setting },
   faults: linearizableDisks.faults!,
+  setup: (world) => leader.setup(world).then(() => loseAcceptedWrite(world)),
   clients: (world) => leader.clients(world, 150),
 };
 

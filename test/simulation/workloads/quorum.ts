@@ -39,6 +39,40 @@ export const quorum: Scenario = {
   },
 };
 
+/**
+ * Tests the write-back of QUORUM reads. Random faults seldom need it, because gateways prefer the same replicas, and
+ * repair soon spreads a write. Here a write reaches one replica, a read finds it there, and the next read cannot.
+ */
+export const quorumPartial: Scenario = {
+  ...quorum,
+  name: 'quorum-partial',
+  guarantee: 'QUORUM, after a write that reached one replica',
+  setting: { withoutHints: true },
+  faults: undefined,
+  repairEveryMs: undefined,
+  clients: readPartialWrites,
+};
+
+async function readPartialWrites(world: World): Promise<void> {
+  const { network, gateways } = world;
+  const options = { keyspace, read: 'QUORUM', write: 'QUORUM', pages: true } as const;
+  const clientAt = (place: number) => new Client(world, { ...options, places: [place] });
+  const cut = (place: number, replica: string) => network.cut(gateways[place]!.name, replica);
+  const [writer, firstReader, secondReader] = [clientAt(0), clientAt(1), clientAt(2)];
+  for (let round = 0; round < 12; round += 1) {
+    const key = writer.pick(keys);
+    const [holder, ...others] = world.owners(world.keyspaces[0]!, key);
+    for (const other of others) cut(0, other);
+    await writer.write(key, world.newValue());
+    await firstReader.read(key);
+    cut(2, holder!);
+    await secondReader.read(key);
+    network.heal();
+    // The gateways need time to see that the replicas are back.
+    await world.sleep(1_000);
+  }
+}
+
 async function order(world: World, thinkMs: number): Promise<void> {
   const client = new Client(world, { keyspace, read: 'QUORUM', write: 'QUORUM', pages: true });
   for (let done = 0; done < 24; done += 1) {

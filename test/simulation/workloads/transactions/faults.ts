@@ -33,10 +33,10 @@ export class TransactionFaults {
   get missing(): readonly string[] {
     const { commits, duringMove, duringElection, killsWithIntents } = this.#counts;
     return [
-      commits < minCommits && `only ${commits} transactions committed (minimum ${minCommits})`,
-      duringMove === 0 && 'no transaction committed during a move',
-      duringElection === 0 && 'no transaction committed during an election',
-      killsWithIntents === 0 && 'no killed gateway left an intent behind',
+      commits < minCommits && `too few transactions committed: ${commits} (minimum ${minCommits})`,
+      duringMove === 0 && 'too few transactions committed during a move: 0',
+      duringElection === 0 && 'too few transactions committed during an election: 0',
+      killsWithIntents === 0 && 'too few killed gateways left an intent behind: 0',
     ].filter((message) => message !== false);
   }
 
