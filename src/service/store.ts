@@ -498,7 +498,10 @@ export type Shorthands = {
   ) => Promise<Operations[K]['result']>;
 };
 
-/** The API of the service layer, and the GraphQL layer's only access to data. Methods reject only with `StoreError`. */
+/**
+ * The API of the service layer, through which resolvers read and write keys. Subscriptions and history use `Feed`
+ * instead. Methods reject only with `StoreError`.
+ */
 export interface Store extends StoreLayer, Shorthands {}
 
 /** The part of `Catalog` that manages indexes. */
