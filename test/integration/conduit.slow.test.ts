@@ -86,8 +86,10 @@ describe('through the API', () => {
     `createArticle(input: { slug: "new", title: "t", description: "d", body: "b", tags: ${JSON.stringify(tags)} ${more} })`;
   const comment = (more = '') =>
     `createComment(input: { articleId: "article-13", body: "b" ${more} })`;
-  const lists = ['profiles', 'accounts', 'follows', 'articles', 'favorites', 'comments'];
-  const everything = `{ ${lists.map((name) => `${name} { nodes { id _meta { revision } } }`).join(' ')} }`;
+  const models = ['Profile', 'Account', 'Follow', 'Article', 'Favorite', 'Comment'];
+  const stored = (model) =>
+    `${model}: range(keyspace: "${model}") { edges { node { key current { value } } } }`;
+  const everything = () => mustSend(`${origin}/graphql`, `{ ${models.map(stored).join(' ')} }`);
 
   beforeAll(async () => {
     for (const sub of ['ada', 'ben', 'stranger'])
@@ -98,7 +100,7 @@ describe('through the API', () => {
 
   // Ben wrote article-2 and comment-3, follows Ada, and has favorited article-13. Ada wrote article-3 and comment-1.
   test('nobody can forge an author, a time or a count', async () => {
-    const before = await as('admin', everything);
+    const before = await everything();
     const invalid = 'BAD_USER_INPUT';
     const typed = [
       ['ben', article('authorId: "ada"')],
@@ -155,7 +157,7 @@ describe('through the API', () => {
     expect(outcomes).toEqual(
       [...typed, ...generic].map(([user, field, code = 'FORBIDDEN']) => [user, field, code]),
     );
-    expect(await as('admin', everything)).toEqual(before);
+    expect(await everything()).toEqual(before);
   });
 
   test('a repeated tag counts once (control: the same writes without forgery succeed)', async () => {
