@@ -30,7 +30,7 @@ interface Deps extends AdmissionDeps {
 }
 
 /**
- * Serves a POST of one built-in query or mutation without Yoga, whose Fetch objects and hooks cost more than most
+ * Serves a POST of one query or mutation without Yoga, whose Fetch objects and hooks cost more than most
  * operations. Batches, subscriptions and custom fields are handed over. Use it only if there are no plugins.
  */
 export function createShortcut(deps: Deps) {
