@@ -27,7 +27,10 @@ async function keys(tab: Tab): Promise<void> {
     () => page.now.title.set('first'),
     () => page.now.title.set((text) => `${text}, second`),
     () => page.now.document.set({ name: 'Ada' }),
-    () => page.now.document.update({ add: { path: '/tags', value: 'new' } }),
+    // The first release of the package has no `update`.
+    () =>
+      page.now.document.update?.({ add: { path: '/tags', value: 'new' } }) ??
+      page.now.document.set({ name: 'Ada', tags: ['new'] }),
     () => page.now.likes.increment(2),
     () => page.now.seat.compareAndSet('ada'),
   ])
