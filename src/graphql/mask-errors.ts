@@ -3,6 +3,7 @@ import { errorTable, StoreError, type ErrorCode } from '../errors.ts';
 import type { Log } from '../runtime/log.ts';
 import type { Random } from '../runtime/random.ts';
 import { levels } from '../service/levels.ts';
+import { invalidVariableField } from './variable-errors.ts';
 
 /** Codes of errors that occur before execution. */
 type DocumentCode = (typeof documentCodes)[number];
@@ -101,16 +102,19 @@ function toRequestError(graphqlError: GraphQLError): GraphQLError | undefined {
       ...graphqlError.extensions,
     });
   }
+  const field = invalidVariableField(graphqlError);
+  const blamed = field && { fields: [{ ...field, message: truncateMessage(field.message) }] };
   if (isPublicCode(code)) {
     const { outcome, retry } = errorTable[code];
     return withExtensions(graphqlError.message, graphqlError, {
       outcome,
       retryable: retry,
+      ...blamed,
       ...graphqlError.extensions,
     });
   }
   if (!isClientError(graphqlError)) return undefined;
-  const extensions = { code: 'BAD_USER_INPUT', outcome: 'NONE', retryable: false };
+  const extensions = { code: 'BAD_USER_INPUT', outcome: 'NONE', retryable: false, ...blamed };
   return withExtensions(graphqlError.message, graphqlError, extensions);
 }
 

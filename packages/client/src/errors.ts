@@ -30,8 +30,8 @@ export function hasCode(error: unknown, code: string): boolean {
 
 /**
  * Returns the messages that a form can show beside its inputs, by the name of the field: `{ title: 'Enter a title.' }`.
- * They come from `@check`, a counter's bounds and unique indexes. A list's elements share the name of the list, and an
- * embedded field has a name such as `address.city`. The result is empty for any other error, and for undefined.
+ * They come from the types of an input variable, `@check`, a counter's bounds and unique indexes. A list's elements share
+ * the name of the list, and an embedded field has a name such as `address.city`. The result is empty for other errors.
  */
 export function fieldErrors(error: unknown): Readonly<Record<string, string>> {
   const messages = new Map<string, string>();

@@ -12,10 +12,6 @@ interface FieldError {
 /** Stands for the key among the paths of a form's fields. No path looks like it. */
 export const keyInput = 'key';
 
-/** GraphQL reports a variable's problem only in its message. */
-const invalidInput =
-  /^Variable "\$inputJson" got invalid value .* at "inputJson\.(\w+)[^"]*"; (.+)$/s;
-
 /** Returns a server error's message by the path of each field that it is about. It is empty for other errors. */
 export function fieldErrors(
   { code, message, details }: RequestError,
@@ -28,12 +24,14 @@ export function fieldErrors(
   }
   const fieldOf = (name: string) => model?.shape.fields.find((one) => currentName(one) === name);
   if (Array.isArray(details['fields']))
-    return byColumn(details['fields'] as FieldError[], (name) => `/${fieldOf(name)?.name ?? name}`);
-  const [, name = details['field'], problem = message] = invalidInput.exec(message) ?? [];
+    return byColumn(details['fields'] as FieldError[], (name) =>
+      name === 'id' ? keyInput : `/${fieldOf(name)?.name ?? name}`,
+    );
+  const name = details['field'];
   if (typeof name !== 'string') return new Map();
   const field = fieldOf(topLevelOf(name));
-  if (field) return new Map([[`/${field.name}`, problem]]);
-  return new Map(['key', 'id', 'input.id'].includes(name) ? [[keyInput, problem]] : []);
+  if (field) return new Map([[`/${field.name}`, message]]);
+  return new Map(['key', 'id', 'input.id'].includes(name) ? [[keyInput, message]] : []);
 }
 
 /** Returns `address` for `address.city`, and `tags` for `tags[2]`. */
