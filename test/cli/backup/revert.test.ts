@@ -205,6 +205,25 @@ test.each(kinds)('a write whose response is lost counts once: %s', async (_, set
   expect([counts, await stateOf(keyspace)]).toEqual([{ restored: 1 }, { a: ['1'] }]);
 });
 
+test('a revert says that it cannot bring back a key that is newer than the backup', async () => {
+  const keyspace = await create();
+  await put(keyspace, 'early', 1);
+  const file = await backUp(keyspace);
+  for (const key of ['late', 'live']) await put(keyspace, key, 1);
+  for (const key of ['early', 'late']) await remove(keyspace, key);
+  const named = '--key early --key late --key live --key never';
+  const warning = `Warning: ${keyspace}/late was deleted or has expired, but is not in the backup, so it stays missing.`;
+  for (const [args, counts, warnings] of [
+    ['--only-deleted --dry-run', { restored: 1 }, []],
+    [`${named} --only-deleted`, { restored: 1 }, [warning]],
+    [`${named} --accept-loss`, { deleted: 1, unchanged: 3 }, [warning]],
+  ]) {
+    const { code, err, ...result } = await revert(file, `--keyspace ${keyspace} ${args}`);
+    expect([code, result.counts, err.match(/^Warning.*/gm) ?? []]).toEqual([0, counts, warnings]);
+    expect(err).toMatch(/as they were in the backup of \d{4}-.*created later.*--base --at/s);
+  }
+});
+
 test('expired keys stay gone, and the others keep their time', async () => {
   const keyspace = await create();
   await put(keyspace, 'short', 1, { ttlSeconds: 1 });

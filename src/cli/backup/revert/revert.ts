@@ -78,6 +78,7 @@ export async function revertCommand(flags: Flags, ctx: CliContext, file: string)
     const saved = selectKeyspaces(summary, caller.tenant, revert);
     const plan = await createPlan(saved, revert);
     const code = await applyPlan(plan, caller, revert);
+    report.printLimits(summary);
     const coverageCode = reportCoverage(saved, ctx);
     return code === exitCodes.ok ? coverageCode : code;
   } finally {
@@ -181,8 +182,19 @@ async function createPlan(selected: readonly KeyspaceSummary[], revert: Revert):
       await plan.add(target, await findNewKeys(live, keys, spool), policy);
     }
     await plan.add(target, candidatesOf(one, scope, ancestors), policy);
+    report.notInBackup.push(...(await findUnrecoverable(one, revert)));
   }
   return plan;
+}
+
+/** Returns the IDs of the deleted keys that `--key` names and the backup lacks. A range cannot list deleted keys. */
+async function findUnrecoverable(
+  { target: { keyspace }, keys }: SavedKeyspace,
+  { scope, spool, targets }: Revert,
+): Promise<Iterable<string>> {
+  if (!scope.keys || !scope.keyspaces.has(keyspace)) return [];
+  const absent = [...(await findNewKeys(scope.keys, keys, spool))];
+  return targets.findDeleted(absent.map(({ key }) => ({ keyspace, key })));
 }
 
 function checkLossless({ losses: { replaced, deleted }, unconditional }: Plan): void {
