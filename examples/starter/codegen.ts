@@ -4,7 +4,8 @@ import { gatewayUrl } from './dev/gateway.ts';
 
 /** Generates a typed document for each operation, from the schema of the running gateway. */
 const config: CodegenConfig = {
-  schema: `${gatewayUrl}/app/graphql`,
+  // The option keeps deprecated input fields and arguments, such as a field's name before `@renamed`.
+  schema: { [`${gatewayUrl}/app/graphql`]: { inputValueDeprecation: true } },
   documents: 'src/**/*.graphql',
   generates: {
     'src/api.generated.ts': {
