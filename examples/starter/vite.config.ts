@@ -9,6 +9,16 @@ export default defineConfig({
     proxy: { '^(/app)?/graphql': { target: gatewayUrl, ws: true } },
     // The databases write here constantly.
     watch: { ignored: ['**/.quorate/**'] },
-    fs: { deny: ['**/.quorate/**', '**/.git/**', '.env', '.env.*', '.npmrc', '*.{crt,pem,key}'] },
+    fs: {
+      deny: [
+        '**/.quorate/**',
+        '*.backup{,.part,.incomplete}',
+        '**/.git/**',
+        '.env',
+        '.env.*',
+        '.npmrc',
+        '*.{crt,pem,key}',
+      ],
+    },
   },
 });

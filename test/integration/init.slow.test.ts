@@ -91,6 +91,11 @@ withRegistry('a project that "quorate init" creates from a checkout', () => {
     ]);
   });
 
+  test.each(['night.backup', 'night.backup.incomplete'])('does not serve %s', async (name) => {
+    fs.writeFileSync(join(project, name), 'data');
+    expect((await fetch(new URL(name, url))).status).toBe(403);
+  });
+
   test('regenerates the types when the schema is saved', async () => {
     expect(shippedTypes).not.toContain('priority');
     change('schema.graphql', 'isDone:', 'priority: Int\n  isDone:');

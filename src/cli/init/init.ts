@@ -6,7 +6,8 @@ import type { CliContext } from '../context.ts';
 import { copyFolder, packageRoot, packPackages, readManifest } from './pack.ts';
 
 /** npm leaves `.gitignore` out of a package, so the template cannot hold it. */
-const gitignore = 'node_modules/\ndist/\n.quorate/\n*.local\n';
+const gitignore =
+  'node_modules/\ndist/\n.quorate/\n*.backup\n*.backup.part\n*.backup.incomplete\n*.local\n';
 
 export async function initCommand(
   _flags: Flags,
