@@ -55,6 +55,11 @@ export class BackupSummary {
     for (const keyspace of this.keyspaces) keyspace.moment = this.moment;
   }
 
+  /** The time whose data the backup has. A file from `backup --at` was started later than that. */
+  get time(): string {
+    return this.moment && 'at' in this.moment ? this.moment.at : this.startedAt;
+  }
+
   /** The output of `--json`. */
   toJSON() {
     const { startedAt, cells, moment = { reason: unknownMoment } } = this;

@@ -94,9 +94,7 @@ export class RevertReport {
   }
 
   /** Explains on stderr which data the backup cannot bring back. The counts alone would suggest that nothing is missing. */
-  printLimits({ moment, startedAt }: BackupSummary): void {
-    // A file from `backup --at` was started later than the moment that it shows.
-    const time = moment && 'at' in moment ? moment.at : startedAt;
+  printLimits({ time }: BackupSummary): void {
     const lines = [
       ...this.notInBackup.map(
         (id) =>

@@ -104,7 +104,7 @@ function checkFlags(flags: Flags, keyspaces: readonly string[]): void {
 /** Throws unless the credential can see every key, and belongs to the tenant that was backed up. */
 async function checkCaller(
   client: DataClient,
-  { startedAt }: BackupSummary,
+  { time }: BackupSummary,
   flags: Flags,
 ): Promise<Caller> {
   const { caller } = await client.request<{ caller: Caller }>(
@@ -122,7 +122,7 @@ async function checkCaller(
     '{ tenant { createdAt } }',
     {},
   );
-  if (Date.parse(tenant.createdAt) > Date.parse(startedAt) && flags['into-recreated'] !== true)
+  if (Date.parse(tenant.createdAt) > Date.parse(time) && flags['into-recreated'] !== true)
     throw new Error(
       `Nothing was changed: tenant "${named}" was created after the backup, so the data may belong to an earlier tenant of that name. Add --into-recreated to write it anyway.`,
     );
