@@ -292,6 +292,19 @@ test('a backup of the first format can be reverted to, with its conflicts and ex
   expect(await site.values('carts', 'k1')).toEqual(['1.50']);
 });
 
+test('a backup of a moment before the tenant was created needs --into-recreated', async () => {
+  const keyspace = await create();
+  const records = await Array.fromAsync(readRecords(await backUp(keyspace)));
+  records[0].backup.begunAt = '2999-01-01T00:00:00.000Z';
+  const revertTo = async (at) => {
+    records.at(-1).end.moment = { at };
+    const file = await writeRecords(join(directory, `${++count}.backup`), records);
+    return revertAt(edge, file, `--keyspace ${keyspace}`, { env: { QUORATE_API_KEY: 'WRITER' } });
+  };
+  await expect(revertTo('1969-01-01T00:00:00.000Z')).rejects.toThrow('--into-recreated');
+  expect((await revertTo('2998-01-01T00:00:00.000Z')).code).toBe(0);
+});
+
 test('a revert that cannot be trusted changes nothing', async () => {
   const [keyspace, later] = [await create(), await create()];
   await put(keyspace, 'a', 1);
