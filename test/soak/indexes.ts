@@ -53,7 +53,7 @@ export class IndexSoak implements Part {
   readonly #admin: HttpDriver;
   readonly #parts: readonly IndexedSpace[];
 
-  constructor(arena: RoundContext, round: number) {
+  constructor(arena: RoundContext, round: number, hasRegions: boolean) {
     this.#arena = arena;
     this.#round = round;
     this.#admin = new HttpDriver(arena, seededRandom(arena.seed), false);
@@ -65,6 +65,7 @@ export class IndexSoak implements Part {
           conflicts,
           keys,
           skewMs,
+          hasRegions,
           hasLeader: group === 'find-leader',
         },
         ...{ indexes: [], existing: new Set(), writes: [], scans: [], diskLosses: [] },

@@ -76,7 +76,7 @@ export async function runRound(
   const parts: Part[] = [
     bank,
     new BackupSoak(arena, { cluster, banks: bank.banks }),
-    new IndexSoak(arena, round),
+    new IndexSoak(arena, round, options.regions),
   ];
   if (options.rules) parts.push(new RulesSoak(arena, round, options.control === 'rules'));
   if (options.regions) parts.push(new RegionSoak(arena, round));

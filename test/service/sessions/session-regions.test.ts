@@ -68,6 +68,28 @@ describe('a session in a region that is cut off', () => {
   });
 });
 
+test('a local find at SESSION can miss a LINEARIZABLE write, unless it is in the session', async () => {
+  const bench = new RegionBench();
+  await bench.keyspace(keyspace, { replication: 'LEADER', leaderRegion: 'us' });
+  const { store, indexBuilder } = bench.gateways.get('us');
+  await bench.run(store.createIndex(me, keyspace, { name: 'byValue', fields: [''] }));
+  await bench.run(indexBuilder.build(await bench.run(store.keyspace(me, keyspace))));
+  await bench.clock.advance(5_000);
+  const lagging = [bench.replica('eu-1'), bench.replica('eu-2')];
+  for (const replica of lagging) replica.only('swap', 'refuse');
+  const write = store.put(me, { keyspace, key: 'k', value: '1' }, { level: 'LINEARIZABLE' });
+  const { session } = await bench.run(write);
+  for (const replica of lagging) replica.only('swap', undefined);
+  bench.replica('eu-3').all('down');
+  const found = async (options) => {
+    const query = { keyspace, index: 'byValue', equal: [] };
+    return (await bench.run(bench.store('eu').find(me, query, options))).edges.length;
+  };
+  expect(await found({ level })).toBe(0);
+  expect(await found({ level, session })).toBe(1);
+  expect(await found({ level: 'QUORUM' })).toBe(1);
+});
+
 /** Moves a client between regions through cuts, and counts the reads that found or missed its own writes. */
 async function roam(seed: number, { claimsLocalRegion = false } = {}) {
   const random = seededRandom(seed);

@@ -66,6 +66,13 @@ export interface IndexHistory {
   readonly diskLosses: Interval[];
   /** The largest difference between two gateways' clocks. */
   readonly skewMs: number;
+  /** Whether the keyspace has copies in several regions. */
+  readonly hasRegions?: boolean;
+}
+
+/** Returns whether a scan reads only its region's majority, which need not overlap with a majority of all replicas. */
+export function isLocalScan({ hasRegions }: IndexHistory, { level }: Scan): boolean {
+  return hasRegions === true && (level === 'READ_YOUR_WRITES' || level === 'SESSION');
 }
 
 export const markOf = (id: number): string => `w${id}`;

@@ -27,7 +27,12 @@ function rowOf({ key, change }: Write) {
 }
 
 /** Checks one scan, at time 100, whose pages return the values of these writes. */
-function check(writes: Write[], pages: Write[][], overrides: Partial<Scan> = {}): string {
+function check(
+  writes: Write[],
+  pages: Write[][],
+  overrides: Partial<Scan> = {},
+  hasRegions = false,
+): string {
   const scan: Scan = {
     ...{ query: { index, equal: [], to: 5 }, level: 'QUORUM', pageSize: 2, reverse: false },
     pages: pages.map((page, at) => ({
@@ -40,7 +45,7 @@ function check(writes: Write[], pages: Write[][], overrides: Partial<Scan> = {})
   };
   const history: IndexHistory = {
     ...{ keyspace: 'tasks', conflicts: 'SIBLINGS', diskLosses: [], skewMs: 0 },
-    ...{ writes, scans: [scan] },
+    ...{ writes, scans: [scan], hasRegions },
   };
   return checkIndexes(history).violations.join('\n');
 }
@@ -83,6 +88,21 @@ describe('the index checker', () => {
     expect(check([own], [[]], { level: 'SESSION', session: 's' })).toMatch('missed a');
     expect(check([own], [[]], { level: 'SESSION', session: 't' })).toBe('');
   });
+
+  test.each([
+    ['SESSION', false, {}, true],
+    ['SESSION', true, {}, false],
+    ['SESSION', true, { level: 'ALL' }, true],
+    ['SESSION', true, { level: 'SESSION', session: 's' }, true],
+    ['CAUSAL', true, {}, true],
+    ['QUORUM', true, {}, true],
+  ])(
+    'at %s, with regions %s, must find the write %j: %s',
+    (level, hasRegions, write, isRequired) => {
+      const problems = check([put(1, 'a', 1, write)], [[]], { level, session: 's' }, hasRegions);
+      expect(problems.includes('missed a')).toBe(isRequired);
+    },
+  );
 });
 
 test('the filter sorts by type and value, and lists a key at its lowest element', () => {

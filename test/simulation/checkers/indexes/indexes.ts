@@ -1,5 +1,5 @@
 import { comparePositions, filterRows, positionOf, type Position, type Row } from './filter.ts';
-import { writesIn, type IndexHistory, type Page, type Scan } from './history.ts';
+import { isLocalScan, writesIn, type IndexHistory, type Page, type Scan } from './history.ts';
 import { KeyModel, WriteLog } from './key-model.ts';
 
 /** A page of this size holds every entry of a workload, so each replica is scanned only once. */
@@ -67,9 +67,11 @@ function checkShape(scan: Scan): readonly string[] {
 }
 
 /** Checks that each row of a page is a value that `get` could have returned. */
-function checkValues(log: WriteLog, { level, session }: Scan, page: Page): readonly string[] {
+function checkValues(log: WriteLog, scan: Scan, page: Page): readonly string[] {
+  const { level, session } = scan;
+  const isLocal = isLocalScan(log.history, scan);
   return page.rows.flatMap(({ key, values }) => {
-    const model = new KeyModel(log, key, { ...page, session, isMonotonic: true });
+    const model = new KeyModel(log, key, { ...page, session, isLocal, isMonotonic: true });
     const shown = writesIn(values);
     const [allowed, survivors] =
       level === 'ONE' ? [model.possible, []] : [model.allowed(), model.survivors()];
@@ -86,7 +88,8 @@ function checkValues(log: WriteLog, { level, session }: Scan, page: Page): reado
 /** Returns how often a scan above ONE may return a key. One that can change its position may be missed or repeated. */
 function expectedCount(log: WriteLog, scan: Scan, key: string): { min: number; max: number } {
   const { query, pages, session } = scan;
-  const reader = { start: pages[0]!.start, end: pages.at(-1)!.end, session };
+  const isLocal = isLocalScan(log.history, scan);
+  const reader = { start: pages[0]!.start, end: pages.at(-1)!.end, session, isLocal };
   const states = new KeyModel(log, key, reader).states(query.index);
   if (!states) return { min: 0, max: Infinity };
   const positions = states.flatMap((values) => {

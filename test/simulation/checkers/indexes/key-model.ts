@@ -1,5 +1,6 @@
 import { memberOf, type Document, type Index, type Scalar } from './filter.ts';
 import {
+  isLocalScan,
   isMajorityWrite,
   writesIn,
   type Edit,
@@ -19,8 +20,10 @@ export class WriteLog {
     const effective = history.writes.filter(({ status }) => status !== 'fail');
     this.byKey = Map.groupBy(effective, ({ key }) => key);
     for (const { id, end } of effective.filter(isMajorityWrite)) this.#onMajorityAt.set(id, end);
-    // Above ONE, a page is written back before it is returned.
-    const pages = history.scans.flatMap((scan) => (scan.level === 'ONE' ? [] : scan.pages));
+    // Above ONE, a page is written back to its quorum before it is returned.
+    const pages = history.scans.flatMap((scan) =>
+      scan.level === 'ONE' || isLocalScan(history, scan) ? [] : scan.pages,
+    );
     for (const { rows, end } of pages)
       for (const id of writesIn(rows.flatMap(({ values }) => values)))
         this.#onMajorityAt.set(id, Math.min(end, this.onMajorityAt(id)));
@@ -38,6 +41,8 @@ export interface Reader extends Interval {
    * only list the key for acknowledged writes.
    */
   readonly isMonotonic?: boolean;
+  /** Whether it reads only one region's majority. It must then see only its session's writes, and those at ALL. */
+  readonly isLocal?: boolean;
 }
 
 /** The live values of a key at one moment. */
@@ -99,10 +104,10 @@ export class KeyModel {
   }
 
   #isRequired(write: Write): boolean {
-    const { start, end, session, isMonotonic } = this.#reader;
-    if (isMonotonic && this.#log.onMajorityAt(write.id) < start) return true;
+    const { start, end, session, isMonotonic, isLocal } = this.#reader;
+    if (isMonotonic && !isLocal && this.#log.onMajorityAt(write.id) < start) return true;
     if (write.end > start) return false;
-    if (isMajorityWrite(write)) return true;
+    if (isLocal ? write.level === 'ALL' : isMajorityWrite(write)) return true;
     const { diskLosses } = this.#log.history;
     const mayBeLost = diskLosses.some((loss) => write.start < loss.end && loss.start < end);
     return session !== undefined && write.session === session && !mayBeLost;
