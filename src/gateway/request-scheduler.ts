@@ -1,7 +1,9 @@
 import type { Clock } from '../runtime/clock.ts';
 
-/** Maximum time that requests are delayed by a burst of new connections. */
-const maxDelayMs = 200;
+/** A steady stream of new connections delays requests by this much. */
+const usualDelayMs = 200;
+/** While earlier requests still make the ticks long, that time admits only a few connections. The delay then grows. */
+const [minTicks, maxDelayMs] = [20, 1_000];
 
 /**
  * Starts all requests of one event-loop tick together, at the end of the tick.
@@ -34,9 +36,11 @@ export class RequestScheduler {
 
   #startCohort(): (() => void)[] {
     const cohort: (() => void)[] = [];
-    const deadlineMs = this.#clock.monotonicMs() + maxDelayMs;
+    const startMs = this.#clock.monotonicMs();
+    let ticks = 0;
     const check = (): void => {
-      const shouldWait = this.#hasAccepted && this.#clock.monotonicMs() < deadlineMs;
+      const limitMs = ticks++ < minTicks ? maxDelayMs : usualDelayMs;
+      const shouldWait = this.#hasAccepted && this.#clock.monotonicMs() - startMs < limitMs;
       this.#hasAccepted = false;
       if (shouldWait) return this.#clock.endOfTick(check);
       this.#cohort = undefined;

@@ -26,6 +26,12 @@ test('continuous connections delay a request by at most 200 ms', () => {
   expect(startTick(Infinity, 10)).toBe(20);
 });
 
+test('long ticks extend that delay, up to a second, so that the connections still get in', () => {
+  expect([startTick(8, 100), startTick(Infinity, 25), startTick(Infinity, 250)]).toEqual([
+    8, 20, 4,
+  ]);
+});
+
 test('the requests of one tick start together at its end, in order', () => {
   const tasks = [];
   const started = [];
