@@ -4,8 +4,9 @@ import { gatewayUrl } from './dev/gateway.ts';
 
 /** Generates a typed document for each operation, from the schema of the running gateway. */
 const config: CodegenConfig = {
-  // The option keeps deprecated input fields and arguments, such as a field's name before `@renamed`.
-  schema: { [`${gatewayUrl}/app/graphql`]: { inputValueDeprecation: true } },
+  schema: `${gatewayUrl}/app/graphql`,
+  // Keeps deprecated input fields and arguments, such as a field's name before `@renamed`.
+  config: { inputValueDeprecation: true },
   documents: 'src/**/*.graphql',
   generates: {
     'src/api.generated.ts': {
