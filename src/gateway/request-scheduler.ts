@@ -11,9 +11,9 @@ const [minTicks, maxDelayMs] = [20, 1_000];
  * They then advance through each stage together, while its code is in the CPU caches. Handling them one by one costs
  * about 20% more. Source: Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002.
  *
- * New connections take priority. Node accepts one per tick, and a tick can take 100 ms on a busy gateway, so the last
- * of 30 reconnecting clients would wait for seconds. Requests are therefore delayed
- * until a tick passes without a new connection, which keeps those ticks short.
+ * New connections take priority. Node accepts one per tick, and a tick can take 100 ms on a busy gateway, so
+ * 30 reconnecting clients would take seconds to get in. Requests are therefore delayed until a tick passes without a
+ * new connection, which keeps those ticks short.
  */
 export class RequestScheduler {
   readonly #clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>;

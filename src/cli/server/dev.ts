@@ -102,7 +102,7 @@ async function runGateway(run: DevRun): Promise<number> {
   let resizing = Promise.resolve();
   const { schemaFile } = options;
   const address = { url: gateway.url, apiKey: undefined };
-  // A failed seed ends the command, so that nobody works with half of the sample data.
+  // A failed seed ends the command, so that the gateway never runs with only part of the sample data.
   const { promise: failure, reject } = Promise.withResolvers<never>();
   let seeding: Promise<void> | undefined;
   const seedOnce = async (): Promise<void> =>
