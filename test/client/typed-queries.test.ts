@@ -228,6 +228,93 @@ describe('a count', () => {
   );
 });
 
+describe('a count beside its list', () => {
+  const text = `query ($first: Int = 10, $after: Cursor) {
+    list: tasks(where: { due: { gte: 30 } }, first: $first, after: $after) { totalCount nodes { id } pageInfo { endCursor } }
+  }`;
+  const describeList = ({ list }) => `${list.totalCount} ${idsOf(list)}`;
+  const isCount = ({ query }) => query.includes('totalCount');
+
+  test.each([
+    ['is created', () => add('x', 99), '5 cdefx', '6 cdefxy'],
+    ['is deleted', () => run(mutations.remove, { id: 'c' }), '3 def', '4 defy'],
+    ['enters', () => run(mutations.update, { id: 'a', input: { due: 99 } }), '5 acdef', '6 acdefy'],
+    ['leaves', () => run(mutations.update, { id: 'c', input: { due: 1 } }), '3 def', '4 defy'],
+  ])(
+    'changes with the rows if a record %s just before the client goes offline',
+    async (_, change, afterChange, afterEdit) => {
+      const { client } = await open(text);
+      const history = historyOf(client, text, describeList);
+      world.network.fate = (request) => (isCount(request) ? { requestMs: 900 } : {});
+      await change();
+      await pass(100);
+      world.network.cut();
+      void world.mutate(client, mutations.create, { input: { id: 'y', projectId: 'p', due: 99 } });
+      await pass(30_000);
+      expect(history).toEqual(['4 cdef', afterChange, afterEdit]);
+      world.network.isDown = false;
+      await pass(30_000);
+      expect(history).toEqual(['4 cdef', afterChange, afterEdit]);
+    },
+  );
+
+  test('is not set back by a count that was read before the change', async () => {
+    const { client } = await open(text);
+    const history = historyOf(client, text, describeList);
+    world.network.fate = (request) => (isCount(request) ? { responseMs: 700 } : {});
+    for (const id of 'xy') {
+      await add(id, 99);
+      await pass(300);
+    }
+    await pass(10_000);
+    expect(history).toEqual(['4 cdef', '5 cdefx', '6 cdefxy']);
+  });
+
+  test('is stored with the confirmed rows, and without pending edits', async () => {
+    const { client } = await open(text);
+    const create = (id) =>
+      void world.mutate(client, mutations.create, { input: { id, projectId: 'p', due: 99 } });
+    world.network.fate = (request) => (isCount(request) ? { status: 502 } : {});
+    await add('x', 99);
+    create('y');
+    await pass(500);
+    world.network.cut();
+    create('z');
+    await pass(100);
+    const reloaded = world.connect();
+    reloaded.restore(JSON.parse(JSON.stringify(client.extract())));
+    expect(describeList(world.query(reloaded, text).now.data)).toBe('6 cdefxy');
+  });
+
+  test('is at least the number of loaded rows if more pages follow', async () => {
+    const page = await open(text, { first: 1 });
+    await finish(
+      page.now.fetchMore({ variables: { after: page.now.data.list.pageInfo.endCursor } }),
+    );
+    await pass(5_000);
+    world.network.fate = (request) => (isCount(request) ? { status: 502 } : {});
+    const seen = [];
+    for (const id of '1234') {
+      await add(id, 99);
+      await pass(100);
+      seen.push(describeList(page.now.data));
+    }
+    expect(seen).toEqual(['4 1cd', '4 12cd', '5 123cd', '6 1234cd']);
+  });
+
+  test('is the gateway’s once it has settled, even if the feed is behind', async () => {
+    const page = await open(text);
+    await add('x', 99);
+    await pass(5_000);
+    world.network.socketDelayMs = 60_000;
+    await add('y', 99);
+    const query = gql('{ list: tasks(where: { due: { gte: 30 } }) { totalCount } }');
+    const { data } = await finish(page.client.query({ query, fetchPolicy: 'network-only' }));
+    await pass(5_000);
+    expect([data.list.totalCount, describeList(page.now.data)]).toEqual([6, '6 cdefx']);
+  });
+});
+
 describe('a unique lookup', () => {
   const lookup = 'query ($name: String!) { userByName(name: $name) { id } }';
   const idOf = (page) => page.now.data?.userByName?.id ?? page.now.data?.userByName;

@@ -1,5 +1,5 @@
 import { comparePositions, type Position } from './index-order.ts';
-import type { RecordState } from './record-state.ts';
+import { settleMs, type RecordState } from './record-state.ts';
 import type { ListSpec, Locate, Page, Row } from './list-spec.ts';
 
 /** The far end of the loaded part of a list. */
@@ -91,6 +91,23 @@ export class ListState<Value> {
 
   get isShown(): boolean {
     return this.edge !== undefined || this.isProvisional;
+  }
+
+  /** Whether every record of the selection is loaded. */
+  get isComplete(): boolean {
+    const { origin, limit, offset } = this.spec;
+    return this.edge?.hasMore === false && origin === undefined && limit === undefined && !offset;
+  }
+
+  /** When a majority can be expected to have the change that last outdated the list, in Unix milliseconds. */
+  get settledAtMs(): number {
+    // The clock may have been set back.
+    return this.outdatedAtMs > Date.now() ? -Infinity : this.outdatedAtMs + settleMs;
+  }
+
+  /** Whether the last read may lack the change that last outdated the list. */
+  get mayLackChange(): boolean {
+    return this.outdatedAt > this.readAt || this.settledAtMs > this.readAtMs;
   }
 
   /** Whether the list shows at most `size` rows. */

@@ -6,7 +6,7 @@ import { scheduleRetry } from '../network.ts';
 import type { Position } from './index-order.ts';
 import { edgeAfter, type ListState } from './list-state.ts';
 import { applyDenial, applyNextPage, applyReread, missingFrom } from './pages.ts';
-import { settleMs, type RecordState } from './record-state.ts';
+import type { RecordState } from './record-state.ts';
 import type { ListSpec, Page, Row } from './list-spec.ts';
 import type { Source } from './source.ts';
 import type { SyncData } from './sync-data.ts';
@@ -72,9 +72,7 @@ export class Rereads<Value> {
    * a change that a feed has just reported, so the read after an event is repeated once.
    */
   #joinRound(list: ListState<Value>, otherwiseAtMs: number, nowMs: number): number {
-    const { isLive, collection, outdatedAt, outdatedAtMs, readAt, readAtMs } = list;
-    // The clock may have been set back.
-    const settledAtMs = outdatedAtMs > nowMs ? -Infinity : outdatedAtMs + settleMs;
+    const { isLive, collection, outdatedAt, settledAtMs, readAt, readAtMs } = list;
     let dueAtMs = otherwiseAtMs;
     if (isLive && outdatedAt > readAt) dueAtMs = 0;
     else if (isLive && settledAtMs > readAtMs) dueAtMs = Math.min(dueAtMs, settledAtMs);

@@ -24,6 +24,7 @@ export class SyncData<Value> {
   readonly #type: ValueType<Value>;
   readonly #onChange: () => void;
   readonly #records = new Map<string, Map<string, RecordState<Value>>>();
+  readonly #listsBySelection = new Map<string, Set<ListState<Value>>>();
   readonly #gaps = new Map<string, number>();
   readonly #follows = new Map<string, number>();
   readonly #views = new WeakMap<RecordState<Value>, Value | null | undefined>();
@@ -84,16 +85,13 @@ export class SyncData<Value> {
   }
 
   list(spec: ListSpec<Value>): ListState<Value> {
-    const list =
-      this.lists.get(spec.key) ??
-      new ListState(spec, this.listsOf(spec.selection.key)[0]?.departures);
-    this.lists.set(spec.key, list);
+    const list = this.lists.get(spec.key) ?? this.#addList(spec);
     list.spec = spec;
     return list;
   }
 
   listsOf(selectionKey: string): ListState<Value>[] {
-    return [...this.lists.values()].filter(({ spec }) => spec.selection.key === selectionKey);
+    return [...(this.#listsBySelection.get(selectionKey) ?? [])];
   }
 
   /** Takes in a record's value, unless a newer one is known. */
@@ -169,6 +167,11 @@ export class SyncData<Value> {
     return list.isWindow && viewed.length > list.size ? viewed.slice(0, list.size) : viewed;
   }
 
+  /** Counts the loaded rows with pending edits, including those beyond a window. */
+  rowCount(list: ListState<Value>): number {
+    return this.#rowsOf(list).viewed.length;
+  }
+
   /** Returns whether loaded rows follow those that a list shows. */
   overflows(list: ListState<Value>): boolean {
     return list.isWindow && this.#rowsOf(list).viewed.length > list.size;
@@ -186,7 +189,11 @@ export class SyncData<Value> {
       this.#changes.records.delete(record);
     }
     for (const list of lists) {
-      this.lists.delete(list.spec.key);
+      const { key, selection } = list.spec;
+      const related = this.#listsBySelection.get(selection.key);
+      related?.delete(list);
+      if (related?.size === 0) this.#listsBySelection.delete(selection.key);
+      this.lists.delete(key);
       this.#changes.lists.delete(list);
     }
     for (const list of this.lists.values()) this.#rows.delete(list);
@@ -196,6 +203,15 @@ export class SyncData<Value> {
   clear(): void {
     const records = new Set(this.records().filter((record) => !this.hasEdits(record)));
     this.evict({ records, lists: new Set(this.lists.values()) });
+  }
+
+  #addList(spec: ListSpec<Value>): ListState<Value> {
+    const related = this.#listsBySelection.get(spec.selection.key) ?? new Set<ListState<Value>>();
+    const [first] = related;
+    const list = new ListState(spec, first?.departures);
+    this.#listsBySelection.set(spec.selection.key, related.add(list));
+    this.lists.set(spec.key, list);
+    return list;
   }
 
   #onEvidence(record: RecordState<Value>, { kind }: Origin): void {

@@ -2,6 +2,7 @@
 import type { InMemoryCache, NormalizedCacheObject, StoreObject } from '@apollo/client';
 import type { ListState } from '../../sync/list-state.ts';
 import type { Row } from '../../sync/list-spec.ts';
+import type { Summaries } from '../data/summaries.ts';
 import { isGenericQuery } from '../live/recovery.ts';
 import { recordKey, type CatalogData, type Values } from '../schema/catalog.ts';
 import {
@@ -70,7 +71,7 @@ export function carrySnapshots(cache: InMemoryCache, deps: SnapshotDeps): void {
 }
 
 function withSnapshot(
-  { catalog, data }: UserModels,
+  { catalog, data, summaries }: UserModels,
   extracted: NormalizedCacheObject,
   isOptimistic = false,
 ): NormalizedCacheObject {
@@ -84,15 +85,17 @@ function withSnapshot(
     else entries[key] = { ...(value as StoreObject | null), [stateField]: value !== null };
   }
   const loaded = [...data.lists.values()].filter(({ edge, deniedAt }) => edge && deniedAt === 0);
-  const lists = loaded.filter((list) => !isQuery(specOf(list))).map(storedListOf);
-  const queries = loaded.filter((list) => isQuery(specOf(list))).map(storedListOf);
+  const stored = (list: ModelList) => storedListOf(list, summaries);
+  const lists = loaded.filter((list) => !isQuery(specOf(list))).map(stored);
+  const queries = loaded.filter((list) => isQuery(specOf(list))).map(stored);
   const snapshot: Snapshot = { format: 1, catalog, lists, queries };
   return { ...entries, [snapshotId]: { json: JSON.stringify(snapshot) } };
 }
 
-function storedListOf(list: ModelList): StoredList {
-  const { edge, head, start, size, isPaged, extras, cursors } = list;
+function storedListOf(list: ModelList, summaries: Summaries): StoredList {
+  const { edge, head, start, size, isPaged, cursors } = list;
   const { selection, args, isSummary, isLookup } = specOf(list);
+  const extras = isSummary ? summaries.confirmed(list) : list.extras;
   const state = { edge, head: head && { ...head, startedAt: 0 }, start, size, isPaged, extras };
   return {
     field: selection.field,

@@ -26,6 +26,10 @@ interface State {
   readonly counted: Map<RecordState<Values>, boolean>;
   /** The number of consecutive counts that were discarded. */
   discards: number;
+  /** How many rows each list of the selection had when the count was last shown. */
+  readonly rowCounts: WeakMap<ModelList, number>;
+  /** What is added to the count so that it agrees with those rows. */
+  correction: number;
 }
 
 /** Keeps a count from freezing while a write waits, or while the user keeps writing. */
@@ -74,7 +78,7 @@ export class Summaries {
       list.extras = { ...list.extras, totalCount };
       list.staleAt = this.#data.tick();
     } else {
-      state.discards = 0;
+      state.discards = state.correction = 0;
       state.counted.clear();
     }
   }
@@ -83,7 +87,7 @@ export class Summaries {
   shown(list: ModelList): Values {
     const isRead = list.edge !== undefined && list.deniedAt === 0;
     const values = isRead ? list.extras : emptySummary(specOf(list).selection.model);
-    let count = values['totalCount'];
+    const count = values['totalCount'];
     if (typeof count !== 'number') return values;
     const { counted } = this.#stateOf(list);
     for (const record of this.#edits.recordsOf(list.collection)) {
@@ -92,9 +96,58 @@ export class Summaries {
       const isCounted = isKnown ? selects(list, record.value) : undefined;
       if (isCounted !== undefined && !counted.has(record)) counted.set(record, isCounted);
     }
-    for (const [record, isCounted] of counted)
-      count += Number(selects(list, this.#data.view(record)) ?? isCounted) - Number(isCounted);
-    return { ...values, totalCount: Math.max(0, count) };
+    const edited = count + this.#changeOfCount(list, (record) => this.#data.view(record));
+    return { ...values, totalCount: Math.max(0, this.#agreeWithRows(list, edited)) };
+  }
+
+  /** Returns the fields for a stored cache, whose count has no pending edits. */
+  confirmed(list: ModelList): Values {
+    const count = list.extras['totalCount'];
+    if (typeof count !== 'number') return list.extras;
+    const change = this.#changeOfCount(list, ({ value }) => value) + this.#stateOf(list).correction;
+    return { ...list.extras, totalCount: Math.max(0, count + change) };
+  }
+
+  /** Returns how much the records that this client has edited change the last count. */
+  #changeOfCount(
+    list: ModelList,
+    valueOf: (record: RecordState<Values>) => Values | null | undefined,
+  ): number {
+    let change = 0;
+    for (const [record, isCounted] of this.#stateOf(list).counted)
+      change += Number(selects(list, valueOf(record)) ?? isCounted) - Number(isCounted);
+    return change;
+  }
+
+  /**
+   * An event changes a list's rows immediately, but the count needs a read, which is late or impossible offline. Until
+   * that read has settled, a live list of the same selection sets the count if it is complete, and its minimum otherwise.
+   */
+  #agreeWithRows(summary: ModelList, count: number): number {
+    const state = this.#stateOf(summary);
+    let agreed: number | undefined;
+    let haveRowsChanged = false;
+    for (const list of this.#loadedListsOf(summary)) {
+      const rows = this.#data.rowCount(list);
+      const before = state.rowCounts.get(list) ?? rows;
+      state.rowCounts.set(list, rows);
+      if (!list.isLive || !summary.isLive) continue;
+      haveRowsChanged ||= rows !== before;
+      agreed = list.isComplete ? rows : Math.max(rows, agreed ?? count);
+    }
+    if (haveRowsChanged && agreed !== count) summary.outdate(this.#data.tick(), Date.now());
+    if (!summary.mayLackChange && state.discards === 0) state.correction = 0;
+    else if (agreed !== undefined) state.correction = agreed - count;
+    return count + state.correction;
+  }
+
+  /** Returns the lists that have loaded rows of a summary's selection, at its level. */
+  #loadedListsOf(summary: ModelList): ModelList[] {
+    const levelOf = (list: ModelList) => specOf(list).args['consistency'];
+    return this.#data
+      .listsOf(summary.spec.selection.key)
+      .filter(({ spec, edge, deniedAt }) => !spec.isSummary && edge && deniedAt === 0)
+      .filter((list) => levelOf(list) === levelOf(summary));
   }
 
   /** Returns whether a count that was requested at `startedAt` may or may not include an edit of this client. */
@@ -112,6 +165,8 @@ export class Summaries {
       readAt: 0,
       counted: new Map(),
       discards: 0,
+      rowCounts: new WeakMap(),
+      correction: 0,
     };
     this.#states.set(list, state);
     return state;
