@@ -258,24 +258,31 @@ describe('a count beside its list', () => {
     },
   );
 
-  test('is not set back by a count that was read before the change', async () => {
-    const { client } = await open(text);
-    const history = historyOf(client, text, describeList);
-    world.network.fate = (request) => (isCount(request) ? { responseMs: 700 } : {});
-    for (const id of 'xy') {
-      await add(id, 99);
-      await pass(300);
-    }
-    await pass(10_000);
-    expect(history).toEqual(['4 cdef', '5 cdefx', '6 cdefxy']);
-  });
+  test.each([10, 4])(
+    'is not set back by a count that was read before the change, in a list of %i',
+    async (first) => {
+      const sized = text.replace('= 10', `= ${first}`);
+      const { client } = await open(sized);
+      const history = historyOf(client, sized, ({ list }) => list.totalCount);
+      world.network.fate = (request) => ({ responseMs: isCount(request) ? 1_500 : 700 });
+      for (const id of '123') {
+        await add(id, 99);
+        await pass(100);
+      }
+      await run(mutations.update, { id: 'a', input: { due: 99 } });
+      await pass(20_000);
+      expect(history).toEqual([4, 5, 6, 7, 8]);
+    },
+  );
 
   test('is stored with the confirmed rows, and without pending edits', async () => {
     const { client } = await open(text);
     const create = (id) =>
       void world.mutate(client, mutations.create, { input: { id, projectId: 'p', due: 99 } });
-    world.network.fate = (request) => (isCount(request) ? { status: 502 } : {});
+    world.network.fate = ({ query }) => (query.startsWith('mutation') ? {} : { status: 502 });
     await add('x', 99);
+    await run(mutations.update, { id: 'c', input: { due: 1 } });
+    await add('w', 99);
     create('y');
     await pass(500);
     world.network.cut();
@@ -283,7 +290,13 @@ describe('a count beside its list', () => {
     await pass(100);
     const reloaded = world.connect();
     reloaded.restore(JSON.parse(JSON.stringify(client.extract())));
-    expect(describeList(world.query(reloaded, text).now.data)).toBe('6 cdefxy');
+    const page = world.query(reloaded, text);
+    expect(describeList(page.now.data)).toBe('6 defwxy');
+    await run(mutations.update, { id: 'c', input: { due: 99 } });
+    world.network.fate = () => ({});
+    world.network.isDown = false;
+    await pass(30_000);
+    expect(describeList(page.now.data)).toBe('8 cdefwxyz');
   });
 
   test('is at least the number of loaded rows if more pages follow', async () => {

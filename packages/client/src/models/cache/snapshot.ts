@@ -2,7 +2,6 @@
 import type { InMemoryCache, NormalizedCacheObject, StoreObject } from '@apollo/client';
 import type { ListState } from '../../sync/list-state.ts';
 import type { Row } from '../../sync/list-spec.ts';
-import type { Summaries } from '../data/summaries.ts';
 import { isGenericQuery } from '../live/recovery.ts';
 import { recordKey, type CatalogData, type Values } from '../schema/catalog.ts';
 import {
@@ -40,6 +39,8 @@ interface StoredList {
   >;
   readonly cursors: readonly Row[];
   readonly members?: readonly string[];
+  /** The records that have left the list, although their stored values still belong in it. */
+  readonly departed?: readonly string[];
   readonly isSummary?: true | undefined;
   readonly isLookup?: true | undefined;
 }
@@ -71,10 +72,11 @@ export function carrySnapshots(cache: InMemoryCache, deps: SnapshotDeps): void {
 }
 
 function withSnapshot(
-  { catalog, data, summaries }: UserModels,
+  models: UserModels,
   extracted: NormalizedCacheObject,
   isOptimistic = false,
 ): NormalizedCacheObject {
+  const { catalog, data } = models;
   const entries = { ...extracted };
   // The outbox keeps pending edits. In a stored cache they would pass for confirmed, and be applied twice.
   for (const record of isOptimistic ? [] : data.records()) {
@@ -85,17 +87,21 @@ function withSnapshot(
     else entries[key] = { ...(value as StoreObject | null), [stateField]: value !== null };
   }
   const loaded = [...data.lists.values()].filter(({ edge, deniedAt }) => edge && deniedAt === 0);
-  const stored = (list: ModelList) => storedListOf(list, summaries);
+  const stored = (list: ModelList) => storedListOf(list, models);
   const lists = loaded.filter((list) => !isQuery(specOf(list))).map(stored);
   const queries = loaded.filter((list) => isQuery(specOf(list))).map(stored);
   const snapshot: Snapshot = { format: 1, catalog, lists, queries };
   return { ...entries, [snapshotId]: { json: JSON.stringify(snapshot) } };
 }
 
-function storedListOf(list: ModelList, summaries: Summaries): StoredList {
+function storedListOf(list: ModelList, { data, summaries }: UserModels): StoredList {
   const { edge, head, start, size, isPaged, cursors } = list;
   const { selection, args, isSummary, isLookup } = specOf(list);
   const extras = isSummary ? summaries.confirmed(list) : list.extras;
+  const departed = [...list.departures.keys()].filter((id) => {
+    const record = data.peek(list.collection, id);
+    return record && list.contradiction(record) !== undefined;
+  });
   const state = { edge, head: head && { ...head, startedAt: 0 }, start, size, isPaged, extras };
   return {
     field: selection.field,
@@ -103,6 +109,7 @@ function storedListOf(list: ModelList, summaries: Summaries): StoredList {
     state,
     cursors: [...cursors.values()],
     members: [...list.members],
+    departed,
     isSummary,
     isLookup,
   };
@@ -131,16 +138,20 @@ function hydrate(models: UserModels, snapshot: Snapshot, entries: NormalizedCach
     if (exists) data.accept(record, value, origin);
     else data.remove(record, origin);
   }
-  for (const stored of [...snapshot.lists, ...(snapshot.queries ?? [])]) {
-    const root = models.catalog.root('query', stored.field);
-    if (!root) continue;
-    const spec = listSpecOf(root.model, root.index, stored.args);
-    const list = data.list(
-      stored.isSummary ? summarySpecOf(spec) : stored.isLookup ? lookupSpecOf(spec) : spec,
-    );
-    if (list.edge) continue;
-    Object.assign(list, stored.state);
-    for (const row of stored.cursors) list.cursors.set(row.id, row);
-    for (const id of stored.members ?? []) list.members.add(id);
-  }
+  for (const stored of [...snapshot.lists, ...(snapshot.queries ?? [])])
+    hydrateList(models, stored);
+}
+
+function hydrateList({ catalog, data }: UserModels, stored: StoredList): void {
+  const root = catalog.root('query', stored.field);
+  if (!root) return;
+  const spec = listSpecOf(root.model, root.index, stored.args);
+  const list = data.list(
+    stored.isSummary ? summarySpecOf(spec) : stored.isLookup ? lookupSpecOf(spec) : spec,
+  );
+  if (list.edge) return;
+  Object.assign(list, stored.state);
+  for (const row of stored.cursors) list.cursors.set(row.id, row);
+  for (const id of stored.members ?? []) list.members.add(id);
+  for (const id of stored.departed ?? []) list.depart(id, data.tick());
 }

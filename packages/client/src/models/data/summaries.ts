@@ -73,7 +73,8 @@ export class Summaries {
     list.extras = membersOf(merge(list.extras, values));
     if (values['totalCount'] === undefined) return;
     const mayDiscard = list.isLive && totalCount !== undefined && state.discards < maxDiscards;
-    if (mayDiscard && this.#overlapsWrite(list, startedAt)) {
+    const precedesRows = state.correction !== 0 && startedAt < list.outdatedAt;
+    if (mayDiscard && (precedesRows || this.#overlapsWrite(list, startedAt))) {
       state.discards++;
       list.extras = { ...list.extras, totalCount };
       list.staleAt = this.#data.tick();
@@ -133,7 +134,7 @@ export class Summaries {
       state.rowCounts.set(list, rows);
       if (!list.isLive || !summary.isLive) continue;
       haveRowsChanged ||= rows !== before;
-      agreed = list.isComplete ? rows : Math.max(rows, agreed ?? count);
+      agreed = list.isComplete ? rows : Math.max(rows, agreed ?? count + state.correction);
     }
     if (haveRowsChanged && agreed !== count) summary.outdate(this.#data.tick(), Date.now());
     if (!summary.mayLackChange && state.discards === 0) state.correction = 0;
