@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { useOutbox } from '../../packages/client/src/react.ts';
-import { createTypedWorld, idsOf, mutations, outboxOf } from './typed-world.ts';
+import { createTypedWorld, idsOf, memoryStorage, mutations, outboxOf, sdl } from './typed-world.ts';
 import { finish, pass } from './world.ts';
 
 let world;
@@ -155,6 +155,53 @@ describe('a first visit without a gateway', () => {
     await reconnect();
     expect(await outcome).not.toBe('OK');
     expect(world.requestsNamed('Custom').map(({ variables }) => variables)).toEqual([{}]);
+  });
+});
+
+describe('a visit with stored models', () => {
+  let options;
+  beforeEach(async () => {
+    options = { models: { storage: memoryStorage() } };
+    const page = await openColumn({}, world.connect(options));
+    page.close();
+    page.client.stop();
+  });
+
+  test.each([
+    [
+      'slow',
+      () =>
+        (world.network.fate = ({ query }) => ({ requestMs: /createTask/.test(query) ? 900 : 5 })),
+    ],
+    ['down', () => world.network.cut()],
+  ])('keeps a mutation of a newer model in order if the network is %s', async (_, disturb) => {
+    await finish(world.gateway.push('ann', `${sdl} type Note @model { id: ID!  text: String }`));
+    disturb();
+    const client = world.connect(options);
+    const outcomes = [
+      world.mutate(client, mutations.create, { input: { id: 'x', projectId: 'p', due: 1 } }),
+      world.mutate(client, 'mutation Note { createNote(input: { text: "t" }) { id } }'),
+    ];
+    await pass(60_000);
+    await reconnect();
+    expect(await Promise.all(outcomes)).toEqual(['OK', 'OK']);
+    const sent = world.network.requests.filter(({ query }) => query.startsWith('mutation'));
+    expect(sent.map(({ operationName }) => operationName)).toEqual(['Create', 'Note']);
+    expect(sent[1].query).toContain('idempotencyKey');
+  });
+
+  test.each([
+    ['waits until a gateway has confirmed them', false, [{}]],
+    ['fails offline once a gateway has confirmed them', true, []],
+  ])('has a custom mutation that %s', async (_, isConfirmed, sent) => {
+    const client = world.connect(options);
+    if (isConfirmed) await openColumn({}, client);
+    world.network.cut();
+    const outcome = world.mutate(client, 'mutation Custom { createOrder(input: {}) { id } }');
+    await pass(60_000);
+    await reconnect();
+    expect(await outcome).not.toBe('OK');
+    expect(world.requestsNamed('Custom').map(({ variables }) => variables)).toEqual(sent);
   });
 });
 

@@ -27,6 +27,8 @@ export class CatalogSource {
   #catalog: Catalog | undefined;
   #isRestored = false;
   #isFetched = false;
+  /** The highest version that a response has named. */
+  #servedVersion = 0;
   /** The highest version for which a gateway has been asked. */
   #requestedVersion = 0;
   #refreshing: Promise<void> | undefined;
@@ -38,6 +40,15 @@ export class CatalogSource {
   /** Undefined until a gateway or the storage has supplied it. */
   get current(): Catalog | undefined {
     return this.#catalog;
+  }
+
+  /** Whether a gateway has supplied the catalog or named its version. A stored copy may lack the models of a later push. */
+  get isConfirmed(): boolean {
+    return this.#isFetched || this.#catalog?.version === this.#servedVersion;
+  }
+
+  noteServed(version: number): void {
+    this.#servedVersion = Math.max(this.#servedVersion, version);
   }
 
   /** Loads the stored copy, once the user is known. */

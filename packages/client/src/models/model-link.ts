@@ -175,8 +175,8 @@ export class ModelLink extends ApolloLink {
     const { identity } = this.#deps;
     const refusal = identity.refusalFor(models.user);
     if (refusal) throw refusal;
-    // While the models are unknown, the queue decides this when it reaches a gateway.
-    if (models.source.current && !isQueueable(models.catalog, operation))
+    // While the models are unknown or may be outdated, the queue decides this when it reaches a gateway.
+    if (models.source.isConfirmed && !isQueueable(models.catalog, operation))
       return sendOperation(call);
     const delivery = this.#writesOf(models).add({
       request: { query: operation.query, variables: operation.variables },

@@ -82,6 +82,7 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
   return concatResults(forward(sent), (result) => {
     const response = result as Response;
     const models = call.models();
+    models.source.noteServed(version);
     const deliver = () =>
       request && models === before
         ? takeIn(call, { request, response, startedAt, isFresh })

@@ -148,6 +148,7 @@ export class UserModels implements PolicySource {
 
   /** Refreshes the catalog in the background if a response came from a newer schema. */
   readonly noteVersion = (version: number): void => {
+    this.source.noteServed(version);
     // The next response tries again.
     if (this.source.isBehind(version)) this.source.refresh(version).catch(() => undefined);
   };

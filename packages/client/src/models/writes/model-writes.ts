@@ -133,7 +133,7 @@ export class ModelWrites {
     if (joined) return joined;
     const refusal = this.queue.refusal({});
     if (refusal) return Promise.reject(refusal);
-    const mutation = this.#models.source.current
+    const mutation = isQueueable(this.#models.catalog, request)
       ? planned
       : { ...planned, original: { text: print(request.query), variables: request.variables } };
     const part = withResolvers<Response>();
@@ -206,14 +206,14 @@ export class ModelWrites {
     else this.#passing.add(mutation);
     // During an outage, read first: unlike a failed write, a failed read leaves no unknown outcome.
     const isOffline = this.#deps.outbox.state.isOffline || !hasNetwork();
-    if (!source.current || (isOffline && mutation.uncertainSince === undefined))
+    const { original } = mutation;
+    const request = original && { query: parse(original.text), variables: original.variables };
+    const seemsCustom = () => request !== undefined && !isQueueable(this.#models.catalog, request);
+    if (!source.current || seemsCustom() || (isOffline && mutation.uncertainSince === undefined))
       await source.refresh();
     const callers = this.#callers.get(mutation);
     if (callers) callers.isSealed = true;
-    const { original } = mutation;
-    const request = original && { query: parse(original.text), variables: original.variables };
-    if (request && !isQueueable(this.#models.catalog, request))
-      return this.#sendCustom(mutation, request);
+    if (request && seemsCustom()) return this.#sendCustom(mutation, request);
     return this.#sendParts(mutation, callers);
   }
 

@@ -41,7 +41,7 @@ export interface PendingMutation extends Queued, Update {
   parts?: readonly Update[] | undefined;
   /** The parts that follow this request, once they are sent one by one. */
   rest?: readonly Update[] | undefined;
-  /** The application's own request, if the models were unknown. It is sent instead if its fields are custom ones. */
+  /** The application's own request, if the known models lacked its fields. It is sent instead if they are custom ones. */
   readonly original?: { readonly text: string; readonly variables: Values };
 }
 
