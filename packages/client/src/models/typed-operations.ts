@@ -122,7 +122,7 @@ interface Exchange {
   readonly request: Request;
   readonly response: Response;
   readonly startedAt: number;
-  /** Whether the gateway was told not to respond from memory. */
+  /** Whether the request bypassed the gateway's cache. */
   readonly isFresh: boolean;
 }
 

@@ -26,9 +26,9 @@ interface State {
   readonly counted: Map<RecordState<Values>, boolean>;
   /** The number of consecutive counts that were discarded. */
   discards: number;
-  /** How many rows each list of the selection had when the count was last shown. */
+  /** The number of rows in each list of the selection when the count was last shown. */
   readonly rowCounts: WeakMap<ModelList, number>;
-  /** What is added to the count so that it agrees with those rows. */
+  /** The amount that is added to the count so that it agrees with those rows. */
   correction: number;
 }
 
