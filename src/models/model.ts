@@ -65,6 +65,9 @@ export interface FieldCheck extends Bounds {
   readonly minLength?: number;
   readonly maxLength?: number;
   readonly pattern?: string;
+  /** These two limit the length of the field's list. The others apply to each element. */
+  readonly minItems?: number;
+  readonly maxItems?: number;
   readonly message?: string;
 }
 

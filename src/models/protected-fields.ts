@@ -1,11 +1,20 @@
 import { memoize } from '../runtime/memoize.ts';
-import type { RecordShape } from './model.ts';
+import type { Field, RecordShape } from './model.ts';
+
+export function limitsItems({ check }: Pick<Field, 'check'>): boolean {
+  return (check?.minItems ?? check?.maxItems) !== undefined;
+}
+
+/** Returns whether the field is a counter or a set with a limit that concurrent changes could cross together. */
+export function isBounded(field: Field): boolean {
+  return field.bounds !== undefined || (field.merge === 'set' && limitsItems(field));
+}
 
 /** Returns whether a put to the model must be checked against the stored record, because of one of its directives. */
 export const isProtected = memoize(
   ({ isGenerated, fields }: RecordShape): boolean =>
     isGenerated === true ||
-    fields.some(({ isImmutable, setTo, bounds }) => (isImmutable ?? setTo ?? bounds) !== undefined),
+    fields.some((field) => (field.isImmutable ?? field.setTo) !== undefined || isBounded(field)),
 );
 
 /**

@@ -38,6 +38,8 @@ export const featureLevels = {
   caseFolding: 10,
   /** Everything in `usesModelEvolution`, such as decimals and defaults in indexes. An older gateway would compute other terms. */
   modelEvolution: 11,
+  /** Everything in `usesModelSafeguards`, such as limits on a list's length. An older gateway would ignore them. */
+  modelSafeguards: 12,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

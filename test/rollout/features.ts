@@ -365,6 +365,14 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
+  {
+    name: '@check(maxItems:)',
+    level: 12,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! tags: [ID!]! @check(maxItems: 1) }") { applied }',
+    proof: [[put('key: "a", value: { tags: ["a", "b"] }', 'Note'), 'BAD_USER_INPUT']],
+    isInBackup: true,
+  },
 ];
 
 /** Sorted by level. */

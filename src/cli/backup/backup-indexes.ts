@@ -5,7 +5,12 @@ import { validate } from '../../config/validate.ts';
 import { toIndexInput, type IndexInput } from '../../indexing/definition.ts';
 import { fieldOptionsSchema } from '../../service/keyspaces/keyspace-record.ts';
 import type { Keyspace, KeyspaceSettings } from '../../service/keyspaces/keyspace.ts';
-import { usesCaseFolding, usesModelEvolution } from '../../service/keyspaces/settings-fence.ts';
+import {
+  usesCaseFolding,
+  usesModelEvolution,
+  usesModelSafeguards,
+  type Definitions,
+} from '../../service/keyspaces/settings-fence.ts';
 import { findIndexProblems } from '../indexes/index-problems.ts';
 import { printable } from '../output/printable.ts';
 import { InvalidBackup } from './record-checker.ts';
@@ -43,10 +48,19 @@ export function hasCaseFolding(record: BackupRecord): boolean {
 
 /** Returns true if the record is a keyspace or a schema that needs format 11. */
 export function hasModelEvolution(record: BackupRecord): boolean {
-  if ('schema' in record) return usesModelEvolution({ compiled: record.schema.compiled });
-  if (!('keyspace' in record)) return false;
+  return usesModelEvolution(definitionsIn(record));
+}
+
+/** Returns true if the record is a keyspace or a schema that needs format 12. */
+export function hasModelSafeguards(record: BackupRecord): boolean {
+  return usesModelSafeguards(definitionsIn(record));
+}
+
+function definitionsIn(record: BackupRecord): Definitions {
+  if ('schema' in record) return { compiled: record.schema.compiled };
+  if (!('keyspace' in record)) return {};
   const { settings, indexes } = record.keyspace;
-  return usesModelEvolution({ ...settings, indexes });
+  return { ...settings, indexes };
 }
 
 /** Throws `InvalidBackup` if the API would refuse a keyspace's indexes. */

@@ -15,7 +15,11 @@ import {
   type Keyspace,
   type KeyspaceSettings,
 } from '../../service/keyspaces/keyspace.ts';
-import { usesModelEvolution, usesWriteDirectives } from '../../service/keyspaces/settings-fence.ts';
+import {
+  usesModelEvolution,
+  usesModelSafeguards,
+  usesWriteDirectives,
+} from '../../service/keyspaces/settings-fence.ts';
 import type { Records } from '../../service/system/system-records.ts';
 import { storedNameOf, tenantNameOf } from '../../tenancy/principal.ts';
 import type { ApiKeyRecord, IssuerRecord, TenantRecord } from '../../tenancy/tenant-record.ts';
@@ -26,7 +30,13 @@ import { resolveDatabases, openDatabases } from '../databases.ts';
 import { checkOutputFile } from '../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../output/progress.ts';
 import { streamRecords, writeRecords } from './backup-file.ts';
-import { foldsCase, hasModelEvolution, indexesOf, usesIndexes } from './backup-indexes.ts';
+import {
+  foldsCase,
+  hasModelEvolution,
+  hasModelSafeguards,
+  indexesOf,
+  usesIndexes,
+} from './backup-indexes.ts';
 import { usesRegions } from './backup-regions.ts';
 import {
   hasWriteDirectives,
@@ -429,6 +439,7 @@ function contentsOf(
   { topology }: AssembledStore['cluster'],
 ) {
   return {
+    hasModelSafeguards: keyspaces.some(usesModelSafeguards) || records.some(hasModelSafeguards),
     hasModelEvolution: keyspaces.some(usesModelEvolution) || records.some(hasModelEvolution),
     hasCaseFolding: keyspaces.some((keyspace) => foldsCase(keyspace, keyspace.indexes)),
     hasWriteDirectives: keyspaces.some(usesWriteDirectives) || records.some(hasWriteDirectives),

@@ -9,7 +9,7 @@ import type { ApiKeyRecord, TenantRecord } from '../../tenancy/tenant-record.ts'
 import type { KeyedCell } from './cell-scan.ts';
 
 /** The newest backup format. Increment it only for a change that older readers would misread. */
-export const format = 11;
+export const format = 12;
 
 /** The instant that a backup shows, or a clause that says why its keys were read at different times. */
 export type Moment =
@@ -72,6 +72,7 @@ const contentFormats = {
   hasWriteDirectives: 9,
   hasCaseFolding: 10,
   hasModelEvolution: 11,
+  hasModelSafeguards: 12,
 } as const;
 
 type Content = keyof typeof contentFormats;

@@ -6,6 +6,7 @@ import { isSelected, type Deployment, type Selection } from './backup.ts';
 import {
   hasCaseFolding,
   hasModelEvolution,
+  hasModelSafeguards,
   usesIndexes,
   usesUniqueIndexes,
 } from './backup-indexes.ts';
@@ -24,6 +25,11 @@ interface NewerContent {
 
 /** Sorted by level, highest first, so that a refusal leaves no gateway locked out. */
 const newerContents: readonly NewerContent[] = [
+  {
+    feature: 'modelSafeguards',
+    content: 'restrictions that earlier releases ignore',
+    isIn: hasModelSafeguards,
+  },
   {
     feature: 'modelEvolution',
     content: 'scalars, directives or defaults that earlier releases misread',

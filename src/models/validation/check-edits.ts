@@ -2,6 +2,7 @@ import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
 import { isDecimalType } from '../exact-scalars.ts';
 import type { Field, FieldType, RecordShape } from '../model.ts';
+import { limitsItems } from '../protected-fields.ts';
 import { findRecordMisfit, unstoredDefault } from './check-record.ts';
 import { FieldChecker, hasChecks } from './field-checker.ts';
 import { invalidFieldsError } from './field-errors.ts';
@@ -34,7 +35,7 @@ export function checkEdits(shape: RecordShape, edits: readonly Edit[], key?: str
   if (checker.errors.length > 0) throw invalidFieldsError(shape, checker.errors, key);
 }
 
-/** A merge picks among the written strings and numbers, so a record passes if each of those does. */
+/** A merge picks among the written strings and numbers, so a record passes if each of those does. `recordSchema` counts a set. */
 function checkWrittenValue(shape: RecordShape, edit: Edit, checker: FieldChecker): void {
   if (edit.kind !== 'set' && edit.kind !== 'add') return;
   const value: unknown = JSON.parse(edit.value);
@@ -107,11 +108,15 @@ function findTargetMisfit(shape: RecordShape, slot: FieldSlot, edit: Edit): Misf
   if (isScalar(type, 'JSON')) return undefined;
   if (kind === 'increment') return findIncrementMisfit(slot, value);
   if (type.kind !== 'list') return { path, problem: `is not a list, so "${kind}" does not apply` };
+  if (limitsItems(slot) && !slot.merge) return { path, problem: uncheckedLength };
   // An element that no longer fits must still be removable.
   if (kind === 'remove') return undefined;
   const item = { ...slot, type: type.item, isRequired: type.isItemRequired, path: `${path}[]` };
   return findValueMisfit(shape, item, value);
 }
+
+const uncheckedLength =
+  'has a limit on its length that concurrent changes could break. Use "set", or declare it with @set';
 
 const uncheckedSum =
   'has a @check that concurrent increments could break. Use "set", or declare it with @counter(min, max)';

@@ -34,8 +34,10 @@ export class FieldChecker {
   checkMembers(fields: readonly Field[], path: string, value: unknown): void {
     if (!isMembers(value)) return;
     for (const field of fields) {
-      const { name, type } = field;
-      this.checkValue(field, { type, path: memberPath(path, name) }, memberOf(value, name));
+      const { name, type, merge } = field;
+      // A set's implied default is the only one that can fail its check.
+      const member = memberOf(value, name) ?? (merge === 'set' ? [] : undefined);
+      this.checkValue(field, { type, path: memberPath(path, name) }, member);
     }
   }
 
@@ -44,15 +46,25 @@ export class FieldChecker {
     const { type, path } = slot;
     if (type.kind === 'object') this.checkMembers(this.#objects[type.name] ?? [], path, value);
     else if (type.kind !== 'list') this.#checkLeaf(field, path, value);
-    else if (Array.isArray(value))
+    else if (Array.isArray(value)) {
+      if (type === field.type && this.#isListed(field))
+        this.#report(field, path, checkItems(field, value.length));
       for (const [index, item] of value.entries())
         this.checkValue(field, { type: type.item, path: `${path}[${index}]` }, item);
+    }
   }
 
   #checkLeaf(field: Field, path: string, value: unknown): void {
     const check: FieldCheck | undefined = field.check ?? field.bounds;
-    if (!check || (this.errors.length >= maxErrors && this.#failed.has(field))) return;
-    const message = this.#findProblem(field, check, value);
+    if (check && this.#isListed(field))
+      this.#report(field, path, this.#findProblem(field, check, value));
+  }
+
+  #isListed(field: Field): boolean {
+    return this.errors.length < maxErrors || !this.#failed.has(field);
+  }
+
+  #report(field: Field, path: string, message: string | undefined): void {
     if (message === undefined) return;
     this.#failed.add(field);
     // The elements that an update adds to one list have the same path.
@@ -81,6 +93,17 @@ export class FieldChecker {
     this.#stepsLeft -= value.length * size;
     return test(value) ? undefined : (message ?? `Must match the pattern ${source}.`);
   }
+}
+
+/** Returns the message for a list whose length fails the field's `@check`. */
+export function checkItems({ check = {} }: Field, count: number): string | undefined {
+  const { minItems = 0, maxItems = Infinity, message } = check;
+  if (count > maxItems) return message ?? `Must have at most ${items(maxItems)}.`;
+  return count < minItems ? (message ?? `Must have at least ${items(minItems)}.`) : undefined;
+}
+
+export function items(count: number): string {
+  return count === 1 ? '1 item' : `${count} items`;
 }
 
 function checkExactBounds(

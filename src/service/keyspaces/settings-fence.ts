@@ -1,8 +1,8 @@
 import type { Deps } from '../../coordinator/deps.ts';
 import type { IndexInput } from '../../indexing/definition.ts';
 import { exactScalarsIn } from '../../models/exact-scalars.ts';
-import type { CompiledSchema } from '../../models/model.ts';
-import { isProtected } from '../../models/protected-fields.ts';
+import type { CompiledSchema, RecordShape } from '../../models/model.ts';
+import { isProtected, limitsItems } from '../../models/protected-fields.ts';
 import { hasChecks } from '../../models/validation/field-checker.ts';
 import type { Feature } from '../../replica/gateway-level.ts';
 import { usesNewerConditions } from '../../rules/compile.ts';
@@ -39,7 +39,7 @@ export function usesCaseFolding({ model }: Partial<KeyspaceSettings>): boolean {
 
 /** Returns true if a release below gateway level 11 and backup format 11 would misread the definitions. */
 export function usesModelEvolution({ model, indexes = [], compiled }: Definitions): boolean {
-  const shapes = [...(model ? [model] : []), ...(compiled?.models ?? []).map(({ shape }) => shape)];
+  const shapes = shapesIn({ model, compiled });
   return (
     indexes.some(({ decimalFields, defaults }) => decimalFields ?? defaults) ||
     model?.impliesDefaults === true ||
@@ -52,9 +52,26 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
   );
 }
 
+/** Returns true if a release below gateway level 12 and backup format 12 would not enforce the definitions. */
+export function usesModelSafeguards(definitions: Definitions): boolean {
+  return shapesIn(definitions).some(({ fields, objects }) =>
+    [fields, ...Object.values(objects)].flat().some(limitsItems),
+  );
+}
+
+function shapesIn({ model, compiled }: Definitions): readonly RecordShape[] {
+  return [...(model ? [model] : []), ...(compiled?.models ?? []).map(({ shape }) => shape)];
+}
+
 function hasOtherNames({ takesReservedNames, storedNames }: CompiledSchema): boolean {
   return takesReservedNames === true || storedNames !== undefined;
 }
+
+const modelSafeguards: NewerSetting = {
+  feature: 'modelSafeguards',
+  action: 'store a schema with restrictions that earlier releases ignore',
+  isUsed: usesModelSafeguards,
+};
 
 const modelEvolution: NewerSetting = {
   feature: 'modelEvolution',
@@ -87,13 +104,18 @@ const regions: NewerSetting = {
   isUsed: usesRegionFeatures,
 };
 
-/** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
-const newerSettings: readonly NewerSetting[] = [
+const newerModelSettings = [
+  modelSafeguards,
   modelEvolution,
   caseFolding,
   writeDirectives,
   conditions,
   regions,
+];
+
+/** Sorted by level, highest first. A request needs only its first match, so a refusal locks no gateway out. */
+const newerSettings: readonly NewerSetting[] = [
+  ...newerModelSettings,
   { feature: 'users', action: 'store access rules', isUsed: ({ rules }) => Boolean(rules?.length) },
   {
     feature: 'strictContext',
@@ -139,8 +161,6 @@ export async function fenceForModels(
   cluster: Pick<Cluster, 'members'>,
   definitions: readonly Definitions[],
 ): Promise<void> {
-  const newest = [modelEvolution, caseFolding, writeDirectives, conditions, regions].find(
-    ({ isUsed }) => definitions.some(isUsed),
-  );
+  const newest = newerModelSettings.find(({ isUsed }) => definitions.some(isUsed));
   if (newest) await fenceOlderGateways(deps, cluster, newest.action, newest.feature);
 }

@@ -7,6 +7,7 @@ import { memberSpans, rootSource } from '../../json/source.ts';
 import { objectText } from '../../json/tree.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
+import { isBounded } from '../../models/protected-fields.ts';
 import { invalidFieldsError } from '../../models/validation/field-errors.ts';
 import { misfitError } from '../../models/validation/misfit.ts';
 import type { Claims } from '../../rules/rule.ts';
@@ -160,8 +161,8 @@ export function checkProtectedEdits(shape: RecordShape, edits: readonly Edit[], 
   }
 }
 
-export function editsBoundedCounter(shape: RecordShape, edits: readonly Edit[]): boolean {
-  return edits.some((edit) => fieldOf(shape, edit)?.bounds !== undefined);
+export function editsBoundedField(shape: RecordShape, edits: readonly Edit[]): boolean {
+  return edits.flatMap((edit) => fieldOf(shape, edit) ?? []).some(isBounded);
 }
 
 function fieldOf({ fields }: RecordShape, { path }: Edit): Field | undefined {

@@ -4,6 +4,7 @@ import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
+import { checkItems } from '../../models/validation/field-checker.ts';
 import {
   checkBounds,
   invalidFieldsError,
@@ -89,10 +90,20 @@ function checkChanged(change: RecordChange, before: Members, after: Members): vo
     if (old === value) continue;
     const misfit = findMemberMisfit(change.shape, { field, parent: '' }, value);
     if (misfit && JSON.stringify(old) !== JSON.stringify(value)) throw resultError(change, misfit);
-    const message = field.bounds && typeof value === 'number' && checkBounds(field.bounds, value);
+    const message = checkLimit(field, old, value);
     if (message) outOfBounds.push({ path: field.name, message });
   }
   if (outOfBounds.length > 0) throw invalidFieldsError(change.shape, outOfBounds, change.ref.key);
+}
+
+/** A list that is outside its limits already, because it was written during a push, can still move toward them. */
+function checkLimit(field: Field, old: unknown, value: unknown): string | undefined {
+  if (typeof value === 'number') return field.bounds && checkBounds(field.bounds, value);
+  if (!field.check || !Array.isArray(value)) return undefined;
+  const [from, to] = [Array.isArray(old) ? old.length : 0, value.length];
+  const { minItems = 0, maxItems = Infinity } = field.check;
+  const isWorse = to > Math.max(from, maxItems) || to < Math.min(from, minItems);
+  return isWorse ? checkItems(field, to) : undefined;
 }
 
 function resultError({ ref, edits }: RecordChange, misfit: Misfit): StoreError {

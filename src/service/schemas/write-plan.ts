@@ -1,6 +1,6 @@
 /** Predicts the route of a signed-in user's typed mutations. `routeOf` and `authorizeWrite` decide it for each request. */
 import type { Model } from '../../models/model.ts';
-import { fixedFieldsOf, isProtected } from '../../models/protected-fields.ts';
+import { fixedFieldsOf, isBounded, isProtected } from '../../models/protected-fields.ts';
 import { parseCondition } from '../../rules/condition.ts';
 import {
   mayAllowVisitor,
@@ -151,14 +151,24 @@ function modelLimit({ model: { shape }, settings, operation }: Subject): Limit |
   }
   if (operation !== 'UPDATE' || !consensus) return undefined;
   if (!merges) return siblingsLimit;
-  const bounded = shape.fields.flatMap(({ name, bounds }) => (bounds ? name : []));
-  if (bounded.length === 0) return undefined;
+  const kinds = (['counter', 'set'] as const).flatMap((kind) => {
+    const bounded = shape.fields.filter((field) => field.merge === kind && isBounded(field));
+    const names = bounded.map(({ name }) => name);
+    if (names.length === 0) return [];
+    return { kind, text: `the bounded ${kind}${names.length > 1 ? 's' : ''} ${nameFields(names)}` };
+  });
+  if (kinds.length === 0) return undefined;
   return {
-    cause: `it changes the bounded ${bounded.length > 1 ? 'counters' : 'counter'} ${nameFields(bounded)}`,
-    fix: 'A counter without "min" and "max" changes at any level.',
+    cause: `it changes ${kinds.map(({ text }) => text).join(' or ')}`,
+    fix: kinds.map(({ kind }) => withoutBounds[kind]).join(' '),
     except: {},
   };
 }
+
+const withoutBounds = {
+  counter: 'A counter without "min" and "max" changes at any level.',
+  set: 'A set without "minItems" and "maxItems" changes at any level.',
+};
 
 const siblingsLimit: Limit = {
   cause: 'the model has conflicts: SIBLINGS',

@@ -4,7 +4,7 @@ import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
-import { editsBoundedCounter } from '../records/protected-write.ts';
+import { editsBoundedField } from '../records/protected-write.ts';
 import { createsGenerated } from '../records/record-write.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 import { globalMajority, hasLocalMajority, isLocal, nearestMajority } from './write-quorums.ts';
@@ -31,7 +31,7 @@ export type RaiseReason =
   | 'creation'
   /** It is a generic put, which must be compared with the stored record of a protected model. */
   | 'wholeRecord'
-  /** It changes a counter that has a bound, or has an increment with one. */
+  /** It changes a counter or a set that has a bound, or has an increment with one. */
   | 'bound'
   /** The access rules check it against the stored value. */
   | 'rules';
@@ -135,7 +135,7 @@ function reasonOfContent(write: RoutedWrite): RaiseReason | undefined {
       ? 'creation'
       : undefined;
   }
-  return edits !== 'PUT' && editsBoundedCounter(shape, edits) ? 'bound' : undefined;
+  return edits !== 'PUT' && editsBoundedField(shape, edits) ? 'bound' : undefined;
 }
 
 /** Returns whether the write is a generic put to a protected model. */

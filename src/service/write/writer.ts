@@ -36,7 +36,7 @@ export const cutOffAdvice = {
   wholeRecord:
     'A put must be checked against the stored record of this model, which needs a majority across all regions at every level. Partial updates work in this region.',
   bound:
-    'Changing a counter with a bound needs a majority across all regions at every level. Changes to other fields work in this region.',
+    'Changing a counter with a bound, or a set with minItems or maxItems, needs a majority across all regions at every level. Changes to other fields work in this region.',
   record:
     'This change to a record needs a majority across all regions at every level. Changes to a MERGE model without "context" work in this region.',
 } as const satisfies Record<RaiseReason, string>;

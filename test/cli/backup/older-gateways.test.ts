@@ -33,6 +33,8 @@ test.each([
   [modelWith({ objects: { Inner: [{ ...field, isCaseInsensitive: true }] } }), 10],
   [modelWith({ impliesDefaults: true }), 11],
   [modelWith({ fields: [{ ...field, type: { kind: 'scalar', name: 'Decimal' } }] }), 11],
+  [modelWith({ fields: [{ ...field, check: { maxItems: 1 } }] }), 12],
+  [modelWith({ objects: { Inner: [{ ...field, check: { minItems: 1 } }] } }), 12],
 ])('a backup with %j has format and gateway level %i', async (settings, level) => {
   const [source, target] = [openSite(), openSite()];
   sites.push(source, target);

@@ -14,6 +14,7 @@ import { TooManyProblems, type Problems } from './problems.ts';
 
 const numberArguments = ['min', 'max'];
 const textArguments = ['minLength', 'maxLength', 'pattern'];
+const listArguments = ['minItems', 'maxItems'];
 
 /** The arguments of `@check` that apply to each scalar, and to the elements of its lists. */
 const argumentsByType = new Map([
@@ -32,17 +33,21 @@ export function readCheck(
   const directive = findDirective(directives, 'check');
   if (!directive) return undefined;
   const named = namedTypeOf(field.type);
-  const allowed = exactScalarOf(named) ? numberArguments : argumentsByType.get(named.name);
+  const isList = field.type.kind === 'list';
+  const allowed = [
+    ...((exactScalarOf(named) ? numberArguments : argumentsByType.get(named.name)) ?? []),
+    ...(isList ? listArguments : []),
+  ];
   if (field.merge === 'counter') {
     const message = '@check cannot limit a counter, because concurrent increments add up.';
     problems.add(directive.node, message, 'Use @counter(min, max) instead.');
     return undefined;
   }
-  if (!allowed) {
+  if (allowed.length === 0) {
     const hint =
       named.kind === 'object'
         ? `Move it to the fields of ${named.name}.`
-        : 'Remove it. It applies to String, ID, Int and Float, to Decimal, BigInt and Date, and to each element of their lists.';
+        : 'Remove it. It applies to String, ID, Int and Float, to Decimal, BigInt and Date, and to lists.';
     problems.add(directive.node, `@check cannot be used on the type ${print(node.type)}.`, hint);
     return undefined;
   }
@@ -51,18 +56,24 @@ export function readCheck(
     problems.add(directive.node, '@check has nothing to check.', `Add ${alternatives(allowed)}.`);
   for (const [name, argument] of directive.args) {
     if (name === 'message' || allowed.includes(name)) continue;
-    const note =
-      field.type.kind === 'list' ? " @check tests each element, and not the list's length." : '';
     const message = `"${name}" does not apply to the type ${print(node.type)}.`;
-    problems.add(argument.node, message, `Use ${alternatives(allowed)}.${note}`);
+    problems.add(argument.node, message, `Use ${alternatives(allowed)}.${noteOn(name, isList)}`);
   }
   if (problems.count > before) return undefined;
   const limits = readLimits(directive, field, problems);
-  checkLengths(directive, problems);
+  checkLengths(directive, ['minLength', 'maxLength'], problems);
+  checkLengths(directive, ['minItems', 'maxItems'], problems);
   checkPattern(directive, problems);
   checkMessage(directive, problems);
   if (problems.count > before) return undefined;
-  return { check: { ...limits, ...valuesOf(directive, [...textArguments, 'message']) } };
+  return {
+    check: { ...limits, ...valuesOf(directive, [...textArguments, ...listArguments, 'message']) },
+  };
+}
+
+function noteOn(argument: string, isList: boolean): string {
+  if (isList) return ` "${argument}" tests each element, and not the list's length.`;
+  return listArguments.includes(argument) ? ` "${argument}" counts the elements of a list.` : '';
 }
 
 function readLimits(directive: Directive, field: Field, problems: Problems): FieldCheck {
@@ -138,13 +149,13 @@ function checkNumbers(directive: Directive, { type }: Field, problems: Problems)
   checkOrder(directive, 'min', 'max', problems);
 }
 
-function checkLengths(directive: Directive, problems: Problems): void {
-  for (const name of ['minLength', 'maxLength']) {
+function checkLengths(directive: Directive, names: [string, string], problems: Problems): void {
+  for (const name of names) {
     const { value, node } = directive.args.get(name) ?? {};
     if (node && Number(value) < 0)
       problems.add(node, `"${name}" cannot be negative; got ${print(node)}.`, 'Write 0 or more.');
   }
-  checkOrder(directive, 'minLength', 'maxLength', problems);
+  checkOrder(directive, ...names, problems);
 }
 
 function checkOrder({ args }: Directive, low: string, high: string, problems: Problems): void {

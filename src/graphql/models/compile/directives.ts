@@ -44,7 +44,7 @@ const foreignDirectives = new Map([
   ['key', 'Remove it. Every model is a Federation entity with the key "id".'],
   ['id', 'Remove it. The field "id: ID!" is always the key.'],
   ['primaryKey', 'Remove it. The field "id: ID!" is always the key.'],
-  ['constraint', 'Use @check(min, max, minLength, maxLength, pattern).'],
+  ['constraint', 'Use @check(min, max, minLength, maxLength, pattern, minItems, maxItems).'],
   ['length', 'Use @check(minLength, maxLength).'],
   ['range', 'Use @check(min, max).'],
   ['readonly', 'Use @immutable.'],

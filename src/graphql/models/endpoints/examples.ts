@@ -71,15 +71,21 @@ subscription ${plural}Changed {
 
 function requiredMembers(shape: RecordShape, fields: readonly Field[], isUser: boolean): string[] {
   const isGiven = ({ setTo }: Field) => !setTo || (setTo === 'createdBy' && !isUser);
+  const needsValue = ({ defaultValue, merge, check }: Field) =>
+    defaultValue === undefined || (merge === 'set' && Boolean(check?.minItems));
   return fields
-    .filter((field) => field.isRequired && field.defaultValue === undefined && isGiven(field))
+    .filter((field) => field.isRequired && needsValue(field) && isGiven(field))
     .map((field) => `${field.name}: ${literalOf(shape, field)}`);
 }
 
 /** Picks the first candidate that passes the field's `@check`. None may fit a pattern, and the error then explains it. */
 function literalOf(shape: RecordShape, field: Field): string {
   const { name, type } = field;
-  if (type.kind === 'list') return '[]';
+  // More elements could make an example of any size.
+  if (type.kind === 'list')
+    return field.check?.minItems && type.item.kind !== 'object'
+      ? `[${literalOf(shape, { ...field, type: type.item })}]`
+      : '[]';
   if (type.kind === 'enum') return shape.enums[type.name]?.[0] ?? 'null';
   if (type.kind === 'object')
     return `{ ${requiredMembers(shape, shape.objects[type.name] ?? [], false).join(', ')} }`;

@@ -67,6 +67,12 @@ const table = [
     /bounded counter `seats`/,
   ],
   [
+    'a bounded set',
+    task(everything, { more: 'tags: [ID!]! @set @check(maxItems: 9)' }),
+    'AXA',
+    /bounded set `tags`/,
+  ],
+  [
     'a unique value',
     task(everything, { more: 'code: ID @unique' }),
     'MMM',
@@ -145,6 +151,7 @@ async function observe({ run }, sdl) {
   const seen = [new Set(), new Set(), new Set()];
   const updates = [sdl.includes('LAST_WRITE_WINS') ? fields : 'status: "open"'];
   if (sdl.includes('seats')) updates.push('seats: { increment: 1 }');
+  if (sdl.includes('tags: [ID!]! @set')) updates.push('tags: { add: ["a"] }');
   for (const [index, as] of [
     user('ada'),
     user('bob'),

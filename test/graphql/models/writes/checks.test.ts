@@ -13,7 +13,7 @@ const sdl = (model = '') => `
     stars: Int @check(min: 1, max: 5)
     tags: [String!] @check(pattern: "^[a-z]+$")
     place: Place
-    stops: [Place]
+    stops: [Place] @check(maxItems: 1)
   }
   type Place { zip: String @check(minLength: 2) }`;
 
@@ -24,6 +24,7 @@ const fields = [
   { path: 'stars', message: 'Must be at most 5.' },
   { path: 'tags[1]', message: 'Must match the pattern ^[a-z]+$.' },
   { path: 'place.zip', message: 'Must have at least 2 characters.' },
+  { path: 'stops', message: 'Must have at most 1 item.' },
   { path: 'stops[1].zip', message: 'Must have at least 2 characters.' },
 ];
 
@@ -131,6 +132,9 @@ test.each([
   ['String @check(pattern: "^.$")', ['😀'], ['', 'a\n']],
   ['ID @check(pattern: "(?i)^https://")', ['HTTPS://a'], ['see https://a']],
   ['[[Int]] @check(max: 1)', [[], [null, [1, null]]], [[[1], [2]]]],
+  ['[Boolean] @check(minItems: 1, maxItems: 2)', [null, [null], [true, true]], [[], [1, 1, 1]]],
+  ['[[Int]] @check(maxItems: 1)', [[[1, 2]]], [[[], []]]],
+  ['[ID!]! @set @check(minItems: 1)', [['a']], [undefined, []]],
   // A backtracking engine would not finish.
   ['String @check(pattern: "^(a+)+$")', ['a'.repeat(5_000)], [`${'a'.repeat(5_000)}!`]],
 ])('n: %s', (declaration, passing, failing) => {
@@ -144,7 +148,10 @@ test('a number with a check cannot be incremented, because the sum of concurrent
   const { shape } = compile(sdl()).models[0];
   expect(() => checkEdits(shape, [edit('increment', '/stars', 1)])).toThrow('@counter(min, max)');
   expect(() => checkEdits(shape, [edit('unset', '/stars')])).not.toThrow();
-  expect(() => checkEdits(shape, [edit('add', '/stops', { zip: '' })])).toThrow('"stops[].zip"');
+  const unlimited = compile(sdl().replace('@check(maxItems: 1)', '')).models[0].shape;
+  expect(() => checkEdits(unlimited, [edit('add', '/stops', { zip: '' })])).toThrow(
+    '"stops[].zip"',
+  );
 });
 
 test('a long list does not crowd out the errors of other fields', () => {

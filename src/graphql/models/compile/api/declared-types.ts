@@ -2,7 +2,8 @@ import { DEFAULT_DEPRECATION_REASON, type StringValueNode } from 'graphql';
 import { printFieldType } from '../../../../models/field-types.ts';
 import type { Bounds, Field, FieldCheck } from '../../../../models/model.ts';
 import { inputName } from '../../../../models/names.ts';
-import { characters } from '../../../../models/validation/field-checker.ts';
+import { isBounded } from '../../../../models/protected-fields.ts';
+import { characters, items } from '../../../../models/validation/field-checker.ts';
 import type { EnumDeclaration, ObjectDeclaration, StoredField } from '../declarations.ts';
 import { findDirective, stringArgument, type Directive } from '../directives.ts';
 import { andAliases, generated, printType, type Member } from './sdl.ts';
@@ -41,8 +42,9 @@ const setterNotes = {
 } as const;
 
 /** Returns a sentence for each directive that limits the field's value. */
-function notesOn({ type, setTo, isImmutable, check, bounds }: Field): readonly string[] {
-  const { minLength, maxLength, pattern }: FieldCheck = check ?? {};
+function notesOn(field: Field): readonly string[] {
+  const { type, setTo, isImmutable, check, bounds } = field;
+  const { minLength, maxLength, pattern, minItems, maxItems }: FieldCheck = check ?? {};
   const { min, max }: Bounds<number | string> = check?.exact ?? check ?? bounds ?? {};
   const limits = [
     describeRange('be', min, max, String),
@@ -50,11 +52,13 @@ function notesOn({ type, setTo, isImmutable, check, bounds }: Field): readonly s
     pattern === undefined ? undefined : `match \`${pattern}\``,
   ].filter((limit) => limit !== undefined);
   const subject = type.kind === 'list' ? 'Each element' : 'It';
+  const length = describeRange('have', minItems, maxItems, items);
   return [
     setTo && setterNotes[setTo],
     isImmutable && 'It never changes.',
+    length && `It must ${length}.`,
     limits.length > 0 ? `${subject} must ${limits.join(' and ')}.` : undefined,
-    bounds && 'Changing it needs a majority.',
+    isBounded(field) ? 'Changing it needs a majority.' : undefined,
   ].filter((note) => note !== undefined);
 }
 
