@@ -14,6 +14,8 @@ import type { Basis } from '../../merging/put.ts';
  * and throws a `StoreError` to refuse the write.
  */
 export interface DocumentSchema {
+  /** The fields that no write can change. */
+  readonly fixedFields: readonly string[];
   /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */
   checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];
@@ -29,6 +31,8 @@ export interface MergingChange {
   readonly isWhole?: boolean;
   /** If true, the write is an attempt of the only creation that the key can have. See `creationDot`. */
   readonly isOnlyCreation?: boolean;
+  /** If true, a replica that the write does not reach may hold another record under this key. */
+  readonly mayBeUsed?: boolean;
   /** If true, an expired document is cleared only after a quorum read. */
   readonly verifiesExpiry?: boolean;
   /** The result of a quorum read, if the minting replica's own state was not enough. */

@@ -1,9 +1,8 @@
 /** Enforces `@generated`, `@immutable` and the fields that the gateway sets, for typed and generic writes alike. */
 import type { Role } from '../../config/config.ts';
 import { StoreError } from '../../errors.ts';
-import { sameJson } from '../../json/equal.ts';
+import { findChanged, membersOf, sameJson } from '../../json/equal.ts';
 import { namesIn } from '../../json/pointer.ts';
-import { memberSpans, rootSource } from '../../json/source.ts';
 import { objectText } from '../../json/tree.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
@@ -27,14 +26,6 @@ export function authorOf({ role, claims }: Credentials): Author {
   const sub = claims?.['sub'];
   const isUser = role === 'USER';
   return { isUser, sub: isUser && typeof sub === 'string' ? sub : undefined };
-}
-
-/** Returns the JSON text of each member. */
-function membersOf(record: string): Map<string, string> {
-  const members = new Map<string, string>();
-  for (const [name, { start, end }] of memberSpans(record, rootSource(record).span))
-    members.set(name, record.slice(start, end));
-  return members;
 }
 
 function isSet(text: string | undefined): text is string {
@@ -124,13 +115,6 @@ function checkAuthorGiven(shape: RecordShape, value: string, key: string): Store
   const problem =
     'is required. Only a signed-in user is recorded as the author (@createdBy), so other callers must give it';
   return missing && misfitError(shape, { path: missing.name, problem }, key);
-}
-
-/** Returns the first of the fields whose value differs between two records. Null and missing are equal. */
-export function findChanged(names: readonly string[], a: string, b: string): string | undefined {
-  if (a === b || names.length === 0) return undefined;
-  const [inA, inB] = [membersOf(a), membersOf(b)];
-  return names.find((name) => !sameJson(inA.get(name) ?? 'null', inB.get(name) ?? 'null'));
 }
 
 /** Returns BAD_USER_INPUT if a whole record would change an immutable field. */

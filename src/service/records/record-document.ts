@@ -3,6 +3,7 @@ import { StoreError } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
+import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
 import { checkItems } from '../../models/validation/field-checker.ts';
 import {
@@ -33,6 +34,7 @@ interface RecordChange {
 export function recordSchema(change: RecordChange): DocumentSchema {
   const { ref, shape, action } = change;
   return {
+    fixedFields: fixedFieldsOf(shape),
     checkBefore(before, isRetry) {
       // Another attempt of this write may be what created or deleted the record.
       if (isRetry && action !== 'update') return;

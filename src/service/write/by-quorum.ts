@@ -27,12 +27,12 @@ import {
 import { writeLww } from '../../coordinator/write/write-lww.ts';
 import { write as mintAndForward, type WriteResult } from '../../coordinator/write/write.ts';
 import { StoreError } from '../../errors.ts';
+import { findChanged } from '../../json/equal.ts';
 import { documentFingerprints } from '../../merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import { toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
-import { findChanged } from '../records/protected-write.ts';
 import { existsError, notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
 import { checkExistence, withKeptExpiry } from './evaluate.ts';

@@ -2,10 +2,10 @@
 import { pastOf, visibleVersions, type Cell } from '../../causality/cell.ts';
 import { covers, includes } from '../../causality/version-vector.ts';
 import { parseTransactionWriteId } from '../../causality/write-id.ts';
+import { findChanged } from '../../json/equal.ts';
 import { creationDot } from '../../merging/document.ts';
 import { fixedFieldsOf, hasGeneratedForm } from '../../models/protected-fields.ts';
 import { toEntry } from '../entry.ts';
-import { findChanged } from '../records/protected-write.ts';
 import { createsGenerated } from '../records/record-write.ts';
 import type { Entry } from '../store.ts';
 import type { PreparedWrite } from './prepared-write.ts';
