@@ -153,11 +153,25 @@ describe('a @generated model', () => {
 
   test('a copy may have _meta, relations, counters and sets, but not change them', async () => {
     await world.run('ann', mutations.project, { id: 'q' });
-    const related = 'project { id name tasks(first: 2) { nodes { id } } }';
+    await world.run('ann', mutations.update, {
+      id: 'b',
+      input: { steps: [{ name: 's', place: { city: 'c' } }] },
+    });
+    const related =
+      'project { id name tasks(first: 2) { totalCount nodes { due steps { name } } } }';
     const page = await open(`id title projectId votes tags _meta { revision } ${related}`);
     const read = page.task('a');
     const save = (change) => finish(page.update('a', { ...read, ...change }));
+    const [first, second] = read.project.tasks.nodes;
+    const withTasks = (...nodes) => ({ project: { ...read.project, tasks: { nodes } } });
     for (const change of [
+      { project: { ...read.project, name: 'renamed' } },
+      withTasks(first, { ...second, due: 1 }),
+      withTasks(first, { ...second, steps: [{ name: 'other' }] }),
+      withTasks(first),
+      withTasks(second, first),
+      { project: { ...read.project, tasks: [] } },
+      { project: 'q' },
       { project: { id: 'q' } },
       { project: null },
       { votes: 7 },
@@ -301,6 +315,24 @@ describe('a creation whose ID has to change', () => {
     await push(withGenerated);
     await reconnect();
     expect(await outcome).toMatch(/An earlier attempt created the Task/);
+    expect(await created()).toHaveLength(1);
+  });
+
+  test.each([
+    ['hides the record', { data: { record: null } }],
+    ['is refused', { errors: [{ message: 'No.', extensions: { code: 'FORBIDDEN' } }] }],
+  ])('is not repeated after a lost response if the read of its ID %s', async (_, body) => {
+    await start(sdl);
+    const page = await open('id title');
+    world.network.fate = () => ({ isLost: true });
+    const { outcome } = await page.create({ title: 'x' });
+    await pass();
+    await push(withGenerated);
+    const gatewayFetch = fetch;
+    globalThis.fetch = async (url, init) =>
+      init.body.includes('QuorateExists') ? Response.json(body) : gatewayFetch(url, init);
+    await reconnect();
+    expect(await outcome).toMatch(/An earlier attempt may have created the Task/);
     expect(await created()).toHaveLength(1);
   });
 });

@@ -8,6 +8,7 @@ import {
   recordKey,
   type Catalog,
   type Field,
+  type FieldType,
   type Model,
   type Values,
   type WriteKind,
@@ -69,14 +70,13 @@ export class PendingEdits implements ValueType<Values> {
     return record && this.viewOf(record);
   }
 
-  /** Returns whether a read of a record can have returned this value for a field that no update can set. */
+  /** Returns whether a read of a record can have returned this value for a field. */
   hasShown(model: Model, id: string, { name, type, setTo }: Field, input: unknown): boolean {
     const record = this.#data().peek(model.name, id);
     const view = record && this.viewOf(record);
     if (!view) return false;
-    const value = coerce(model, type, input);
-    if (setTo === 'createdAt' && value === this.#draftTimes.get(record)) return true;
-    return sameJson(value, coerce(model, type, view[name]));
+    const draftTime = setTo === 'createdAt' ? this.#draftTimes.get(record) : undefined;
+    return coerce(model, type, input) === draftTime || isSelection(model, type, input, view[name]);
   }
 
   hasEdits({ collection, id }: RecordState<Values>): boolean {
@@ -166,6 +166,22 @@ export class PendingEdits implements ValueType<Values> {
     });
     return { ...record, ...Object.fromEntries(changed) };
   }
+}
+
+/** Returns whether an input equals a value, apart from the members of embedded objects that a query left out. */
+function isSelection(model: Model, type: FieldType, input: unknown, value: unknown): boolean {
+  if (type.kind === 'list' && Array.isArray(input) && Array.isArray(value))
+    return (
+      input.length === value.length &&
+      input.every((item, at) => isSelection(model, type.item, item, value[at]))
+    );
+  if (type.kind !== 'object' || !input || !value)
+    return sameJson(coerce(model, type, input), coerce(model, type, value));
+  return Object.entries(input).every(([name, member]) => {
+    const field = model.shape.objects[type.name]?.find((other) => other.name === name);
+    if (!field) return name === '__typename';
+    return isSelection(model, field.type, member, membersOf(value)[name]);
+  });
 }
 
 /** Keeps a record's time from going back if the device's clock is behind. */

@@ -15,6 +15,7 @@ export interface Field {
   readonly merge?: 'counter' | 'set';
   /** From `@counter(min, max)`. */
   readonly bounds?: object;
+  readonly check?: { readonly minItems?: number; readonly maxItems?: number };
   readonly isImmutable?: true;
   readonly isCaseInsensitive?: true;
   /** The current name, if this one is from `@renamed`. */

@@ -12,7 +12,7 @@ export function combineUpdates(model: Model, first: Update, second: Update): Upd
   if (first.edits.length > 1 || second.edits.length > 1) return undefined;
   if (edit?.kind !== 'update' || next?.kind !== 'update') return undefined;
   if (edit.model !== next.model || edit.id !== next.id) return undefined;
-  if ([edit, next].some(({ input }) => changesBoundedCounter(model, input))) return undefined;
+  if ([edit, next].some(({ input }) => changesBoundedField(model, input))) return undefined;
   const input = combineInputs(model, edit.input, next.input);
   if (!input) return undefined;
   // The combination is another request than either update, so it has its own key.
@@ -23,8 +23,11 @@ export function combineUpdates(model: Model, first: Update, second: Update): Upd
 }
 
 /** Such an update needs a majority, which others must not wait for, and a sum could pass where one step would not. */
-function changesBoundedCounter({ shape }: Model, input: Values): boolean {
-  return shape.fields.some(({ name, bounds }) => bounds && Object.hasOwn(input, name));
+function changesBoundedField({ shape }: Model, input: Values): boolean {
+  return shape.fields.some(({ name, bounds, merge, check }) => {
+    const limit = bounds ?? (merge && (check?.minItems ?? check?.maxItems));
+    return limit !== undefined && Object.hasOwn(input, name);
+  });
 }
 
 function withInput(model: Model, { text, variables }: Update, input: Values, key: string) {

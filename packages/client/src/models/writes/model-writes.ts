@@ -345,17 +345,21 @@ export class ModelWrites {
     await Promise.all(dependents.map((other) => this.queue.save(other)));
   }
 
-  /** Throws if an attempt with an unknown outcome has created the record. Another ID would create it twice. */
+  /** Throws if an attempt with an unknown outcome may have created the record. Another ID would create it twice. */
   async #checkUnapplied({ model, from: id }: Renaming): Promise<void> {
-    const { catalog, transport } = this.#models;
+    const { catalog, transport, user } = this.#models;
     const field = catalog.model(model)?.names.one;
-    const query = parse(`query QuorateExists($id: ID!) { record: ${field}(id: $id) { id } }`);
+    const query = parse(
+      `query QuorateExists($id: ID!) { record: ${field}(id: $id, consistency: ALL) { id } }`,
+    );
     const data = await transport.request(query, { id }).catch((error: unknown) => {
       if (isTemporaryFailure(error, this.#deps.identity)) throw error;
     });
-    if (!membersOf(data)['record']) return;
+    const { record } = membersOf(data);
+    // A USER also gets null for a record that the rules hide.
+    if (record === null && user.isRestricted === false) return;
     throw new Error(
-      `An earlier attempt created the ${model} "${id}", but its response was lost. The mutation was not repeated, because the record would now get another ID.`,
+      `An earlier attempt ${record ? 'created' : 'may have created'} the ${model} "${id}", but its response was lost. The mutation was not repeated, because the record would now get another ID.`,
     );
   }
 

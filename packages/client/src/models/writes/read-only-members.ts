@@ -1,5 +1,6 @@
 /** Lets an application save an edited copy of what a query returned, although inputs lack some of its members. */
 import { Kind, type ValueNode } from 'graphql';
+import type { SyncData } from '../../sync/sync-data.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { selectedFields, type Request } from '../documents/selections.ts';
 import {
@@ -11,9 +12,11 @@ import {
   type Relation,
   type Values,
 } from '../schema/catalog.ts';
+import { specOf } from '../schema/list-spec.ts';
 
 interface Known {
   readonly catalog: Catalog;
+  readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
 }
 
@@ -40,39 +43,86 @@ export function withoutReadOnlyMembers(known: Known, request: Request): Values {
   return variables;
 }
 
-function changedMembers({ edits }: Known, model: Model, id: string, input: Values): string[] {
+function changedMembers(known: Known, model: Model, id: string, input: Values): string[] {
   return Object.keys(input).filter((name) => {
-    if (name === 'id') return String(input[name]) !== id;
-    if (name === '_meta') return false;
-    const relation = model.relations.find((other) => other.name === name);
-    if (relation) return isReassigned(edits, relation, input, edits.peek(model.name, id));
     const field = model.shape.fields.find((other) => other.name === name);
-    // The update itself replaces this time, and the copy may be older than the known record.
-    if (field?.setTo === 'updatedAt') return false;
     // A counter or a set takes a change, such as `{ increment: 1 }`, and not its value.
-    const isReadOnly = field?.isImmutable ?? (field?.merge && input[name] !== null);
-    return !field || !isReadOnly || !edits.hasShown(model, id, field, input[name]);
+    const isReadOnly = field?.setTo ?? field?.isImmutable ?? (field?.merge && input[name] !== null);
+    return (field && !isReadOnly) || !isUnchanged(known, { model, id, copy: input }, name);
   });
 }
 
-/** Returns whether a relation shows other records than its ID field names, both in the input and in the known record. */
-function isReassigned(
-  edits: PendingEdits,
-  relation: Relation,
-  input: Values,
-  known: Values | null | undefined,
+/** What an application passes for a record. */
+interface Copy {
+  readonly model: Model;
+  readonly id: string;
+  readonly copy: Values;
+}
+
+/** Returns whether a member of a copy is what a query shows for the known record. */
+function isUnchanged(known: Known, record: Copy, name: string): boolean {
+  const { model, id, copy } = record;
+  if (name === 'id') return String(copy[name]) === id;
+  if (name === '_meta' || name === '__typename') return true;
+  const relation = model.relations.find((other) => other.name === name);
+  if (relation?.kind === 'belongsTo') return showsParents(known, record, relation);
+  if (relation) return showsChildren(known, record, relation);
+  const field = model.shape.fields.find((other) => other.name === name);
+  // Every write replaces this time, and the copy may be older than the known record.
+  if (field?.setTo === 'updatedAt') return true;
+  return field !== undefined && known.edits.hasShown(model, id, field, copy[name]);
+}
+
+/** Returns whether a relation's value shows the records with these IDs, without any change. */
+function showsRecords(known: Known, { model: name }: Relation, ids: unknown[], copies: unknown[]) {
+  const model = known.catalog.model(name);
+  const shows = (id: string, copy: unknown): boolean => {
+    if (!model || !copy) return !known.edits.peek(name, id);
+    const record = { model, id, copy: membersOf(copy) };
+    return (
+      copy === record.copy && Object.keys(copy).every((one) => isUnchanged(known, record, one))
+    );
+  };
+  return ids.length === copies.length && ids.every((id, at) => shows(String(id), copies[at]));
+}
+
+/** The relation may follow the ID field of the copy or of the known record, because the update can change that. */
+function showsParents(
+  known: Known,
+  { model, id, copy }: Copy,
+  relation: Relation & { readonly field: string },
 ): boolean {
-  if (relation.kind === 'hasMany') return false;
-  const related: unknown[] = [input[relation.name]].flat();
-  const shows = (id: unknown, at: number): boolean =>
-    related[at]
-      ? (membersOf(related[at])['id'] ?? id) === id
-      : !edits.peek(relation.model, String(id));
-  return [input, known].every((record) => {
-    if (record?.[relation.field] === undefined) return true;
-    const ids: unknown[] = [record[relation.field]].flat();
-    return ids.length !== related.length || !ids.every(shows);
+  return [copy, known.edits.peek(model.name, id)].some((record) => {
+    const ids = record?.[relation.field];
+    return (
+      ids !== undefined && showsRecords(known, relation, [ids].flat(), [copy[relation.name]].flat())
+    );
   });
+}
+
+/** The copy does not say which arguments the relation had, so any of its loaded lists will do. */
+function showsChildren(
+  known: Known,
+  { id, copy }: Copy,
+  relation: Relation & { readonly index: string },
+): boolean {
+  const connection = copy[relation.name];
+  if (connection !== membersOf(connection) || Array.isArray(connection)) return false;
+  const { nodes, edges } = membersOf(connection);
+  const inEdges = Array.isArray(edges) ? edges.map((edge) => membersOf(edge)['node'] ?? {}) : edges;
+  const pages = [...known.data.lists.values()].flatMap((list) => {
+    const { selection, isBackward } = specOf(list);
+    const { model, index, filter } = selection;
+    const isOwn = model.name === relation.model && index?.name === relation.index;
+    if (!isOwn || filter[index.fields[0] ?? ''] !== id) return [];
+    const ids = known.data.rows(list).map((row) => row.id);
+    return [isBackward ? ids.reverse() : ids];
+  });
+  return [nodes, inEdges].every(
+    (copies) =>
+      copies === undefined ||
+      pages.some((ids) => showsRecords(known, relation, ids, [copies].flat())),
+  );
 }
 
 /** Returns the variables without `__typename` in records and embedded objects. A JSON field keeps its own. */
