@@ -115,7 +115,7 @@ export interface Entry {
   readonly cell: Cell;
   /** Live versions, newest first. */
   readonly live: readonly Sibling[];
-  /** Computed before the values were omitted. Set only if there are several live versions. */
+  /** Computed before the values were omitted or filtered. */
   readonly conflictSummary?: {
     readonly inConflict: boolean;
     readonly current: Sibling | undefined;
@@ -297,7 +297,10 @@ export interface DeleteRangeResult extends DeleteManyResult {
   readonly endCursor: string | undefined;
 }
 export type Expectation =
-  { readonly absent: boolean } | { readonly value: string } | { readonly context: string };
+  | { readonly absent: boolean }
+  /** With `asSeen`, the value is compared with the part of the stored one that the writer may read. */
+  | { readonly value: string; readonly asSeen?: (entry: Entry) => Entry }
+  | { readonly context: string };
 export interface CompareAndSetArguments extends KeyRef {
   readonly expect: Expectation;
   /** Undefined deletes the key. */

@@ -4,11 +4,12 @@ import { EventQueue } from '../../feed/subscription/event-queue.ts';
 import type { Cancel } from '../../runtime/clock.ts';
 import { rulesCacheMs } from '../../service/keyspaces/directory.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
-import type { Caller } from '../../service/store.ts';
+import type { Caller, Entry } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import { absentEntry, redactError } from '../redact.ts';
 import { checkKeys } from '../store/read-keys.ts';
 import { startUserRequest } from '../user-request.ts';
+import { checkVisibleIndex, withVisibleMembers } from '../visible-members.ts';
 import { gapReasons, GapSchedule } from './gap-schedule.ts';
 import {
   decodeCursor,
@@ -58,6 +59,7 @@ export async function subscribeAsUser(
   const { extent } = view;
   const isWholeKeyspace = watched.kind === 'index';
   if (!extent) throw request.denial({ action: 'read', key: watched.keys[0], isWholeKeyspace });
+  checkVisibleIndex(request.keyspace, args.index);
   const resumed = typeof args.after === 'string' ? decodeCursor(args.after) : undefined;
   // The cursor of another view may be bound to another extent.
   const isSameView = resumed?.viewId === view.id && !view.hidesMatches;
@@ -195,8 +197,7 @@ class UserSubscription implements Watcher {
     const isRequired = this.#isInSnapshot && keys.length > 0;
     if (visibility !== 'VISIBLE' && visibility !== 'LEFT' && !isRequired) return;
     const hide = visibility === 'LEFT' ? departedEntry : absentEntry;
-    const entry =
-      visibility === 'VISIBLE' ? this.view.request.visiblePart(event.entry) : hide(event.entry);
+    const entry = visibility === 'VISIBLE' ? this.#visiblePart(event.entry) : hide(event.entry);
     this.#push(userChange(this.#deps.signer, event, { entry, cursor: this.#userCursor() }));
   }
 
@@ -209,8 +210,14 @@ class UserSubscription implements Watcher {
       : view.classifyDeparture(key));
     this.#pushDeparture(event, visibility);
     if (!skipped || !this.#opened.args.reportsSkipped || !(await view.shows(skipped))) return;
-    const visible = view.request.visiblePart(skipped);
+    const visible = this.#visiblePart(skipped);
     this.#push({ __typename: 'EntryLeft', cursor: this.#userCursor(), key, skipped: visible });
+  }
+
+  /** The view's model is as recent as its rules, and the one in the feed's entry may be older. */
+  #visiblePart(entry: Entry): Entry {
+    const { request } = this.view;
+    return withVisibleMembers(request.visiblePart(entry), request.keyspace.model);
   }
 
   /** Replaces the view if it is outdated. Returns false if the source's event must be dropped. */
@@ -251,6 +258,7 @@ class UserSubscription implements Watcher {
       await startUserRequest(this.#deps, caller, args.keyspace),
       watched,
     );
+    checkVisibleIndex(view.request.keyspace, args.index);
     // A view without keys keeps the old source, so that the client still gets bookmarks.
     const { extent = this.#source.extent } = view;
     const isMoved =

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import type { Edit } from '../../merging/edit.ts';
 import { isProtected } from '../../models/protected-fields.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import { JsonInput } from '../../rules/json-input.ts';
@@ -11,11 +12,13 @@ import { retryable } from '../../service/write/idempotency.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
 import type { Denied } from '../denial.ts';
 import type { UserRequest } from '../user-request.ts';
+import { checkVisibleEdits } from '../visible-members.ts';
 
 /** A write to one key. `value` is null for a deletion, and undefined for a partial update. */
 export interface IntendedWrite extends WriteOptions {
   readonly key: string;
   readonly value: string | null | undefined;
+  readonly changes?: readonly Edit[];
   /** True if the result can reveal something about the stored value, as that of a CAS does. */
   readonly isConditional?: boolean;
   /** Returns whether the request repeats one that was applied. Default: the key has a record of the idempotency key. */
@@ -53,6 +56,8 @@ export async function authorizeWrite(
   const { consensus } = policies[request.keyspace.conflicts];
   const isDenied = verdict === 'DENY' || (verdict === 'UNDECIDED' && !consensus);
   if (isDenied && !(await isRetry())) throw denialOf(request, write);
+  // A typed mutation has only the fields of its schema, which may be newer than the keyspace's model.
+  if (write.changes && !write.record) checkVisibleEdits(request.keyspace, write.changes);
   const needsGuard =
     (consensus && verdict !== 'ALLOW') || (!isReadable && revealsState(request, write));
   const context = isReadable ? write.context : contextOfHidden(request, write);

@@ -15,6 +15,7 @@ import { withoutReplicaActivity } from '../redact.ts';
 import { allowsEveryKey, planScan } from '../scan-plan.ts';
 import { scanIndex, type ScannedBatch } from '../scan-ranges.ts';
 import type { UserRequest } from '../user-request.ts';
+import { checkVisibleIndex } from '../visible-members.ts';
 import { IndexScanLimit } from './index-scan-limit.ts';
 import { UnfilteredReads } from './unfiltered-reads.ts';
 import { fillPage, minFilteredBatchSize, toConnection } from './visible-page.ts';
@@ -41,6 +42,7 @@ export async function findVisible(
     (planned) => planned === 'NO_KEY' || planned === 'DENY',
   );
   if (verdict === 'NO_KEY') throw request.denial({ action: 'read', isWholeKeyspace: true });
+  checkVisibleIndex(request.keyspace, args.index);
   if (verdict === 'EVERY_KEY') return deps.store.scan(request.call(options), args);
   // A page of a random size would rarely be requested again.
   const isPadded = verdict === 'UNDECIDED';
@@ -77,6 +79,7 @@ export async function findEachVisible(
   const { store } = request.deps;
   const { keyspace, index, queries } = args;
   checkCount(queries.length, 'queries');
+  checkVisibleIndex(request.keyspace, index);
   // This request has read no lookups, so a rule that needs one leaves the decision to each query.
   if (allowsEveryKey(readableKeys(request))) return store.scan(request.call(options), args);
   const pages: RangeResult[] = [];

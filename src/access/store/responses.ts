@@ -21,11 +21,13 @@ import type {
 import { userIdOf } from '../../tenancy/principal.ts';
 import { redactError, redactMessage, redactReceipt } from '../redact.ts';
 import { userTransactionId } from '../transaction-id.ts';
+import { withVisibleMembers } from '../visible-members.ts';
 import type { Written } from './write-keys.ts';
 
 /**
  * Converts the store's results into one user's responses. It encrypts tokens, which contain key names, binds write IDs
- * to the user, and removes the names of replicas. It copies fields one by one, so a new field is left out by default.
+ * to the user, and removes the names of replicas and the hidden members of records. It copies fields one by one, so a
+ * new field is left out by default.
  */
 export class Responses {
   readonly #signer: Signer;
@@ -53,11 +55,12 @@ export class Responses {
   }
 
   entry(result: EntryResult): EntryResult {
-    return Object.assign(this.common(result), { entry: result.entry });
+    return Object.assign(this.common(result), { entry: withVisibleMembers(result.entry) });
   }
 
   entries(result: GetManyResult): GetManyResult {
-    return Object.assign(this.common(result), { entries: result.entries });
+    const entries = result.entries.map((entry) => withVisibleMembers(entry));
+    return Object.assign(this.common(result), { entries });
   }
 
   /** A ticket is always encrypted. */
@@ -113,12 +116,11 @@ export class Responses {
   }
 
   transaction(result: TransactResult): TransactResult {
-    const { applied, failed, entries, transactionId, writeId } = result;
+    const { applied, failed, transactionId, writeId } = result;
     return {
-      ...this.common(result),
+      ...this.entries(result),
       applied,
       failed: failed.map(({ keyspace, key }) => ({ keyspace, key })),
-      entries,
       transactionId: userTransactionId(this.#signer, this.#caller.tenant, transactionId),
       writeId: writeId && this.issueWriteId(writeId),
     };
@@ -151,7 +153,7 @@ class UserEdge {
   readonly #edge: RangeResult['edges'][number];
 
   constructor(responses: Responses, edge: RangeResult['edges'][number]) {
-    this.entry = edge.entry;
+    this.entry = withVisibleMembers(edge.entry);
     this.#responses = responses;
     this.#edge = edge;
   }
@@ -172,7 +174,7 @@ class UserWriteResponse {
   #session: string | undefined;
 
   constructor(responses: Responses, { result, entry }: Written) {
-    this.entry = entry;
+    this.entry = withVisibleMembers(entry);
     this.receipt = redactReceipt(result.receipt);
     this.applied = !('applied' in result) || result.applied;
     // It counts stored versions, so it is hidden along with the entry.

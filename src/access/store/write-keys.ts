@@ -15,6 +15,7 @@ import type {
 } from '../../service/store.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
+import { withVisibleMembers } from '../visible-members.ts';
 import {
   authorizeWrite,
   isEmptyContext,
@@ -38,7 +39,7 @@ export async function writeKey(
   const { overrides, isReadable } = authorized;
   try {
     const sent: KeyWrite =
-      write.kind === 'compareAndSet' && overrides.guard
+      write.kind === 'compareAndSet' && (overrides.guard || 'value' in write.expect)
         ? { ...write, ...overrides, expect: expectationOf(request, write) }
         : { ...write, ...overrides };
     const result = await request.deps.store.write(request.call(options), sent);
@@ -66,11 +67,13 @@ export function intendedWrite(write: KeyWrite, isChecked = false): IntendedWrite
   }
 }
 
-/** A deleted key may have looked as if it was never written, so its empty context means "still absent". */
+/** Returns the expectation as the user means it, who sees only a part of what is stored. */
 export function expectationOf(
   request: UserRequest,
   { key, expect }: Pick<CompareAndSetArguments, 'key' | 'expect'>,
 ): Expectation {
+  if ('value' in expect) return { ...expect, asSeen: withVisibleMembers };
+  // A deleted key may have looked as if it was never written, so its empty context means "still absent".
   const isAbsent = 'context' in expect && isEmptyContext(request, key, expect.context);
   return isAbsent ? { absent: true } : expect;
 }

@@ -27,6 +27,8 @@ import { sameJson } from '../../json/equal.ts';
 import { testsValue } from '../../merging/edit.ts';
 import { latestExpiry } from '../../merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
+import { declaredRecord } from '../../models/declared-members.ts';
+import type { RecordShape } from '../../models/model.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Draft } from '../../paxos/proposer.ts';
 import { isInConflict, toEntry } from '../entry.ts';
@@ -151,11 +153,17 @@ function completeChange(write: PreparedWrite, entry: Entry, { nowMs }: Time): Ch
   if (record?.plainEdits) return { ...change, value: editRecord(entry, record.plainEdits) };
   if (!protection || record || change.value === null) return change;
   const { shape, author } = protection;
-  const before = entry.live[0]?.value ?? undefined;
+  const before = recordOf(shape, entry);
   return {
     ...change,
     value: completeRecord(shape, change.value, { before, sub: author.sub, nowMs }),
   };
+}
+
+/** A put cannot contain the members of removed fields, so it is compared with the stored record without them. */
+function recordOf(shape: RecordShape, { live }: Entry): string | undefined {
+  const stored = live[0]?.value;
+  return stored ? declaredRecord(shape, stored) : undefined;
 }
 
 function decideChange(encounter: Encounter): Step {
@@ -264,8 +272,8 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
   const { protection, record, change: given } = write;
   if (!protection || record || given.value === null || change.value === null) return undefined;
   const { shape, author } = protection;
-  const { key, live } = before;
-  const stored = live[0]?.value;
+  const { key } = before;
+  const stored = recordOf(shape, before);
   const error = stored
     ? checkReplacement(shape, { key, before: stored, value: change.value })
     : checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author);
@@ -357,7 +365,8 @@ export function meetsExpectation(entry: Entry, expect: VerifiedExpectation): boo
   if ('seen' in expect) return unseenVersions(cell, expect.seen).length === 0;
   if ('absent' in expect) return expect.absent === (live.length === 0);
   // The merged document comes first, followed by the variants that lost.
-  const values = policies[keyspace.conflicts].merges ? live.slice(0, 1) : live;
+  const seen = expect.asSeen?.(entry).live ?? live;
+  const values = policies[keyspace.conflicts].merges ? seen.slice(0, 1) : seen;
   return (
     values.length > 0 &&
     values.every(({ value }) => value !== null && sameJson(value, expect.value))
