@@ -8,7 +8,6 @@ import type { Claims, Operation } from '../rules/rule.ts';
 import type { LookupResult, Requester } from '../rules/scope.ts';
 import { keyspaceNotFound } from '../service/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
-import { levels } from '../service/levels.ts';
 import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
@@ -60,11 +59,9 @@ export class UserRequest implements Requester {
   #lastInput: JsonInput | undefined;
   #keptChars = 0;
   #horizon: ReadHorizon | undefined;
-  #refusesStale: boolean;
 
   constructor(deps: AccessDeps, caller: Caller, keyspace: Keyspace, options: RequestOptions = {}) {
     this.#options = options;
-    this.#refusesStale = options.refusesStale === true;
     this.deps = deps;
     this.caller = caller;
     this.keyspace = keyspace;
@@ -98,20 +95,8 @@ export class UserRequest implements Requester {
     this.#horizon = horizon;
   }
 
-  /**
-   * Like `sharePolls`. A model's list that polls a majority anyway also gets current lookups. The client may attach it to
-   * a subscription that began after a removal, and so has no gap to send.
-   */
-  startList(options: ConsistencyOptions): void {
-    const { model, defaultReadLevel, defaultMaxStalenessMs } = this.keyspace;
-    const { horizon, level = defaultReadLevel, maxStalenessMs = defaultMaxStalenessMs } = options;
-    const readsMajority = !maxStalenessMs && levels[level].strength >= levels.QUORUM.strength;
-    if (model && horizon && readsMajority) this.#refusesStale = true;
-    this.sharePolls(options);
-  }
-
-  loadLookups(): Promise<void> {
-    const loading = this.lookups.load({ refusesStale: this.#refusesStale, horizon: this.#horizon });
+  loadLookups(refusesStale = this.#options.refusesStale): Promise<void> {
+    const loading = this.lookups.load({ refusesStale, horizon: this.#horizon });
     return this.#options.limit?.wait(loading) ?? loading;
   }
 
@@ -170,26 +155,48 @@ export class UserRequest implements Requester {
    * Repeats `evaluate` until all of its lookups have been read. A denial never rests on a cached lookup, so a user who
    * has just joined a team is let in immediately. If rereading changes no lookup, the result stands.
    */
-  settle<T>(evaluate: () => T, isDenial: (result: T) => boolean): T | Promise<T> {
+  settle<T>(
+    evaluate: () => T,
+    isDenial: (result: T) => boolean,
+    refusesStale = this.#options.refusesStale === true,
+  ): T | Promise<T> {
     const result = evaluate();
     const { lookups } = this;
-    const needsReread = lookups.hasCached && (this.#refusesStale || isDenial(result));
+    const needsReread = lookups.hasCached && (refusesStale || isDenial(result));
     if (!lookups.hasMissing && !needsReread) return result;
     const { version, hasMissing } = lookups;
-    return this.loadLookups().then(() =>
-      !hasMissing && lookups.version === version ? result : this.settle(evaluate, isDenial),
+    return this.loadLookups(refusesStale).then(() =>
+      !hasMissing && lookups.version === version
+        ? result
+        : this.settle(evaluate, isDenial, refusesStale),
     );
   }
 
-  /** Returns whether each entry passes `isAllowed`, with the lookups of all entries read together. */
+  /**
+   * Like `settle`, for a decision that reveals what the store has just returned. Its lookups are at least as recent as
+   * that data, so a write that follows a user's removal is never shown under the earlier membership.
+   */
+  confirm<T>(evaluate: () => T): T | Promise<T> {
+    this.lookups.expire();
+    return this.settle(evaluate, () => true, true);
+  }
+
+  /** Confirms a read that `isAllowed` let pass without a filter. If that no longer holds, returns `readAgain()`. */
+  confirmRead<Result>(
+    reading: Promise<Result>,
+    isAllowed: () => boolean,
+    readAgain: () => Promise<Result>,
+  ): Promise<Result> {
+    if (this.lookups.size === 0) return reading;
+    return reading.then(async (result) => ((await this.confirm(isAllowed)) ? result : readAgain()));
+  }
+
+  /** Confirms whether each entry passes `isAllowed`, with the lookups of all entries read together. */
   checkEach(
     entries: readonly Entry[],
     isAllowed: (entry: Entry) => boolean,
   ): readonly boolean[] | Promise<readonly boolean[]> {
-    return this.settle(
-      () => entries.map(isAllowed),
-      (results) => results.includes(false),
-    );
+    return this.confirm(() => entries.map(isAllowed));
   }
 
   denial(denied: Denied): StoreError {

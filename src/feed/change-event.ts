@@ -13,6 +13,8 @@ export type ChangeEvent =
       readonly session: string;
       /** The ID of the transaction that wrote this state. Absent for other writes, and for an expiry. */
       readonly transaction?: string;
+      /** A time at which this gateway already had the state, on its monotonic clock. */
+      readonly seenMs?: number | undefined;
     }
   /** The key no longer matches the subscription's index selection. */
   | {
@@ -23,6 +25,7 @@ export type ChangeEvent =
       readonly skipped?: Entry;
       /** The ID of the transaction whose write removed the key from the selection. */
       readonly transaction?: string;
+      readonly seenMs?: number | undefined;
     }
   /** Sent first when the feed is live, after a snapshot, and periodically while the feed is quiet. */
   | { readonly __typename: 'FeedBookmark'; readonly cursor: string }

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { ChangeEvent, Feed } from '../../feed/change-event.ts';
+import { memberTexts } from '../../json/source.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { currentVersion } from '../../service/entry.ts';
 import type { Lookup } from '../lookups/lookup-reader.ts';
@@ -28,6 +29,7 @@ interface Change {
 export class ChangeHints {
   readonly #clock: Clock;
   readonly #subscribe: () => ReturnType<Feed['subscribe']>;
+  readonly #mayRead: (member: string) => boolean;
   /** Oldest first. */
   readonly #changes = new Map<string, Change>();
   #events: AsyncIterableIterator<ChangeEvent> | undefined;
@@ -37,7 +39,13 @@ export class ChangeHints {
   #retryAtMs = -Infinity;
   #isClosed = false;
 
-  constructor(clock: Clock, subscribe: () => ReturnType<Feed['subscribe']>) {
+  /** `mayRead` returns whether the rules may read a field of a model's record. */
+  constructor(
+    clock: Clock,
+    subscribe: () => ReturnType<Feed['subscribe']>,
+    mayRead: (member: string) => boolean,
+  ) {
+    this.#mayRead = mayRead;
     this.#clock = clock;
     this.#subscribe = subscribe;
   }
@@ -69,12 +77,19 @@ export class ChangeHints {
   hasReturnedSince({ key, result }: Lookup, atMs: number): boolean {
     const change = this.#changes.get(key);
     if (!change || change.endedBriefAtMs < atMs || 'error' in result) return false;
-    return change.checksum === crc32(result.value?.text ?? '');
+    return change.checksum === this.#checksum(result.value?.text, result.recordType !== undefined);
   }
 
   close(): void {
     this.#isClosed = true;
     void this.#events?.return?.();
+  }
+
+  /** Leaves out the other fields of a record, because one such as `@updatedAt` never returns to its value. */
+  #checksum(value: string | null | undefined, isRecord: boolean): number {
+    if (!value || !isRecord) return crc32(value ?? '');
+    const read = [...memberTexts(value)].filter(([name]) => this.#mayRead(name));
+    return crc32(JSON.stringify(read));
   }
 
   async #follow(): Promise<void> {
@@ -95,8 +110,11 @@ export class ChangeHints {
     const nowMs = this.#clock.monotonicMs();
     if (event.__typename === 'FeedGap') this.#completeSinceMs = nowMs;
     if (event.__typename !== 'EntryChanged') return;
-    const { key } = event.entry;
-    const checksum = crc32(currentVersion(event.entry)?.value ?? '');
+    const { key, keyspace } = event.entry;
+    const checksum = this.#checksum(
+      currentVersion(event.entry)?.value,
+      keyspace.model !== undefined,
+    );
     const before = this.#changes.get(key);
     const endsBrief = before && before.checksum !== checksum && nowMs - before.atMs < briefMs;
     const endedBriefAtMs = endsBrief ? nowMs : (before?.endedBriefAtMs ?? -Infinity);

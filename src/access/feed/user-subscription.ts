@@ -22,7 +22,7 @@ import {
   type EntryLeft,
 } from './user-events.ts';
 import type { ViewWatch, Watcher } from './view-watch.ts';
-import { View, type Visibility } from './view.ts';
+import { View, type Change, type Visibility } from './view.ts';
 import { parseWatched, type Watched } from './watched.ts';
 
 export interface SubscriptionDeps extends AccessDeps {
@@ -184,7 +184,8 @@ class UserSubscription implements Watcher {
   }
 
   async #handleChange(event: EntryChanged, source: Source): Promise<void> {
-    if (!(await this.#verifyView(event.entry.keyspace, source))) return;
+    const change = { key: event.entry.key, entry: event.entry, seenMs: event.seenMs };
+    if (!(await this.#verifyView(event.entry.keyspace, source, change))) return;
     const { kind, keys } = this.#opened.watched;
     const visibility = await this.view.classify(event.entry);
     if (kind === 'index' && visibility !== 'VISIBLE') {
@@ -202,9 +203,10 @@ class UserSubscription implements Watcher {
   }
 
   async #handleDeparture(event: EntryLeft, source: Source): Promise<void> {
-    if (!(await this.#verifyView(this.view.request.keyspace, source))) return;
+    const { key, skipped, seenMs } = event;
+    const change = { key, entry: skipped, seenMs };
+    if (!(await this.#verifyView(this.view.request.keyspace, source, change))) return;
     const { view } = this;
-    const { key, skipped } = event;
     const visibility = await (skipped
       ? view.classifySkipped(skipped)
       : view.classifyDeparture(key));
@@ -221,13 +223,18 @@ class UserSubscription implements Watcher {
   }
 
   /** Replaces the view if it is outdated. Returns false if the source's event must be dropped. */
-  async #verifyView({ tenant, name, storageName }: Keyspace, source: Source): Promise<boolean> {
+  async #verifyView(followed: Keyspace, source: Source, change: Change): Promise<boolean> {
+    const { tenant, name, storageName } = followed;
     const keyspace = await this.#deps.directory.findRecent(tenant, name);
     // The rules of a replaced keyspace are gone, and the source is about to report the replacement.
     if (keyspace?.storageName !== storageName) return false;
-    await this.view.verify(keyspace);
-    if (this.view.isOutdated) await this.#refresh();
-    return source === this.#source;
+    await this.view.verify(keyspace, change);
+    if (!this.view.isOutdated) return true;
+    await this.#refresh();
+    // The new view may have taken lookups from the cache.
+    return (
+      source === this.#source && !this.queue.closed && this.#verifyView(followed, source, change)
+    );
   }
 
   #pushDeparture(event: Omit<EntryLeft, '__typename'>, visibility: Visibility): void {

@@ -97,11 +97,20 @@ class KeyspacePoll {
     return due;
   }
 
+  /** All views have the same rules, except for a moment after a change, which causes a gap anyway. */
+  #mayRead(member: string): boolean {
+    const [watcher] = this.watchers;
+    const { rules = [] } = watcher?.view.request.keyspace ?? {};
+    return rules.some(({ when }) => when?.includes(member));
+  }
+
   #hintsOf(keyspace: string): ChangeHints {
     let hints = this.#hints.get(keyspace);
     if (hints) return hints;
     const subscribe = () => this.#feed.subscribe({ tenant: this.#keyspace.tenant }, { keyspace });
-    hints = new ChangeHints(this.#deps.coordinator.clock, subscribe);
+    hints = new ChangeHints(this.#deps.coordinator.clock, subscribe, (member) =>
+      this.#mayRead(member),
+    );
     this.#hints.set(keyspace, hints);
     return hints;
   }

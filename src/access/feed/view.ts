@@ -17,10 +17,18 @@ import type { Watched } from './watched.ts';
 /** LEFT: the user could see the key before this change. UNKNOWN: the key is hidden now, and may have been visible. */
 export type Visibility = 'VISIBLE' | 'LEFT' | 'HIDDEN' | 'UNKNOWN';
 
+/** A change of a key, with its state unless it has only left an index selection. */
+export interface Change {
+  readonly key: string;
+  readonly entry: Entry | undefined;
+  /** When this gateway had the change, in monotonic time. Default: now. */
+  readonly seenMs: number | undefined;
+}
+
 /** Beyond these limits a view stops tracking keys and lookups individually, and its subscriber gets gaps instead. */
 const maxSeedRows = 5_000;
 const maxLookups = 1_000;
-/** An event is never decided on an older lookup than this. */
+/** An event is never withheld on an older lookup than this. */
 const maxLookupAgeMs = 1_000;
 
 /**
@@ -38,6 +46,7 @@ export class View {
   readonly #visible = new VisibleKeys();
   readonly #scheduled: ScheduledKeys;
   readonly #readsTime: boolean;
+  readonly #looksUp: boolean;
   #isOutdated = false;
 
   /** Throws BAD_USER_INPUT if a list of keys needs too many lookups. */
@@ -66,6 +75,7 @@ export class View {
     this.#candidates = candidates;
     this.#scheduled = new ScheduledKeys(request);
     this.#readsTime = request.rules.some(({ condition }) => condition?.variables.has('now'));
+    this.#looksUp = request.rules.some(({ condition }) => !!condition?.lookups.length);
   }
 
   /** The range to narrow the subscription to. Undefined if no key can be visible. */
@@ -166,15 +176,35 @@ export class View {
     if (!isSame) this.#isOutdated = true;
   }
 
-  /** Like `compare`, and first reads the lookups that are too old to decide an event on. */
-  async verify(keyspace: Keyspace): Promise<void> {
+  /**
+   * Like `compare`, and first reads the lookups that are too old to decide a change on. Those that would show it to the
+   * user must be more recent than the change.
+   */
+  async verify(keyspace: Keyspace, change: Change): Promise<void> {
     const { deps, caller, lookups } = this.request;
     // Its lookups would otherwise grow, and be reread, without bound.
     if (lookups.size > 2 * maxLookups) this.#isOutdated = true;
     const nowMs = deps.coordinator.clock.monotonicMs();
-    const old = [...lookups.values()].filter(({ readMs }) => nowMs - readMs > maxLookupAgeMs);
-    const reads = old.length === 0 ? [] : await deps.lookupReader.getOrRead(caller.tenant, old);
+    const { seenMs = nowMs } = change;
+    const revealing = this.#looksUp ? await this.#lookupsRevealing(change) : [];
+    const due = revealing.filter(({ readMs }) => readMs <= seenMs);
+    const reads =
+      due.length === 0 ? [] : await deps.lookupReader.readSince(caller.tenant, due, seenMs);
     this.compare(keyspace, byId(reads));
+    const old = [...lookups.values()].filter(({ readMs }) => nowMs - readMs > maxLookupAgeMs);
+    if (old.length === 0 || this.#isOutdated) return;
+    this.compare(keyspace, byId(await deps.lookupReader.getOrRead(caller.tenant, old)));
+  }
+
+  async #lookupsRevealing({ key, entry }: Change): Promise<readonly Lookup[]> {
+    const { request } = this;
+    const isAllowed = (): boolean =>
+      entry
+        ? request.allows('READ', entry)
+        : request.decide({ operation: 'READ', key }) === 'ALLOW';
+    const allowing = await this.#settle(() => request.lookups.allowing(isAllowed));
+    // The user also hears when a visible key leaves, and the view does not know which lookups had made it visible.
+    return [...(allowing ?? (this.#visible.wasVisible(key) ? request.lookups.values() : []))];
   }
 
   #schedule(hidden: Entry): void {

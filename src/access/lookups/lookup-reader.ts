@@ -24,7 +24,7 @@ export interface Lookup extends KeyRef {
   readonly expiresAtMs: number;
 }
 
-/** How long a request may use a cached lookup. */
+/** How long a cached lookup may authorize a write, or plan a read. It never reveals a record that was read later. */
 const maxAgeMs = 1_000;
 /** Bounds the values that one read holds in memory. */
 const batchSize = 100;
@@ -55,6 +55,12 @@ interface Freshness {
   readonly horizon: ReadHorizon | undefined;
 }
 
+interface Flight {
+  /** Infinity until the read is sent. */
+  startMs: number;
+  readonly lookups: Promise<readonly Lookup[]>;
+}
+
 type LookupStore = Pick<DataStore, 'keyspace' | 'getMany' | 'recentEntry'>;
 
 /** Reads the keys that rules look up, from a quorum and without access checks. The store's cache keeps them. */
@@ -62,6 +68,8 @@ export class LookupReader {
   readonly #store: LookupStore;
   readonly #clock: Clock;
   readonly #hasLocalCopies: HasLocalCopies;
+  /** The latest read of `readSince` that is in flight, by tenant and key. */
+  readonly #flights = new Map<string, Flight>();
 
   constructor(store: LookupStore, clock: Clock, hasLocalCopies: HasLocalCopies = () => false) {
     this.#hasLocalCopies = hasLocalCopies;
@@ -98,6 +106,44 @@ export class LookupReader {
   /** Reads the keys in batches. Rejects with the read's error, so that an outage is not reported as a denial. */
   read(tenant: string, refs: Iterable<KeyRef>, horizon?: ReadHorizon): Promise<readonly Lookup[]> {
     return this.#read(tenant, refs, { boundMs: 0, horizon });
+  }
+
+  /**
+   * Like `read`, but accepts any read that started after `sinceMs`, so that the subscribers of one event share it. The
+   * result may have further keys of the tenant.
+   */
+  async readSince(
+    tenant: string,
+    refs: readonly KeyRef[],
+    sinceMs: number,
+  ): Promise<readonly Lookup[]> {
+    const cached: Lookup[] = [];
+    const flights = new Set<Flight>();
+    const own = new Map<string, KeyRef>();
+    for (const ref of refs) {
+      const id = `${tenant}/${lookupId(ref)}`;
+      const [known, flight] = [this.get(tenant, ref), this.#flights.get(id)];
+      if (known && known.readMs > sinceMs) cached.push(known);
+      else if (flight && flight.startMs > sinceMs) flights.add(flight);
+      else own.set(id, ref);
+    }
+    if (own.size > 0) flights.add(this.#startFlight(tenant, own));
+    return cached.concat(...(await Promise.all([...flights].map(({ lookups }) => lookups))));
+  }
+
+  /** Sends the read at the end of the tick, when the event has reached all its subscribers. */
+  #startFlight(tenant: string, refs: ReadonlyMap<string, KeyRef>): Flight {
+    const read = async (): Promise<readonly Lookup[]> => {
+      await new Promise<void>((resolve) => this.#clock.endOfTick(resolve));
+      flight.startMs = this.nowMs();
+      return this.read(tenant, refs.values()).finally(() => {
+        for (const id of refs.keys())
+          if (this.#flights.get(id) === flight) this.#flights.delete(id);
+      });
+    };
+    const flight: Flight = { startMs: Infinity, lookups: read() };
+    for (const id of refs.keys()) this.#flights.set(id, flight);
+    return flight;
   }
 
   async #read(

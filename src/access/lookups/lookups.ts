@@ -17,6 +17,9 @@ export class Lookups {
   #missing: KeyRef[] = [];
   /** A key stays until its reread has ended, so that a concurrent decision does not take it for current. */
   readonly #fromCache = new Map<string, KeyRef>();
+  /** The keys that `expire` has found. One counts as cached as soon as a decision uses it. */
+  #expired = new Set<string>();
+  #used: Set<Lookup> | undefined;
   #version = 0;
 
   /** A key in `earlier` is never read or kept. It has the result of its write in the transaction's current attempt. */
@@ -55,12 +58,29 @@ export class Lookups {
     if (written?.ready && !written.result) this.#awaited.push(written.ready);
     if (written) return written.result;
     const known = this.#results.get(id);
-    if (known) return known.result;
-    const cached = this.#reader.get(this.#tenant, ref);
-    if (!cached) return void this.#missing.push(ref);
-    this.#fromCache.set(id, ref);
-    this.#results.set(id, cached);
-    return cached.result;
+    const found = known ?? this.#reader.get(this.#tenant, ref);
+    if (!found) return void this.#missing.push(ref);
+    if (!known || this.#expired.delete(id)) this.#fromCache.set(id, ref);
+    if (!known) this.#results.set(id, found);
+    this.#used?.add(found);
+    return found.result;
+  }
+
+  /** Treats the results so far as cached. Only those that are used again are read again. Call it between loads. */
+  expire(): void {
+    if (this.#results.size === 0) return;
+    this.#expired = new Set(this.#results.keys());
+    this.#fromCache.clear();
+  }
+
+  /** Returns the lookups on which `isAllowed` is true, or undefined if it is false. */
+  allowing(isAllowed: () => boolean): ReadonlySet<Lookup> | undefined {
+    const used = (this.#used = new Set());
+    try {
+      return isAllowed() ? used : undefined;
+    } finally {
+      this.#used = undefined;
+    }
   }
 
   /** Reads the missing keys or, if there are none, the keys that came from the cache. `refusesStale` reads both. */

@@ -36,14 +36,20 @@ export async function findVisible(
   const { deps } = request;
   const { limit, reverse } = checkPage(args.first, args.last);
   const fields = new QueryFields(request, args);
-  request.startList(options);
-  const verdict = await request.settle(
+  request.sharePolls(options);
+  const planned = await request.settle(
     () => planQuery(request, fields),
-    (planned) => planned === 'NO_KEY' || planned === 'DENY',
+    (plan) => plan === 'NO_KEY' || plan === 'DENY',
   );
-  if (verdict === 'NO_KEY') throw request.denial({ action: 'read', isWholeKeyspace: true });
+  if (planned === 'NO_KEY') throw request.denial({ action: 'read', isWholeKeyspace: true });
   checkVisibleIndex(request.keyspace, args.index);
-  if (verdict === 'EVERY_KEY') return deps.store.scan(request.call(options), args);
+  if (planned === 'EVERY_KEY')
+    return request.confirmRead(
+      deps.store.scan(request.call(options), args),
+      () => allowsEveryKey(readableKeys(request)),
+      () => findVisible(request, args, options),
+    );
+  let verdict = planned;
   // A page of a random size would rarely be requested again.
   const isPadded = verdict === 'UNDECIDED';
   const readOptions = isPadded ? { ...options, bypassesCache: true } : options;
@@ -53,8 +59,13 @@ export async function findVisible(
     limit,
     batches: scanIndex(args, {
       firstBatchSize: firstBatchSize(request, verdict, limit),
-      find: async (batch) =>
-        reads.record(await deps.store.scan(reads.call(), { ...batch, kind: 'find' })),
+      async find(batch) {
+        const found = await deps.store.scan(reads.call(), { ...batch, kind: 'find' });
+        // The query's verdict takes the place of the rules for these rows, so its lookups must be as recent as they are.
+        if (verdict === 'ALLOW' && request.lookups.size > 0)
+          verdict = await request.confirm(() => fields.decide());
+        return reads.record(found);
+      },
     }),
     isVisible: (entry) => (verdict === 'ALLOW' && fields.areIn(entry)) || request.mayRead(entry),
     decideRest: (batch) => decideRest(request, { verdict, fields, batch }),
@@ -80,8 +91,13 @@ export async function findEachVisible(
   const { keyspace, index, queries } = args;
   checkCount(queries.length, 'queries');
   checkVisibleIndex(request.keyspace, index);
-  // This request has read no lookups, so a rule that needs one leaves the decision to each query.
-  if (allowsEveryKey(readableKeys(request))) return store.scan(request.call(options), args);
+  request.sharePolls(options);
+  // This request has read no lookups, so a rule that needs one that is not cached leaves the decision to each query.
+  const isAllowed = () => allowsEveryKey(readableKeys(request));
+  if (isAllowed())
+    return request.confirmRead(store.scan(request.call(options), args), isAllowed, () =>
+      findEachVisible(request, args, options),
+    );
   const pages: RangeResult[] = [];
   await forEachLimited(queries.entries(), minConcurrentPages, async ([at, query]) => {
     const one = { ...query, kind: 'find', keyspace, index } as const;

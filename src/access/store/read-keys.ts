@@ -28,7 +28,11 @@ export async function getKey(
   request.sharePolls(options);
   const checking = checkKeys(request, [checkKey(key)]);
   if (checking instanceof Promise ? await checking : checking)
-    return deps.store.read(request.call(options), read);
+    return request.confirmRead(
+      deps.store.read(request.call(options), read),
+      () => allowsKeys(request, [key]),
+      () => getKey(request, read, options),
+    );
   const result = await readVisible(request, { keys: [key], options });
   return Object.assign(result, { entry: result.entries[0] ?? absentEntry({ keyspace, key }) });
 }
@@ -43,8 +47,12 @@ export async function getKeys(
   checkCount(keys.length, 'keys');
   for (const key of keys) checkKey(key, 'keys');
   request.sharePolls(options);
-  if (await checkKeys(request, keys)) return request.deps.store.read(request.call(options), read);
-  return readVisible(request, { keys, options });
+  if (!(await checkKeys(request, keys))) return readVisible(request, { keys, options });
+  return request.confirmRead(
+    request.deps.store.read(request.call(options), read),
+    () => allowsKeys(request, keys),
+    () => getKeys(request, read, options),
+  );
 }
 
 /** Returns whether the keys are readable whatever their values. Throws FORBIDDEN if one is never readable. */
@@ -57,12 +65,21 @@ export function checkKeys(
     if (key !== undefined) throw request.denial({ action: 'read', key });
     return !verdicts.includes('UNDECIDED');
   };
-  const distinct = treatsKeysAlike(request.rules) ? keys.slice(0, 1) : keys;
   const verdicts = request.settle(
-    () => distinct.map((key) => request.decide({ operation: 'READ', key })),
+    () => decideKeys(request, keys),
     (results) => results.includes('DENY'),
   );
   return verdicts instanceof Promise ? verdicts.then(conclude) : conclude(verdicts);
+}
+
+/** Like `checkKeys`, on the lookups that have been read. */
+export function allowsKeys(request: UserRequest, keys: readonly string[]): boolean {
+  return decideKeys(request, keys).every((verdict) => verdict === 'ALLOW');
+}
+
+function decideKeys(request: UserRequest, keys: readonly string[]): readonly Verdict[] {
+  const distinct = treatsKeysAlike(request.rules) ? keys.slice(0, 1) : keys;
+  return distinct.map((key) => request.decide({ operation: 'READ', key }));
 }
 
 /** Returns whether READ has the same verdict for all keys until their values are known. */

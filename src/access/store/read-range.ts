@@ -48,10 +48,15 @@ export async function readVisibleRange(
   const { limit, reverse } = checkPage(args.first, args.last);
   const requested = rangeBounds(args);
   const bounds = applyCursors(requested, deps.signer, keyspace, args);
-  request.startList(options);
+  request.sharePolls(options);
   const allowed = await allowedCandidates(request, requested, read);
   if (allowsEveryKey(allowed) && !isForDeletion && !filter)
-    return deps.store.scan(request.call(options), { ...args, kind: 'range' });
+    return request.confirmRead(
+      deps.store.scan(request.call(options), { ...args, kind: 'range' }),
+      () =>
+        allowsEveryKey(planScan(request.rules, request, { operation: 'READ', bounds: requested })),
+      () => readVisibleRange(request, read),
+    );
   const ranges = rangesOf(allowed).flatMap((range) => intersectBounds(range, bounds) ?? []);
   const reads = new UnfilteredReads(request, options);
   // If the keys alone decide, the ranges hold no hidden key that a cache hit could say anything about.

@@ -28,7 +28,10 @@ export async function snapshotKeys(
     writableAmong(requests.of(name), group),
   );
   const read = { ...request, hold: (await allInOrder(holding)).flat() };
-  if (isReadable) return deps.store.read({ caller, options: requests.remaining(options) }, read);
+  // A lookup may change during the read, and the rules may then need the values after all.
+  const isFinal =
+    isReadable && keys.every(({ keyspace }) => requests.of(keyspace).lookups.size === 0);
+  if (isFinal) return deps.store.read({ caller, options: requests.remaining(options) }, read);
   const unfiltered = requests.remaining(unfilteredOptions(options));
   const result = await deps.store.read({ caller, options: unfiltered }, read);
   const visible = await visibleAmong(requests, result.entries);

@@ -90,7 +90,7 @@ async function run(
       const written = keys.filter(({ write }) => write);
       throw error instanceof StoreError ? written.reduce(withoutContent, error) : error;
     });
-  if (isReadable) return result;
+  if (isReadable && keys.every(({ request }) => request.lookups.size === 0)) return result;
   const filtering = keys.map(async ({ request, key, write, order }, position) => {
     const entry = result.entries[position];
     if (entry?.key !== key || entry.keyspace.name !== request.keyspace.name)
@@ -103,6 +103,7 @@ async function run(
     return mayBeGranted ? visibleEntry(request.fork(), entry) : visible;
   });
   const entries = await Promise.all(filtering);
+  if (isReadable && entries.every((entry, at) => entry === result.entries[at])) return result;
   const { applied, failed, transactionId, writeId, receipt } = result;
   const filtered = await requests.afterFilter({ entries, receipt }, options);
   return { ...filtered, applied, failed, transactionId, writeId };

@@ -22,7 +22,7 @@ import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
 import { deleteKeys, deleteVisibleRange } from './delete-keys.ts';
 import { findEachVisible, findVisible } from './read-index.ts';
-import { checkKeys, getKey, getKeys } from './read-keys.ts';
+import { allowsKeys, checkKeys, getKey, getKeys } from './read-keys.ts';
 import { readVisibleRange } from './read-range.ts';
 import { Responses } from './responses.ts';
 import { snapshotKeys } from './snapshot-keys.ts';
@@ -79,14 +79,20 @@ function createUserData(deps: AccessDeps): Data {
     get,
     getEach: withRules(deps, async (request, read, options, responses) => {
       const { keyspace, keys } = read;
-      if (!(await areReadable(request, keys).catch(() => false))) {
+      const readApart = () => {
         const reads = keys.map((key) => get(request.call(options), { kind: 'get', keyspace, key }));
         return Promise.all(reads.map((one) => one.catch((error: unknown) => error as Error)));
-      }
-      const results = await store.read(request.call(options), read);
-      return results.map((result) =>
-        result instanceof Error ? (responses.error(result) as Error) : responses.entry(result),
-      );
+      };
+      request.sharePolls(options);
+      if (!(await areReadable(request, keys).catch(() => false))) return readApart();
+      const reading = store
+        .read(request.call(options), read)
+        .then((results) =>
+          results.map((result) =>
+            result instanceof Error ? (responses.error(result) as Error) : responses.entry(result),
+          ),
+        );
+      return request.confirmRead(reading, () => allowsKeys(request, keys), readApart);
     }),
     getMany: withRules(deps, async (request, read, options, responses) =>
       responses.entries(await getKeys(request, read, options)),

@@ -43,7 +43,8 @@ export async function writeKey(
         ? { ...write, ...overrides, expect: expectationOf(request, write) }
         : { ...write, ...overrides };
     const result = await request.deps.store.write(request.call(options), sent);
-    return { result, entry: isReadable ? result.entry : await visibleEntry(request, result.entry) };
+    const isFinal = isReadable && request.lookups.size === 0;
+    return { result, entry: isFinal ? result.entry : await visibleEntry(request, result.entry) };
   } catch (error) {
     throw error instanceof StoreError ? withoutContent(error, authorized) : error;
   }
@@ -78,13 +79,21 @@ export function expectationOf(
   return isAbsent ? { absent: true } : expect;
 }
 
-/** The write has been applied, so a failed lookup hides the entry instead of failing the request. */
 export async function visibleEntry(request: UserRequest, entry: Entry): Promise<Entry> {
+  return (await visibleAfterWrite(request, [entry])).get(entry) ?? absentEntry(entry);
+}
+
+/** The writes have been applied, so a failed lookup hides their entries instead of failing the request. */
+async function visibleAfterWrite(
+  request: UserRequest,
+  entries: readonly Entry[],
+): Promise<ReadonlyMap<Entry, Entry>> {
   try {
-    const [isVisible] = await request.checkEach([entry], () => request.allows('READ', entry));
-    return isVisible ? request.visiblePart(entry) : absentEntry(entry);
+    const verdicts = await request.checkEach(entries, (entry) => request.allows('READ', entry));
+    const visible = entries.filter((_, at) => verdicts[at]);
+    return new Map(visible.map((entry) => [entry, request.visiblePart(entry)]));
   } catch (error) {
-    if (error instanceof StoreError) return absentEntry(entry);
+    if (error instanceof StoreError) return new Map();
     throw error;
   }
 }
@@ -126,20 +135,22 @@ export async function writeKeys(
   const batch = { kind: 'putMany', keyspace: keyspace.name, items: allowed } as const;
   const sent = await deps.store.write(request.call(options), batch);
   const remaining = sent.results.values();
-  const results = checked.map(async (item): Promise<BatchItemResult> => {
+  const entries = sent.results.flatMap((item) => ('result' in item ? item.result.entry : []));
+  const visible = await visibleAfterWrite(request, entries);
+  const results = checked.map((item): BatchItemResult => {
     if ('error' in item) return item;
     const written = remaining.next().value;
     if (!written) throw new Error('putMany returned too few results');
-    if (item.isReadable) return written;
     if ('error' in written) {
       const error = { ...written.error, message: 'The value would be too large.' };
-      return written.givesDocumentSize ? { ...written, error } : written;
+      return written.givesDocumentSize && !item.isReadable ? { ...written, error } : written;
     }
     const { receipt, session, writeId, overwritten, entry } = written.result;
-    const visible = await visibleEntry(item.request, entry);
-    return { key: written.key, result: { entry: visible, receipt, session, writeId, overwritten } };
+    const shown = visible.get(entry) ?? absentEntry(entry);
+    if (shown === entry) return written;
+    return { key: written.key, result: { entry: shown, receipt, session, writeId, overwritten } };
   });
-  return { results: await Promise.all(results), session: sent.session };
+  return { results, session: sent.session };
 }
 
 async function authorizeItem(batch: UserRequest, item: Item) {
@@ -147,7 +158,7 @@ async function authorizeItem(batch: UserRequest, item: Item) {
   const request = batch.fork();
   try {
     const { overrides, isReadable } = await authorizeWrite(request, item);
-    return { request, isReadable, write: { ...item, ...overrides } };
+    return { isReadable, write: { ...item, ...overrides } };
   } catch (error) {
     if (error instanceof StoreError) return failedItem(item.key, error);
     throw error;

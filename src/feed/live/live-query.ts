@@ -5,7 +5,12 @@ import { QueueFullError } from '../../runtime/limiter.ts';
 import type { Subscriber } from '../hub/subscriber.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
 import { gapReasons } from '../resume/replica-progress.ts';
-import { catchUpOverloaded, messageSize, type FeedMessage } from '../subscription/contract.ts';
+import {
+  catchUpOverloaded,
+  messageSize,
+  type FeedMessage,
+  type SubscriptionOptions,
+} from '../subscription/contract.ts';
 import { EventQueue } from '../subscription/event-queue.ts';
 import type { LiveQueryOptions } from './contract.ts';
 import type { Page } from './query-reader.ts';
@@ -30,7 +35,7 @@ export class LiveQuery<T> implements Subscriber {
   readonly selector: LiveQueryOptions['selector'];
   readonly queue: EventQueue<T>;
   readonly #options: LiveQueryOptions;
-  readonly #toEvent: (message: FeedMessage) => T;
+  readonly #toEvent: SubscriptionOptions<T>['toEvent'];
   #run: QueryRun | undefined;
   #isSeeding = true;
   /** A gap that became necessary during the seed. It waits, so that it does not cut a snapshot short. */
@@ -42,7 +47,7 @@ export class LiveQuery<T> implements Subscriber {
   #missed: { readonly page: Page; readonly isPartial: boolean } | undefined;
   #cancelBookmark: Cancel | undefined;
 
-  constructor(options: LiveQueryOptions, toEvent: (message: FeedMessage) => T) {
+  constructor(options: LiveQueryOptions, toEvent: SubscriptionOptions<T>['toEvent']) {
     this.#options = options;
     this.#toEvent = toEvent;
     this.selector = options.selector;
@@ -191,7 +196,8 @@ export class LiveQuery<T> implements Subscriber {
   }
 
   #emit(message: FeedMessage): void {
-    const item = { create: () => this.#toEvent(message), size: messageSize(message) };
+    const seenMs = this.#options.clock.monotonicMs();
+    const item = { create: () => this.#toEvent(message, seenMs), size: messageSize(message) };
     if (!this.queue.push(item)) this.#restart('slow');
   }
 

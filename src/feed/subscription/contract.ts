@@ -60,7 +60,8 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly reportsSkipped?: boolean | undefined;
   readonly limits: SubscriptionLimits;
   /** Called when the client consumes the message. */
-  readonly toEvent: (message: FeedMessage) => T;
+  /** `seenMs` is when the message was queued, in monotonic time. */
+  readonly toEvent: (message: FeedMessage, seenMs?: number) => T;
   /** Reads a key's current state. `isComplete` is true if every replica that may hold it responded. */
   readonly lookup: (key: string) => Promise<{ readonly cell: Cell; readonly isComplete: boolean }>;
   /** Yields the entries to send first. Undefined if no snapshot was requested. */

@@ -38,7 +38,7 @@ import {
 } from '../selector.ts';
 import { transactionOf } from '../transaction-of.ts';
 import { Subscription } from './subscription.ts';
-import type { CommonOptions, FeedMessage } from './contract.ts';
+import type { CommonOptions, SubscriptionOptions } from './contract.ts';
 
 export interface SharedFeedState {
   readonly deps: FeedDeps;
@@ -128,13 +128,15 @@ function createSeen(
   });
 }
 
+type ToEvent = SubscriptionOptions<ChangeEvent>['toEvent'];
+
 interface Parts extends SubscriptionRequest {
   readonly common: CommonOptions;
   readonly level: FeedLevel;
   readonly isLocal: boolean;
   readonly selector: Selector;
   readonly latest: () => Keyspace;
-  readonly toEvent: (message: FeedMessage) => ChangeEvent;
+  readonly toEvent: ToEvent;
 }
 
 function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscription<ChangeEvent> {
@@ -218,9 +220,9 @@ function createEventFactory(options: {
   caller: Caller;
   keyspace: () => Keyspace;
   selector: Selector;
-}): (message: FeedMessage) => ChangeEvent {
+}): ToEvent {
   const { deps, caller, keyspace, selector } = options;
-  return (message) => {
+  return (message, seenMs) => {
     deps.metrics.feedEvents.inc({ kind: message.kind });
     const cursor = deps.signer.sign(
       'bookmark',
@@ -240,6 +242,7 @@ function createEventFactory(options: {
           __typename: 'EntryLeft',
           cursor,
           key,
+          seenMs,
           ...(skipped && { skipped }),
           ...(transaction === undefined ? {} : { transaction }),
         };
@@ -252,6 +255,7 @@ function createEventFactory(options: {
           __typename: 'EntryChanged',
           cursor,
           entry,
+          seenMs,
           confirmedBy: message.confirmedBy,
           ...transactionOf(message.cell, nowMs),
           // Signed lazily, because most operations do not select it.

@@ -290,16 +290,17 @@ export class Subscription<T> implements Subscriber {
   }
 
   #emit(message: FeedMessage): void {
+    const seenMs = this.#options.clock.monotonicMs();
     const isQueued = this.queue.push({
-      create: () => this.#toEvent(message),
+      create: () => this.#toEvent(message, seenMs),
       size: messageSize(message),
     });
     if (!isQueued) this.#overflow();
   }
 
-  #toEvent(message: FeedMessage): T {
+  #toEvent(message: FeedMessage, seenMs?: number): T {
     this.#lastDeliveredCursor = message.cursor;
-    return this.#options.toEvent(message);
+    return this.#options.toEvent(message, seenMs);
   }
 
   #emitGap(reason: string): void {
