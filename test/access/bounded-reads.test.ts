@@ -60,7 +60,7 @@ const cases = Object.keys(reads).flatMap((read) => [
 ]);
 
 // A subscription that starts after the removal has no change to report, so the client's reread must see it.
-test.each(cases)('a %s of %s that bypasses the cache sees a removed membership', (read, key) =>
+test.each(cases)('a %s of %s sees a removed membership', (read, key) =>
   withAccess(
     async ({ here, there }) => {
       await here.index('byBoard', ['/board']);
@@ -74,7 +74,7 @@ test.each(cases)('a %s of %s that bypasses the cache sees a removed membership',
       };
       expect(await isVisible({})).toBe(true);
       await there.leave('1/bob');
-      expect(await isVisible({})).toBe(true);
+      expect(await isVisible({})).toBe(false);
       expect(await isVisible({ refusesStale: true })).toBe(false);
     },
     { minimumWriteLevel: 'LINEARIZABLE' },

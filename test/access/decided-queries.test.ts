@@ -99,11 +99,11 @@ test('a list that refuses stale lookups waits for one round of polls, and sees a
     expect(keysOf(await find(ada, query('team')))).toEqual(['k']);
   }));
 
-test.each([
-  ['QUORUM', []],
-  ['ONE', ['k']],
-])("just after a removal, a model's list at %s shows %j", (level, keys) => {
-  const fields = [{ name: 'owner', type: { kind: 'scalar', name: 'ID' }, isRequired: true }];
+test.each(['QUORUM', 'ONE'])("just after a removal, a model's list at %s is empty", (level) => {
+  const fields = [
+    { name: 'owner', type: { kind: 'scalar', name: 'ID' }, isRequired: true },
+    { name: 'n', type: { kind: 'scalar', name: 'Int' }, isRequired: false },
+  ];
   const model = { name: 'app', fields, enums: {}, objects: {} };
   return withOwners({ conflicts: 'MERGE', rules: byMembership, model }, async (cluster) => {
     const { there, find, world } = cluster;
@@ -115,7 +115,7 @@ test.each([
     };
     expect(keysOf(await list())).toEqual(['k']);
     await there.leave('team/ada');
-    expect(keysOf(await list())).toEqual(keys);
+    expect(keysOf(await list())).toEqual([]);
   });
 });
 

@@ -5,6 +5,7 @@ import { findChanged, membersOf, sameJson } from '../../json/equal.ts';
 import { namesIn } from '../../json/pointer.ts';
 import { objectText } from '../../json/tree.ts';
 import type { Edit } from '../../merging/edit.ts';
+import { declaredRecord, declaredValue } from '../../models/declared-members.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { isBounded } from '../../models/protected-fields.ts';
 import { invalidFieldsError } from '../../models/validation/field-errors.ts';
@@ -61,8 +62,20 @@ export function completeRecord(
     if (text === undefined) members.delete(name);
     else members.set(name, text);
   }
-  if (!sameJson(before, objectText(members)))
+  if (!sameJson(declaredRecord(shape, before), objectText(members)))
     for (const { name } of stamps) members.set(name, timeText(nowMs));
+  return objectText(members);
+}
+
+/** A put cannot contain the members of removed fields, so an immutable value that it repeats inherits them. */
+export function keepImmutableValues(shape: RecordShape, record: string, before: string): string {
+  if (declaredRecord(shape, before) === before) return record;
+  const [members, stored] = [membersOf(record), membersOf(before)];
+  for (const { name, type, isImmutable } of shape.fields) {
+    const [given, text] = [members.get(name), stored.get(name)];
+    if (isImmutable && given && text && sameJson(given, declaredValue(shape, type, text)))
+      members.set(name, text);
+  }
   return objectText(members);
 }
 

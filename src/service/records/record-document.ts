@@ -2,6 +2,7 @@ import type { DocumentSchema } from '../../coordinator/write/change.ts';
 import { StoreError } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
+import { declaredRecord } from '../../models/declared-members.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
@@ -45,7 +46,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
     completeEdits: (before, edits) => [...defaultsFor(shape, before, edits), ...edits],
     checkResult(before, after) {
       if (before === null) checkCreated(change, after);
-      else checkChanged(change, membersOf(before), membersOf(after));
+      else checkChanged(change, declaredMembers(shape, before), declaredMembers(shape, after));
     },
   };
 }
@@ -53,6 +54,11 @@ export function recordSchema(change: RecordChange): DocumentSchema {
 function membersOf(json: string | null): Members {
   const value: unknown = JSON.parse(json ?? '{}');
   return isMembers(value) ? value : {};
+}
+
+/** The member of a removed field makes no record invalid, and an error must not name it. */
+function declaredMembers(shape: RecordShape, json: string): Members {
+  return membersOf(Object.keys(shape.objects).length > 0 ? declaredRecord(shape, json) : json);
 }
 
 /** Readers see the default in place of a missing member, so a relative edit must start from that value. */

@@ -28,12 +28,16 @@ import { testsValue } from '../../merging/edit.ts';
 import { latestExpiry } from '../../merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import { declaredRecord } from '../../models/declared-members.ts';
-import type { RecordShape } from '../../models/model.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Draft } from '../../paxos/proposer.ts';
 import { isInConflict, toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
-import { checkCreation, checkReplacement, completeRecord } from '../records/protected-write.ts';
+import {
+  checkCreation,
+  checkReplacement,
+  completeRecord,
+  keepImmutableValues,
+} from '../records/protected-write.ts';
 import { editRecord } from '../records/record-edits.ts';
 import {
   changedError,
@@ -153,17 +157,9 @@ function completeChange(write: PreparedWrite, entry: Entry, { nowMs }: Time): Ch
   if (record?.plainEdits) return { ...change, value: editRecord(entry, record.plainEdits) };
   if (!protection || record || change.value === null) return change;
   const { shape, author } = protection;
-  const before = recordOf(shape, entry);
-  return {
-    ...change,
-    value: completeRecord(shape, change.value, { before, sub: author.sub, nowMs }),
-  };
-}
-
-/** A put cannot contain the members of removed fields, so it is compared with the stored record without them. */
-function recordOf(shape: RecordShape, { live }: Entry): string | undefined {
-  const stored = live[0]?.value;
-  return stored ? declaredRecord(shape, stored) : undefined;
+  const before = entry.live[0]?.value ?? undefined;
+  const value = completeRecord(shape, change.value, { before, sub: author.sub, nowMs });
+  return { ...change, value: before ? keepImmutableValues(shape, value, before) : value };
 }
 
 function decideChange(encounter: Encounter): Step {
@@ -272,13 +268,13 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
   const { protection, record, change: given } = write;
   if (!protection || record || given.value === null || change.value === null) return undefined;
   const { shape, author } = protection;
-  const { key } = before;
-  const stored = recordOf(shape, before);
+  const { key, live } = before;
+  const stored = live[0]?.value;
   const error = stored
     ? checkReplacement(shape, { key, before: stored, value: change.value })
     : checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author);
   if (error) return refuse(error);
-  checkRecord(shape, change.value, key);
+  checkRecord(shape, declaredRecord(shape, change.value), key);
   return undefined;
 }
 
