@@ -1,3 +1,4 @@
+import { compareDots, type Dot } from './dot.ts';
 import { isBeingResolved, type Outcomes } from './outcomes.ts';
 import { covers, type VersionVector } from './version-vector.ts';
 import { parseRetryableId } from './write-id.ts';
@@ -12,6 +13,7 @@ import { parseRetryableId } from './write-id.ts';
  */
 
 interface Version {
+  readonly dot: Dot;
   readonly writeId: string;
   readonly past?: VersionVector;
 }
@@ -22,13 +24,13 @@ export function withoutReplacedAttempts<V extends Version>(
   outcomes: Outcomes | undefined,
 ): readonly V[] {
   if (!outcomes || versions.length < 2) return versions;
-  const isReplaced = ({ writeId }: Version): boolean => {
+  const successorsOf = ({ writeId }: V): readonly V[] => {
     const { id, fingerprint } = parseRetryableId(writeId);
     const record = outcomes.get(id);
-    if (!record?.minted || record.minted.length < 2) return false;
-    if (record.disputed || record.fingerprint !== fingerprint) return false;
+    if (!record?.minted || record.minted.length < 2) return [];
+    if (record.disputed || record.fingerprint !== fingerprint) return [];
     const dots = record.minted.map(([actor, counter]) => ({ actor, counter }));
-    return versions.some(
+    return versions.filter(
       ({ writeId: otherId, past }) =>
         otherId !== writeId &&
         past !== undefined &&
@@ -36,5 +38,27 @@ export function withoutReplacedAttempts<V extends Version>(
         dots.some((dot) => covers(past, dot)),
     );
   };
-  return versions.filter((version) => !isReplaced(version));
+  return withoutSucceeded(versions, successorsOf);
+}
+
+/**
+ * Filters out the items that have a successor. Retried writes can succeed each other in a circle, because each attempt
+ * has seen other writes. Of a circle that nothing else succeeds, the item with the highest dot stays.
+ */
+export function withoutSucceeded<T extends { readonly dot: Dot }>(
+  items: readonly T[],
+  successorsOf: (item: T) => readonly T[],
+): readonly T[] {
+  const direct = new Map(items.map((item) => [item, successorsOf(item)]));
+  const later = new Map<T, ReadonlySet<T>>();
+  for (const [item, successors] of direct) {
+    const reached = new Set(successors);
+    for (const other of reached) for (const next of direct.get(other) ?? []) reached.add(next);
+    later.set(item, reached);
+  }
+  return items.filter((item) =>
+    [...(later.get(item) ?? [])].every(
+      (other) => later.get(other)?.has(item) && compareDots(other.dot, item.dot) <= 0,
+    ),
+  );
 }

@@ -15,8 +15,11 @@ export type Part = {
 } & Content;
 
 type Content =
-  /** A string, number, boolean, null or list; or `{}`, which marks an object. */
-  | { readonly kind: 'leaf'; readonly text: string }
+  /**
+   * A string, number, boolean, null or list; or `{}`, which marks an object. It is contested if a duplicate attempt was
+   * dropped in its favor, which another replica may have decided the other way. See `duplicates`.
+   */
+  | { readonly kind: 'leaf'; readonly text: string; readonly isContested?: true }
   /** An element that was added to a list. Added elements are sorted by `rank`, which defaults to the dot's counter. */
   | { readonly kind: 'element'; readonly text: string; readonly rank?: number }
   /**
@@ -87,7 +90,7 @@ function earlierOf(a: Part, b: Part): Part {
 }
 
 /** Unique, because a write creates at most one part per kind and path, or per list element. */
-function partId(part: Part): string {
+export function partId(part: Part): string {
   const element = part.kind === 'element' || part.kind === 'gone' ? part.text : '';
   return `${formatDot(part.dot)} ${part.kind} ${part.at} ${element}`;
 }

@@ -1,39 +1,133 @@
+import { withoutSucceeded } from '../causality/attempts.ts';
 import type { Sibling } from '../causality/cell.ts';
 import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
-import type { OutcomeRecord, Outcomes } from '../causality/outcomes.ts';
+import { noOutcomes, type OutcomeRecord, type Outcomes } from '../causality/outcomes.ts';
 import { covers } from '../causality/version-vector.ts';
 import { parseRetryableId } from '../causality/write-id.ts';
 import { isSameIncrement } from './counter.ts';
-import type { MergingDocument, Part } from './document.ts';
+import {
+  emptyDocument,
+  joinDocuments,
+  partId,
+  type MergingDocument,
+  type Part,
+} from './document.ts';
 import { elementsOf } from '../json/tree.ts';
 import type { Basis } from './put.ts';
 import { nodesOf, viewOf, type Node } from './view.ts';
 
+/** Maps the dot of each duplicated attempt to all attempts of its write, earliest first. */
+type AttemptsByDot = ReadonlyMap<string, readonly Dot[]>;
+
+/** One of the concurrent documents of a key. */
+interface Side extends MergingDocument {
+  readonly nodes: ReadonlyMap<string, Node>;
+}
+
 /**
- * Removes the parts of a duplicate attempt from concurrent documents if a later write has undone its effect.
+ * Joins concurrent documents, without the parts of a duplicate attempt whose effect a later write has undone.
  *
  * A write with an idempotency key is minted twice if its retry does not find the first attempt. A later write that saw
  * one attempt removes only that attempt's parts. The other attempt's parts would reappear when its replica returns.
  */
-export function withoutUndoneAttempts(
+export function joinAttempts(
   documents: readonly MergingDocument[],
   outcomes: Outcomes | undefined,
-): readonly MergingDocument[] {
-  if (documents.length < 2 || !outcomes) return documents;
-  const attempts = duplicateAttempts(outcomes);
-  if (attempts.size === 0) return documents;
-  const views = documents.map(({ parts, seen }) => ({ seen, nodes: nodesOf(viewOf(parts).root) }));
-  const isUndone = (part: Part): boolean =>
-    views.some(({ seen, nodes }) => {
-      if (covers(seen, part.dot)) return false;
-      const other = attempts.get(formatDot(part.dot))?.find((dot) => covers(seen, dot));
-      return other !== undefined && wasRemoved(part, other, nodes.get(part.at));
-    });
-  return documents.map(({ parts, seen }) => ({
-    parts: parts.filter((part) => !isUndone(part)),
-    seen,
-  }));
+): MergingDocument {
+  if (documents.length < 2) return documents[0] ?? emptyDocument;
+  const attempts = duplicateAttempts(outcomes ?? noOutcomes);
+  const contested = new Set(
+    documents.flatMap(({ parts }) => parts.filter(isContested)).map(pathOf),
+  );
+  if (attempts.size === 0 && contested.size === 0) return documents.reduce(joinDocuments);
+  const sides = documents.map((each) => ({ ...each, nodes: nodesOf(viewOf(each.parts).root) }));
+  for (const part of documents.flatMap(({ parts }) => parts))
+    if (part.kind === 'leaf' && sides.some((side) => hasUndone(side, part, attempts)))
+      contested.add(part.at);
+  const { parts, seen } = joinSides(sides, contested, attempts);
+  const marked = parts.map((part) =>
+    part.kind === 'leaf' && contested.has(part.at) ? { ...part, isContested: true as const } : part,
+  );
+  return { parts: onLatestLists(marked, attempts), seen };
 }
+
+/**
+ * Retried writes can replace each other in a circle, and replicas that know different attempts can store different
+ * winners. Either would leave no value at a `contested` path. One leaf then stays, with what its holders have below it.
+ */
+function joinSides(
+  sides: readonly Side[],
+  contested: ReadonlySet<string>,
+  attempts: AttemptsByDot,
+): MergingDocument {
+  const joined = sides
+    .map(({ parts, seen }): MergingDocument => ({
+      parts: parts.filter((part) => !sides.some((side) => hasUndone(side, part, attempts))),
+      seen,
+    }))
+    .reduce(joinDocuments);
+  const parts = new Map(joined.parts.map((part) => [partId(part), part]));
+  const filled = new Set(joined.parts.filter(isLeaf).map(pathOf));
+  const emptied = [...contested].filter((at) => !filled.has(at));
+  // Sorting puts an object before its members.
+  for (const at of emptied.sort()) {
+    if (filled.has(at)) continue;
+    const agreeing = sidesOfWinner(sides, at, attempts);
+    if (agreeing.length === 0) continue;
+    const below = agreeing.map((side) => ({ ...side, parts: partsUnder(side.nodes.get(at)) }));
+    const inner = new Set(
+      below.flatMap((side) => side.parts.map(pathOf)).filter((path) => contested.has(path)),
+    );
+    const { parts: held } = joinSides(below, inner, attempts);
+    for (const part of held) if (!filled.has(part.at)) parts.set(partId(part), part);
+    for (const leaf of held.filter(isLeaf)) filled.add(leaf.at);
+  }
+  return { parts: [...parts.values()], seen: joined.seen };
+}
+
+/** Picks one of the leaves that were only replaced and never unset, and returns the sides that have not replaced it. */
+function sidesOfWinner(
+  sides: readonly Side[],
+  at: string,
+  attempts: AttemptsByDot,
+): readonly Side[] {
+  const leavesOf = ({ nodes }: Side) => nodes.get(at)?.parts.filter(isLeaf) ?? [];
+  const accepts = (side: Side, leaf: Part): boolean =>
+    covers(side.seen, leaf.dot)
+      ? leavesOf(side).some(({ dot }) => compareDots(dot, leaf.dot) === 0)
+      : !hasUndone(side, leaf, attempts);
+  const successorsOf = (leaf: Part) =>
+    sides.filter((side) => !accepts(side, leaf)).map(({ nodes }) => nodes.get(at)?.base);
+  const leaves = sides.flatMap(leavesOf);
+  const [winner] = withoutSucceeded(leaves, (leaf) =>
+    successorsOf(leaf).flatMap((base) => base ?? []),
+  )
+    .filter((leaf) => !successorsOf(leaf).includes(undefined))
+    .sort((a, b) => compareDots(b.dot, a.dot));
+  return winner ? sides.filter((side) => accepts(side, winner)) : [];
+}
+
+/** Makes the removals from a list, and its orders, apply to the attempt of that list which readers see. */
+function onLatestLists(parts: readonly Part[], attempts: AttemptsByDot): readonly Part[] {
+  const leaves = Map.groupBy(parts.filter(isLeaf), pathOf);
+  return parts.map((part) => {
+    if (part.kind !== 'gone' && part.kind !== 'order') return part;
+    const latest = attempts
+      .get(part.of)
+      ?.findLast((attempt) => leaves.get(part.at)?.some((leaf) => isAmong(leaf, [attempt])));
+    return latest ? { ...part, of: formatDot(latest) } : part;
+  });
+}
+
+function partsUnder(node: Node | undefined): readonly Part[] {
+  return [...nodesOf(node).values()].flatMap(({ parts }) => parts);
+}
+
+const pathOf = ({ at }: Part): string => at;
+const isLeaf = ({ kind }: Part): boolean => kind === 'leaf';
+const isContested = (part: Part): boolean => part.kind === 'leaf' && part.isContested === true;
+const isAmong = ({ dot }: Part, dots: readonly Dot[]): boolean =>
+  dots.some((other) => compareDots(dot, other) === 0);
 
 /**
  * Extends a basis to the other attempts of the writes that it saw. Otherwise their parts would survive a `put` or
@@ -48,7 +142,7 @@ export function withDuplicateAttempts(
   if (attempts.size === 0) return basis;
   return {
     ...basis,
-    // As in `wasRemoved`, these three kinds also carry the effects of other writes.
+    // As in `hasUndone`, these three kinds also carry the effects of other writes.
     isDuplicate: ({ kind, dot }) =>
       !['total', 'taken', 'gone'].includes(kind) &&
       attempts.get(formatDot(dot))?.some((other) => covers(basis.seen, other)) === true,
@@ -81,8 +175,7 @@ function editsOf(record: OutcomeRecord | undefined): readonly Dot[] {
   return record.edited.map(([actor, counter]) => ({ actor, counter }));
 }
 
-/** Maps the dot of each duplicated attempt to all attempts of its write. */
-function duplicateAttempts(outcomes: Outcomes): ReadonlyMap<string, readonly Dot[]> {
+function duplicateAttempts(outcomes: Outcomes): AttemptsByDot {
   const attempts = new Map<string, readonly Dot[]>();
   for (const record of outcomes.values()) {
     const dots = editsOf(record);
@@ -92,10 +185,15 @@ function duplicateAttempts(outcomes: Outcomes): ReadonlyMap<string, readonly Dot
 }
 
 /**
- * Reports whether a document that has seen `attempt` lacks the effect of `part`. `node` is the document's value at the
- * part's path. Effects are compared because two attempts may express one change with different parts.
+ * Reports whether a side has seen only other attempts of the part's write, and lacks the part's effect. Effects are
+ * compared because two attempts may express one change with different parts.
  */
-function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
+function hasUndone({ seen, nodes }: Side, part: Part, attempts: AttemptsByDot): boolean {
+  if (covers(seen, part.dot)) return false;
+  const dots = attempts.get(formatDot(part.dot)) ?? [];
+  const attempt = dots.find((dot) => covers(seen, dot));
+  if (!attempt) return false;
+  const node = nodes.get(part.at);
   switch (part.kind) {
     case 'once':
       return !node?.parts.some(
@@ -104,7 +202,10 @@ function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
     case 'element':
       return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
     case 'leaf':
-      return !node || startedAfter(node, attempt);
+      if (!node) return true;
+      if (node.base && isAmong(node.base, dots)) return false;
+      // An attempt writes no leaf where it finds the value already.
+      return startedAfter(node, attempt) || (node.base && node.base.text !== part.text) === true;
     case 'order':
       return (
         node?.kind !== 'list' ||

@@ -1,7 +1,7 @@
 import { unreplacedVersions, type Cell, type Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
-import { emptyDocument, joinDocuments, type MergingDocument } from './document.ts';
-import { withoutUndoneAttempts } from './duplicates.ts';
+import type { MergingDocument } from './document.ts';
+import { joinAttempts } from './duplicates.ts';
 import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { inOrderOf } from './member-order.ts';
@@ -23,8 +23,7 @@ export function documentOf(
   versions: readonly Sibling[],
   { outcomes }: Pick<Cell, 'outcomes'> = {},
 ): MergingDocument {
-  const documents = withoutUndoneAttempts(versions.map(decodeDocument), outcomes);
-  const joined = documents.reduce(joinDocuments, emptyDocument);
+  const joined = joinAttempts(versions.map(decodeDocument), outcomes);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
   if (restartedAtUs === 0) return joined;
   // Resets are retained, because the totals they subtract from may still arrive.

@@ -66,7 +66,7 @@ export function encodeDocument(
   const add = (node: Node): void => {
     const [first, second] = node.parts;
     // A leaf that lost to the members of an object is not in the value, so it must go into `more`.
-    const isPlain = first !== undefined && first === node.base && !second;
+    const isPlain = first !== undefined && first === node.base && !second && !first.isContested;
     if (isPlain) plain.add(first);
     const write = isPlain ? indexOf(first.dot) : -1;
     const last = runs.at(-1);

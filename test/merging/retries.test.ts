@@ -1,0 +1,192 @@
+import { describe, expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { decodeCell, digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
+import { emptyCell, join, seenNothing, seenOf, visibleVersions } from '../../src/causality/cell.ts';
+import { compose } from '../../src/coordinator/write/compose.ts';
+import { documentFingerprints, mergedRecord } from '../../src/merging/merged-cell.ts';
+
+const numRuns = 200;
+const set = (path, value) => ({ kind: 'set', path, value: JSON.stringify(value) });
+const start = { title: 0, place: { x: 0, y: 0 }, likes: 0, tags: ['a', 'b', 'c'] };
+
+/** What write number `n` sends. Each value is that number, so a result names the write that it came from. */
+const writes = {
+  title: (n) => ({ edits: [set('/title', n)], sets: ['title'] }),
+  member: (n) => ({ edits: [set('/place/x', n)], sets: ['x'] }),
+  object: (n) => ({ edits: [set('/place', { x: n, y: n, [`z${n}`]: n })], sets: ['x', 'y'] }),
+  list: () => ({ edits: [set('/tags', start.tags)], clears: ['added'] }),
+  add: (n) => ({ edits: [{ kind: 'add', path: '/tags', value: `${n}` }] }),
+  remove: () => ({ edits: [{ kind: 'remove', path: '/tags', value: '"a"' }] }),
+  increment: (n) => ({ edits: [{ kind: 'increment', path: '/likes', value: `${100 ** n}` }] }),
+  reset: () => ({ edits: [set('/likes', 0)], clears: ['likes'] }),
+  unset: () => ({ edits: [{ kind: 'unset', path: '/title', value: '' }], clears: ['title'] }),
+  put: (n) => ({ value: { ...start, title: n }, hasContext: true, puts: 'title' }),
+  overwrite: (n) => ({
+    value: { ...start, title: n, place: { x: n, y: n } },
+    sets: ['title', 'x', 'y'],
+    clears: ['added', 'likes'],
+  }),
+  delete: () => ({ value: null, clears: ['record'] }),
+};
+
+function mint(cell, actor, nowUs, change) {
+  const clocks = { clock: { nowMs: () => 0 }, hybridClock: { tick: () => nowUs } };
+  const queued = { change: { seen: seenNothing, maxSiblings: 99, ...change } };
+  const next = compose({ cell }, [queued], { incarnation: actor, ...clocks });
+  for (const [, error] of next.rejected) throw error;
+  return decodeCell(encodeCell(next.cell));
+}
+
+/** As in a model, nothing is left of an edit to a deleted record. */
+const schema = {
+  checkBefore() {},
+  completeEdits: (before, edits) => (before === null && edits[0].path !== '' ? [] : edits),
+  checkResult() {},
+};
+
+function documentChange({ edits = 'PUT', value = null, hasContext = false }) {
+  const basis = hasContext
+    ? { seen: created.context, ...documentFingerprints(created) }
+    : undefined;
+  const isWhole = !hasContext && value !== null;
+  return {
+    value: value && JSON.stringify(value),
+    merging: { edits, basis, isWhole, schema, maxValueBytes: 1e6, keyspace: 'k' },
+  };
+}
+
+const created = mint(emptyCell, 'r', 1, { writeId: 'w', ...documentChange({ value: start }) });
+const keyed = (n) => ({
+  writeId: `retryable-${n}-f`,
+  retryable: { id: `retryable-${n}`, fingerprint: 'f' },
+});
+
+/**
+ * Each step is an attempt of write `write` on one of five replicas, which may first receive any earlier state. A
+ * replica that knows the write makes an unrelated one instead, which stores how it merged what it has.
+ */
+const steps = fc.array(
+  fc.record({
+    write: fc.integer({ min: 1, max: 4 }),
+    replica: fc.nat(4),
+    hears: fc.option(fc.nat(30), { freq: 2 }),
+  }),
+  { minLength: 3, maxLength: 22, size: 'max' },
+);
+
+/** Returns the states of the replicas, and for each write the sets of writes that its attempts saw. */
+function play(history, changeOf, skewUs = 0) {
+  const cells = Array.from({ length: 5 }, () => created);
+  const states = [created];
+  const saw = new Map();
+  const known = (cell) => [1, 2, 3, 4].filter((n) => cell.outcomes?.has(`retryable-${n}`));
+  history.forEach(({ write, replica, hears }, index) => {
+    const cell = join(cells[replica], hears === null ? created : states[hears % states.length]);
+    const isKnown = known(cell).includes(write);
+    if (!isKnown) saw.set(write, [...(saw.get(write) ?? []), known(cell)]);
+    const change = isKnown
+      ? { ...changeOf(0, cell), writeId: `w${index}` }
+      : { ...changeOf(write, cell), ...keyed(write) };
+    cells[replica] = mint(cell, `r${replica}`, 100 + index * 10 + replica * skewUs, change);
+    states.push(cells[replica]);
+  });
+  const [a, b, ...rest] = cells;
+  const all = cells.reduce(join);
+  expect(digestOf(join(join(b, a), rest.reduceRight(join)))).toBe(digestOf(all));
+  expect(digestOf(join(all, a))).toBe(digestOf(all));
+  /** Returns the writes that came before any of `writes`, by what their attempts saw. */
+  const upTo = (writes) => {
+    const reached = new Set(writes);
+    for (const n of reached) for (const earlier of saw.get(n).flat()) reached.add(earlier);
+    return [...reached];
+  };
+  // Once writes have seen each other in a circle, no order of them fits every attempt.
+  const hasCircle = [...saw].some(([n, seen]) => upTo(seen.flat()).includes(n));
+  const follows = (later, earlier) =>
+    !hasCircle && saw.get(later).every((seen) => seen.includes(earlier));
+  return { all, sent: [...saw.keys()], follows, saw, upTo };
+}
+
+function playDocument(history, kinds, skewUs) {
+  const writeOf = (n) => (n === 0 ? { edits: [set('/other', 1)] } : writes[kinds[n - 1]](n));
+  const played = play(history, (n) => documentChange(writeOf(n)), skewUs);
+  const text = mergedRecord(played.all, 0)[0]?.value;
+  return { ...played, writeOf, record: text && JSON.parse(text) };
+}
+
+const inTurn = (...replicas) =>
+  replicas.flatMap((list, replica) => list.map((write) => ({ write, replica, hears: null })));
+
+describe('attempts of several writes to a document, in any order', () => {
+  test.each([
+    ['a field', ['title']],
+    ['a field that is also put and unset', ['title', 'put', 'unset', 'overwrite']],
+    ['nested members', ['member', 'object', 'overwrite']],
+    ['a list', ['list', 'add', 'remove']],
+    ['a counter', ['increment', 'reset']],
+    ['anything', Object.keys(writes)],
+  ])('%s: nothing is lost or applied twice', (_, names) => {
+    const kinds = fc.array(fc.constantFrom(...names), { minLength: 4, maxLength: 4 });
+    const property = (history, kinds, skewUs) => {
+      const { record, sent, follows, saw, writeOf } = playDocument(history, kinds, skewUs);
+      const ofKind = (...names) => sent.filter((n) => names.includes(kinds[n - 1]));
+      const clearing = (name) => sent.filter((n) => writeOf(n).clears?.includes(name));
+      const mayBeCleared = (n, name) =>
+        clearing(name).some((other) => saw.get(other).flat().includes(n));
+      if (clearing('record').length > 0) {
+        if (ofKind('overwrite', 'put').length === 0) expect(record).toBeUndefined();
+        return;
+      }
+      for (const [name, value] of Object.entries({ title: record.title, ...record.place })) {
+        if (name.startsWith('z') || (value === undefined && clearing(name).length > 0)) continue;
+        const setters = sent.filter((n) => writeOf(n).sets?.includes(name));
+        const putters = sent.filter((n) => writeOf(n).puts === name);
+        // A document does not record whether a retried value was unset or replaced by another retried value.
+        const retried = sent.filter((n) => saw.get(n).length > 1);
+        const replacers = retried.length > 1 ? setters : [...setters, ...clearing(name)];
+        const last = [...setters, ...putters].filter(
+          (n) => skewUs > 0 || !replacers.some((m) => follows(m, n)),
+        );
+        expect(setters.length + putters.length > 0 ? last : [0]).toContain(value);
+      }
+      expect(Object.keys(record.place)).toEqual(expect.arrayContaining(['x', 'y']));
+      expect(record.likes).toEqual(expect.any(Number));
+      for (const n of ofKind('increment')) {
+        const times = Math.floor(record.likes / 100 ** n) % 100;
+        expect(mayBeCleared(n, 'likes') ? [0, 1] : [1]).toContain(times);
+      }
+      expect(record.tags).toEqual(expect.arrayContaining(['b', 'c']));
+      for (const n of ofKind('add'))
+        if (!mayBeCleared(n, 'added')) expect(record.tags).toContain(n);
+      const [list, secondList] = ofKind('list', 'overwrite');
+      const isRemoved = ofKind('remove').some((n) => list === undefined || follows(n, list));
+      if (isRemoved && !secondList) expect(record.tags).not.toContain('a');
+    };
+    fc.assert(fc.property(steps, kinds, fc.constantFrom(0, 35), property), { numRuns });
+  });
+
+  test('of two edits that replaced each other, the latest attempt stays whole', () => {
+    const { record } = playDocument(inTurn([1, 2], [2, 1]), ['object', 'object']);
+    expect(record.place).toEqual({ x: 1, y: 1, z1: 1 });
+  });
+
+  test('a retry does not undo a later edit from a gateway whose clock is behind', () => {
+    const title = (n) => ({ ...documentChange(writes.title(n)), ...keyed(n) });
+    const replaced = mint(mint(created, 'a', 50, title(1)), 'b', 40, title(2));
+    const [{ value }] = mergedRecord(join(replaced, mint(created, 'c', 60, title(1))), 0);
+    expect(JSON.parse(value).title).toBe(2);
+  });
+});
+
+test('overwrites of a key with siblings leave a version unless a surviving one replaced them', () => {
+  const property = (history) => {
+    const { all, sent, upTo, follows } = play(history, (n, cell) => ({
+      value: `${n}`,
+      seen: n === 0 ? seenNothing : seenOf(cell),
+    }));
+    const shown = visibleVersions(all).flatMap(({ value }) => Number(value) || []);
+    expect(upTo(shown).sort()).toEqual(sent.sort());
+    for (const n of shown) expect(sent.filter((other) => follows(other, n))).toEqual([]);
+  };
+  fc.assert(fc.property(steps, property), { numRuns });
+});
