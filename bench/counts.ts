@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compileSchema } from '../src/graphql/models/compile/compile-schema.ts';
+import { GatewayBudget } from '../src/quotas/gateway-budget.ts';
 import { createQueryRunner } from '../src/graphql/models/queries/runner.ts';
 import { createExecutableSchema } from '../src/graphql/schema.ts';
 import { keyspaceFor } from '../src/models/model-keyspace.ts';
@@ -63,6 +64,7 @@ async function summarize({ filter, aggregates }, beforePage = () => {}): Promise
     models: new Map([['Like', model]]),
     maxScannedRecords: recordCount + 1,
     pageBytes: 4 * 1_048_576,
+    openWorkspace: () => new GatewayBudget().openWorkspace(),
   });
   const query = { model: 'Like', filter, order: [] };
   const [{ count }] = await runner.summaries([query], { aggregates }, { level: 'QUORUM' });

@@ -34,7 +34,7 @@ export function matches(filter: Filter, row: Row, related: DecideRelated): boole
     case 'isNull':
       return valueAt(row, filter.path) === null;
     default:
-      return matchesField(filter, valueAt(row, filter.path));
+      return matchesField(filter, row);
   }
 }
 
@@ -46,23 +46,38 @@ export function valueAt({ id, values }: Row, path: Path): unknown {
   return value;
 }
 
-function matchesField(filter: FieldFilter, stored: unknown): boolean {
-  if (stored === null) return false;
-  const fold = (value: unknown): Scalar => comparable(value as Scalar, filter);
-  const value = fold(stored);
+function matchesField(filter: FieldFilter, row: Row): boolean {
+  const value = comparableAt(row, filter);
+  if (value === null) return false;
   switch (filter.kind) {
     case 'in':
-      return valuesOf(filter).has(value);
+      return valuesOf(filter).has(value as Scalar);
     case 'has':
-      return (stored as readonly unknown[]).some((item) => fold(item) === fold(filter.value));
+      return (value as readonly Scalar[]).includes(operandOf(filter));
     case 'startsWith':
-      return typeof value === 'string' && value.startsWith(String(fold(filter.value)));
+      return typeof value === 'string' && value.startsWith(String(operandOf(filter)));
     case 'contains':
-      return typeof value === 'string' && value.includes(String(fold(filter.value)));
+      return typeof value === 'string' && value.includes(String(operandOf(filter)));
     default:
-      return bounds[filter.kind](compareValues(value, fold(filter.value), filter));
+      return bounds[filter.kind](compareValues(value as Scalar, operandOf(filter), filter));
   }
 }
+
+const foldedFieldsOf = memoize<Row, Map<string, unknown>>(() => new Map());
+
+/** Returns a field's `comparable` value or elements. Folding is slow, so all conditions on a field share one. */
+function comparableAt(row: Row, filter: FieldFilter): unknown {
+  const stored = valueAt(row, filter.path);
+  if (!filter.ignoreCase && !filter.isDecimal) return stored;
+  const [folded, name] = [foldedFieldsOf(row), `${filter.path.join('.')} ${filter.ignoreCase}`];
+  const fold = (value: unknown): unknown => comparable(value, filter);
+  if (!folded.has(name)) folded.set(name, Array.isArray(stored) ? stored.map(fold) : fold(stored));
+  return folded.get(name);
+}
+
+const operandOf = memoize((filter: Exclude<FieldFilter, { kind: 'in' }>): Scalar =>
+  comparable(filter.value, filter),
+);
 
 /** A relation can become an `in` with thousands of IDs. */
 const valuesOf = memoize(

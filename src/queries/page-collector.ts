@@ -1,9 +1,26 @@
+import type { Scalar } from './query.ts';
 import type { Mark, SortOrder } from './sort-order.ts';
 
-export interface Sortable {
+export interface Sortable<Content> {
   readonly id: string;
   readonly key: Mark;
+  /** The size that counts toward the page. */
   readonly bytes: number;
+  /** Undefined once it has been shed. The caller must read it again if the item ends up on the page. */
+  content: Content | undefined;
+  /** The memory of `content`. */
+  readonly contentBytes: number;
+}
+
+/** The approximate memory of a value in a set, a map or a list. */
+export function memberBytes(value: Scalar | null): number {
+  return 64 + (typeof value === 'string' ? 2 * value.length : 0);
+}
+
+function memoryOf({ key, content, contentBytes }: Sortable<unknown>): number {
+  let bytes = content === undefined ? 100 : 100 + contentBytes;
+  for (const value of key) bytes += memberBytes(value);
+  return bytes;
 }
 
 export interface PageSize {
@@ -17,7 +34,7 @@ export interface PageSize {
  * Builds a page from matches that arrive in any order, and keeps only those that can still be on it. This is the ordered
  * union if the frontier advances with the scans, and a top-k sort if it moves only at their end.
  */
-export class PageCollector<Item extends Sortable> {
+export class PageCollector<Item extends Sortable<unknown>> {
   /** The start of the page, which is final. */
   readonly items: Item[] = [];
   readonly #order: SortOrder;
@@ -28,6 +45,7 @@ export class PageCollector<Item extends Sortable> {
   #toSkip: number;
   #toTake: number;
   #pageBytes = 0;
+  #heldBytes = 0;
 
   constructor(order: SortOrder, { offset, limit, bytes }: PageSize) {
     this.#order = order;
@@ -49,9 +67,9 @@ export class PageCollector<Item extends Sortable> {
     return this.#pending.length > 0;
   }
 
-  /** The size of the page and its candidates. */
+  /** The memory of the page, of its candidates, and of the IDs that it has skipped. */
   get heldBytes(): number {
-    return this.#pending.reduce((sum, { bytes }) => sum + bytes, this.#pageBytes);
+    return this.#heldBytes;
   }
 
   /** The key at which the page would end if no more matches arrived. Undefined if there are too few to fill it. */
@@ -63,6 +81,7 @@ export class PageCollector<Item extends Sortable> {
     if (this.#ids.has(item.id)) return;
     this.#ids.add(item.id);
     this.#pending.push(item);
+    this.#heldBytes += memoryOf(item);
   }
 
   /** Moves matches into the page. All those up to `frontier` must have been added, or all if it is undefined. */
@@ -76,13 +95,30 @@ export class PageCollector<Item extends Sortable> {
     }
     // One more shows that there is a next page.
     const end = passed + this.missing + 1;
-    for (const { id } of sorted.slice(end)) this.#ids.delete(id);
+    for (const item of sorted.slice(end)) {
+      this.#ids.delete(item.id);
+      this.#heldBytes -= memoryOf(item);
+    }
     this.#pending = sorted.slice(passed, end);
+  }
+
+  /** After `advance`, keeps only the keys of the candidates that would not be on the page if it ended now. */
+  shed(): void {
+    let pageBytes = this.#pageBytes;
+    for (const [at, item] of this.#pending.entries()) {
+      if (at >= this.#toSkip && pageBytes < this.#maxPageBytes) {
+        pageBytes += item.bytes;
+      } else if (item.content !== undefined) {
+        item.content = undefined;
+        this.#heldBytes -= item.contentBytes;
+      }
+    }
   }
 
   #pass(item: Item): void {
     if (this.#toSkip > 0) {
       this.#toSkip -= 1;
+      this.#heldBytes += memberBytes(item.id) - memoryOf(item);
       return;
     }
     this.items.push(item);

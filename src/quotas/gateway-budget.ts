@@ -24,6 +24,9 @@ export const defaultBudgetLimits: BudgetLimits = {
 /** Heap that a gateway uses without any request: code, caches and uncollected garbage. */
 const baselineHeapBytes = 134_217_728;
 
+/** The memory that one byte of the budget stands for. */
+const memoryPerByte = 8;
+
 /**
  * Derives the default byte budget from the heap limit.
  *
@@ -32,7 +35,7 @@ const baselineHeapBytes = 134_217_728;
  * large requests can be admitted at all.
  */
 function defaultByteBudget(heapBytes: number, bodyBytes: number): number {
-  return Math.max(Math.floor((heapBytes - baselineHeapBytes) / 16), 4 * bodyBytes);
+  return Math.max(Math.floor((heapBytes - baselineHeapBytes) / (2 * memoryPerByte)), 4 * bodyBytes);
 }
 
 /** The largest default body fits the largest transaction, with 1 MiB for its keys, contexts and syntax. */
@@ -57,6 +60,8 @@ const requestOverheadBytes = 2_048;
 const operatorReserve = { share: 1 / 8, minBytes: 65_536 } as const;
 /** A tenant may hold at most this multiple of the budget that is still free, so at most 7/8 of the total. */
 const maxShareRatio = 7;
+/** The part of the budget that one `Workspace` may use. It is less than a user's half, to leave room for the request. */
+const workspaceShare = 3 / 8;
 const retryAfterMs = 1_000;
 
 /** The tenant, user or pool of anonymous callers that bytes are charged to. */
@@ -125,6 +130,11 @@ export class GatewayBudget {
 
   createResponseMeter(reservation: Reservation): ResponseMeter {
     return new ResponseMeter(reservation, this.#limits.answerBytes);
+  }
+
+  openWorkspace(holder?: ByteHolder): Workspace {
+    const maxBytes = Math.floor(this.#limits.bytes * workspaceShare) * memoryPerByte;
+    return new Workspace(this.reserve(holder), maxBytes);
   }
 
   /** Throws OVERLOADED if the holder may not take more bytes. */
@@ -198,6 +208,35 @@ export class Reservation {
   endRetention(): void {
     this.#retainers -= 1;
     if (this.#isReleased) this.release();
+  }
+}
+
+/** The memory that a computation, such as a sort, needs until it has its result. Its sizes are bytes of heap. */
+export class Workspace {
+  /** A computation that needs more must fail with LIMIT_EXCEEDED, because a retry would not help. */
+  readonly maxBytes: number;
+  readonly #reservation: Reservation;
+  #bytes = 0;
+  #charged = 0;
+
+  constructor(reservation: Reservation, maxBytes: number) {
+    this.#reservation = reservation;
+    this.maxBytes = maxBytes;
+  }
+
+  /** Takes more memory, or returns some if `bytes` is negative. Returns false beyond `maxBytes`. Throws OVERLOADED. */
+  resize(bytes: number): boolean {
+    if (bytes > 0 && this.#bytes + bytes > this.maxBytes) return false;
+    const change = Math.ceil((this.#bytes + bytes) / memoryPerByte) - this.#charged;
+    if (change > 0) this.#reservation.grow(change);
+    else this.#reservation.shrink(-change);
+    this.#bytes += bytes;
+    this.#charged += change;
+    return true;
+  }
+
+  release(): void {
+    this.#reservation.release();
   }
 }
 

@@ -2,18 +2,83 @@ import type { Clock } from './clock.ts';
 
 const sliceMs = 20;
 
-/** Like `items.map`, but lets other requests run whenever it has held the event loop for a while. */
+type SliceClock = Pick<Clock, 'monotonicMs' | 'endOfTick'>;
+
+/**
+ * The time for long work in one turn of the event loop. All requests share it, or a hundred of them would hold the loop
+ * for a hundred slices.
+ */
+class Slice {
+  readonly #clock: SliceClock;
+  #spentMs = 0;
+  /** Work that got none of this slice goes first in the next. */
+  #starved: (() => void)[] = [];
+  #served: (() => void)[] = [];
+
+  constructor(clock: SliceClock) {
+    this.#clock = clock;
+  }
+
+  get isOver(): boolean {
+    return this.#spentMs > sliceMs;
+  }
+
+  spend(ms: number): void {
+    if (this.#spentMs === 0 && ms > 0) this.#clock.endOfTick(() => this.#restart());
+    this.#spentMs += ms;
+  }
+
+  next(wasServed: boolean): Promise<void> {
+    return new Promise((resolve) => (wasServed ? this.#served : this.#starved).push(resolve));
+  }
+
+  #restart(): void {
+    const waiting = [...this.#starved, ...this.#served];
+    [this.#spentMs, this.#starved, this.#served] = [0, [], []];
+    for (const resume of waiting) resume();
+  }
+}
+
+const slices = new WeakMap<SliceClock, Slice>();
+
+/** Calls `step` until `isDone`, and lets other requests run in between. Returns a promise only if it has to wait. */
+export function repeatInSlices(
+  clock: SliceClock,
+  isDone: () => boolean,
+  step: () => void,
+): Promise<void> | undefined {
+  const slice = slices.get(clock) ?? new Slice(clock);
+  slices.set(clock, slice);
+  /** Returns the wait for the next slice, unless the work is done. */
+  const work = (): Promise<void> | undefined => {
+    for (let wasServed = false, lastMs = clock.monotonicMs(); !isDone(); wasServed = true) {
+      if (slice.isOver) return slice.next(wasServed);
+      try {
+        step();
+      } finally {
+        const nowMs = clock.monotonicMs();
+        slice.spend(Math.max(0, nowMs - lastMs));
+        lastMs = nowMs;
+      }
+    }
+    return undefined;
+  };
+  return work()?.then(async () => {
+    for (let waiting = work(); waiting; waiting = work()) await waiting;
+  });
+}
+
+/** Like `items.map`, but lets other requests run whenever the event loop has been held for a while. */
 export function mapInSlices<Item, Result>(
-  clock: Clock,
+  clock: SliceClock,
   items: readonly Item[],
   transform: (item: Item) => Result,
-  done: Result[] = [],
 ): Result[] | Promise<Result[]> {
-  const untilMs = clock.monotonicMs() + sliceMs;
-  for (const item of items.slice(done.length)) {
-    if (clock.monotonicMs() > untilMs)
-      return clock.sleep(1).then(() => mapInSlices(clock, items, transform, done));
-    done.push(transform(item));
-  }
-  return done;
+  const done: Result[] = [];
+  const waiting = repeatInSlices(
+    clock,
+    () => done.length === items.length,
+    () => done.push(transform(items[done.length] as Item)),
+  );
+  return waiting ? waiting.then(() => done) : done;
 }

@@ -8,7 +8,9 @@ import {
   type Sibling,
 } from '../causality/cell.ts';
 import { mergedRecord, mergedVersions } from '../merging/merged-cell.ts';
+import { detached } from '../runtime/detached.ts';
 import { memoize } from '../runtime/memoize.ts';
+import { detachedSibling, detachedVector } from './cache/sizes.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { policies } from './policies.ts';
 import { resolutions } from './resolution.ts';
@@ -90,12 +92,23 @@ export function shouldOmitValues(
   return omitValues && !policies[conflicts].merges;
 }
 
+/** The other strings of an entry are cut from the same text as its values. Beyond this, they are worth copying. */
+const maxRetainedChars = 1_024;
+
 /** Returns the entry with placeholders instead of values. The result must never be written to a replica. */
 export function withoutValues(entry: Entry): Entry {
-  const strip = (sibling: Sibling): Sibling =>
-    sibling.value === null ? sibling : { ...sibling, value: omittedValue };
-  const { cell, live } = entry;
-  const stripped = { ...entry, cell: { ...cell, siblings: cell.siblings.map(strip) } };
+  const { key, cell, live } = entry;
+  const isLarge = cell.siblings.some(({ value }) => (value?.length ?? 0) > maxRetainedChars);
+  const strip = (sibling: Sibling): Sibling => {
+    const bare = sibling.value === null ? sibling : { ...sibling, value: omittedValue };
+    return isLarge ? detachedSibling(bare) : bare;
+  };
+  const context = isLarge ? detachedVector(cell.context) : cell.context;
+  const stripped = {
+    ...entry,
+    key: isLarge ? detached(key) : key,
+    cell: { ...cell, context, siblings: cell.siblings.map(strip) },
+  };
   if (live.length < 2) return { ...stripped, live: live.map(strip) };
   const current = currentVersion(entry);
   const conflictSummary = { inConflict: isInConflict(entry), current: current && strip(current) };

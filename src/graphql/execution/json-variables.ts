@@ -19,6 +19,7 @@ import {
   type JsonSource,
   type Span,
 } from '../../json/source.ts';
+import { detached } from '../../runtime/detached.ts';
 import { RawJson } from '../../json/raw.ts';
 
 export interface RawVariables {
@@ -143,15 +144,8 @@ function copyOf(record: object): Record<string, unknown> {
 function rawJson({ text, span, field }: ValueLocation): RawJson {
   const depth = nestingDepth(text, span);
   if (depth > maxNestingDepth) throw tooDeepError(field, depth);
-  return new RawJson(detachSlice(text.slice(span.start, span.end)));
-}
-
-/**
- * Copies a substring. In V8 a slice references its parent string, so a small cached value would otherwise retain the
- * whole request body.
- */
-function detachSlice(slice: string): string {
-  return ` ${slice}`.slice(1); // slicing a concatenation forces V8 to flatten it
+  // A small cached value would otherwise retain the whole request body.
+  return new RawJson(detached(text.slice(span.start, span.end)));
 }
 
 export function tooDeepError(field: string, depth: number): Error {

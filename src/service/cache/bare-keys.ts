@@ -5,7 +5,7 @@
 import { intentOf, type Cell } from '../../causality/cell.ts';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import { compareKeys } from '../../placement/key-order.ts';
-import { detached } from './sizes.ts';
+import { detached } from '../../runtime/detached.ts';
 
 export interface Row {
   readonly key: string;

@@ -9,7 +9,8 @@ import type { CacheEntry } from './cache-entry.ts';
 import type { CacheLookup } from './cache-lookup.ts';
 import type { Filled, Flight } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
-import { cellBytes, detached, nextExpiryMs } from './sizes.ts';
+import { detached } from '../../runtime/detached.ts';
+import { cellBytes, nextExpiryMs } from './sizes.ts';
 
 type Results = Map<string, ReadResult | undefined>;
 type KeyLookup = CacheLookup<Cell, Results>;

@@ -17,7 +17,8 @@ import type { CacheLookup } from './cache-lookup.ts';
 import { agreeingReplicas } from './cached-keys.ts';
 import type { Filled } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
-import { cellBytes, detached, detachedCell, nextExpiryMs } from './sizes.ts';
+import { detached } from '../../runtime/detached.ts';
+import { cellBytes, detachedCell, nextExpiryMs } from './sizes.ts';
 
 interface Page extends Rows {
   readonly receipt: Receipt;

@@ -1,4 +1,5 @@
 import type { Cell, Sibling } from '../../causality/cell.ts';
+import { detached } from '../../runtime/detached.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 
@@ -37,22 +38,25 @@ function decodedBytes(text: string): number {
   return bytes;
 }
 
-/** Returns a copy with its own memory. V8 keeps a whole string alive for any part that was cut from it. */
-export function detached(text: string): string {
-  return ` ${text}`.slice(1);
-}
-
 /** Like `detached`, for the strings that `decodeCell` cuts from its text. */
 export function detachedCell(cell: Cell): Cell {
-  const siblings = cell.siblings.map((sibling) => ({
+  const { siblings, context } = cell;
+  return { ...cell, siblings: siblings.map(detachedSibling), context: detachedVector(context) };
+}
+
+export function detachedSibling(sibling: Sibling): Sibling {
+  return {
     ...sibling,
     dot: { actor: detached(sibling.dot.actor), counter: sibling.dot.counter },
     writeId: detached(sibling.writeId),
     value: sibling.value && detached(sibling.value),
-  }));
-  const context = new Map<string, number>();
-  for (const [actor, counter] of cell.context) context.set(detached(actor), counter);
-  return { ...cell, siblings, context };
+  };
+}
+
+export function detachedVector(vector: Cell['context']): Cell['context'] {
+  const copy = new Map<string, number>();
+  for (const [actor, counter] of vector) copy.set(detached(actor), counter);
+  return copy;
 }
 
 /** Returns the first time after `nowMs` at which one of the cell's versions expires, or Infinity. */

@@ -1,4 +1,5 @@
 import { randomScale } from '../../../access/store/index-scan-limit.ts';
+import type { Workspace } from '../../../quotas/gateway-budget.ts';
 import type { Random } from '../../../runtime/random.ts';
 
 /** Ends the reads of a call. It becomes a short page or LIMIT_EXCEEDED. */
@@ -11,6 +12,11 @@ export class Exhausted extends Error {
     super(`the query has used up its ${resource}`);
     this.resource = resource;
   }
+}
+
+/** Charges memory to a field, or frees some if `bytes` is negative. Throws `Exhausted` or OVERLOADED. */
+export function hold(memory: Workspace, bytes: number): void {
+  if (!memory.resize(bytes)) throw new Exhausted('memory');
 }
 
 /** Quotas are charged for each thousand records, at the rate of a USER's long scans. */

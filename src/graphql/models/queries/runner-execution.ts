@@ -1,3 +1,4 @@
+import { valueBytes } from '../../../coordinator/range/page-fill.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { idColumn } from '../../../queries/conditions.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type Join,
 } from '../../../queries/joins.ts';
 import { matches, type Row } from '../../../queries/matches.ts';
+import { memberBytes } from '../../../queries/page-collector.ts';
 import {
   adviseIndex,
   orderings,
@@ -18,13 +20,14 @@ import {
   type PlanOptions,
 } from '../../../queries/plan.ts';
 import type { Filter, Query, RelatedFilter } from '../../../queries/query.ts';
+import type { Workspace } from '../../../quotas/gateway-budget.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { mapInSlices } from '../../../runtime/time-slices.ts';
 import { maxBatchSize } from '../../../service/request/validation.ts';
 import type { Entry } from '../../../service/store.ts';
-import { Exhausted, type ScanBudget } from './runner-budget.ts';
+import { Exhausted, hold, type ScanBudget } from './runner-budget.ts';
 import { lengthOf, type QueryReads } from './runner-reads.ts';
-import { toRow } from './runner-rows.ts';
+import { decodedBytes, toRow } from './runner-rows.ts';
 import { OpenScan } from './runner-scan.ts';
 
 export interface PlanReport {
@@ -47,6 +50,8 @@ export interface Planned {
 export interface Examined {
   readonly entry: Entry;
   readonly row: Row;
+  /** The memory of the entry and the row. */
+  readonly bytes: number;
   isMatch: boolean | undefined;
 }
 
@@ -60,8 +65,10 @@ export interface Task extends Planned {
   next(): readonly OpenScan[];
   /** The size of a scan's first read. Default: a share of one call. */
   readonly firstSize?: number | undefined;
-  /** Takes the next records of a scan, in its order, including those that do not match. */
-  add(scan: OpenScan, records: readonly Examined[]): void;
+  /** Takes a match. Those of one scan arrive in its order. */
+  add(record: Examined): void;
+  /** Called after the matches of a batch, with its last record, which need not match. */
+  endBatch?(scan: OpenScan, last: Examined | undefined): void;
 }
 
 export interface ExecutionDeps {
@@ -69,6 +76,7 @@ export interface ExecutionDeps {
   readonly clock: Clock;
   readonly reads: QueryReads;
   readonly budget: ScanBudget;
+  readonly memory: Workspace;
   /** Throws FORBIDDEN if the caller's credential excludes the model. */
   readonly indexesOf: (model: Model) => Promise<readonly ModelIndex[]>;
   readonly maxPageSize: number;
@@ -81,13 +89,20 @@ interface Step {
   readonly size: number;
 }
 
-/** The rows that one store call asks for, and the size of the values that it may return. */
-const [rowsPerCall, bytesPerCall] = [5_000, 32 * 1_048_576];
+/** The rows that one store call asks for, and the part of the field's memory that they may take. */
+const [rowsPerCall, memoryPerCall] = [5_000, 1 / 2];
+/** The approximate memory of an entry without its values, and of a scan. */
+const [entryBytes, scanBytes] = [600, 600];
 const [minFirstSize, maxFirstSize] = [10, 250];
 /** The first size of scans that are read together. Pages of this size share a statement on each replica. */
 const maxSharedSize = 100;
 /** Beyond these, reading a relation first is given up, and each record's relation is checked instead. */
 const leadingLimits = { ranges: 200, records: 5_000 };
+
+interface ReadScope {
+  readonly isRelated: boolean;
+  readonly report: PlanReport;
+}
 
 class CallTooLarge extends Error {}
 
@@ -109,19 +124,38 @@ export class Execution {
     queries: readonly Planned['query'][],
     order: Planned['order'],
   ): Promise<readonly Planned[]> {
-    const { models, budget, indexesOf } = this.#deps;
+    const { models, budget, memory, clock, indexesOf } = this.#deps;
     const indexes = await indexesOf(model);
-    const planned: Planned[] = [];
-    for (const original of queries) {
-      const leading = leadingRelations(models, model, original.filter);
-      const query = leading.length > 0 ? await this.#lead(model, original, leading) : original;
+    const finding = mapInSlices(clock, queries, (query) => ({
+      query,
+      leading: leadingRelations(models, model, query.filter),
+    }));
+    const led: Planned['query'][] = [];
+    for (const { query, leading } of finding instanceof Promise ? await finding : finding)
+      led.push(leading.length > 0 ? await this.#lead(model, query, leading) : query);
+    return mapInSlices(clock, led, (query) => {
       const plan = planQuery(model, query, { indexes, order });
-      // An empty range takes work too.
-      if (plan.scans.length > 1) budget.spend(plan.scans.length - 1);
-      if (plan.scans.length > 1 && budget.left <= 0) throw new Exhausted();
-      planned.push({ query, plan, order });
-    }
-    return planned;
+      if (plan.scans.length > 1) {
+        // An empty range takes work too.
+        budget.spend(plan.scans.length - 1);
+        if (budget.left <= 0) throw new Exhausted();
+        hold(memory, scanBytes * plan.scans.length);
+      }
+      return { query, plan, order };
+    });
+  }
+
+  /** Reads records that a task has examined before, and returns those that still match. */
+  async readAgain(model: Model, task: Task, keys: readonly string[]): Promise<readonly Examined[]> {
+    const { reads, clock, memory } = this.#deps;
+    const meter = { add: (bytes: number) => hold(memory, 2 * bytes) };
+    const context = { model, isRelated: false, omitValues: false, meter };
+    const [batch] = await reads.read([{ kind: 'keys', keys }], context);
+    const records = await mapInSlices(clock, batch?.edges ?? [], ({ entry }) =>
+      examine(model, task, entry),
+    );
+    await this.#decideRelations(model, [{ task, records }]);
+    return records.filter(({ isMatch }) => isMatch);
   }
 
   /** Reads until no task wants more. Throws `Exhausted`, which leaves each task at the end of a batch. */
@@ -162,47 +196,69 @@ export class Execution {
   }
 
   /** Returns false if the records were too large to hold together. Later calls then ask for fewer. */
-  async #read(
-    model: Model,
-    steps: readonly Step[],
-    { isRelated, report }: { isRelated: boolean; report: PlanReport },
-  ): Promise<boolean> {
-    const { reads, budget, clock } = this.#deps;
-    const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
-    const meter = this.#rowsPerCall > minFirstSize ? createMeter() : undefined;
-    const requests = steps.map(({ scan, size }) => scan.nextRead(size));
-    let batches;
+  async #read(model: Model, steps: readonly Step[], scope: ReadScope): Promise<boolean> {
+    const { memory } = this.#deps;
+    const rows = steps.reduce((sum, { size }) => sum + size, 0);
+    let heldBytes = 0;
+    const holdBatch = (bytes: number): void => {
+      if (rows > 1 && heldBytes + bytes > memoryPerCall * memory.maxBytes) throw new CallTooLarge();
+      if (!memory.resize(bytes)) throw rows > 1 ? new CallTooLarge() : new Exhausted('memory');
+      heldBytes += bytes;
+    };
     try {
-      batches = await reads.read(requests, { model, isRelated, omitValues, meter });
+      await this.#examine(model, steps, { ...scope, holdBatch });
+      return true;
     } catch (error) {
       if (!(error instanceof CallTooLarge)) throw error;
-      this.#rowsPerCall = Math.floor(this.#rowsPerCall / 8);
+      this.#rowsPerCall = Math.ceil(rows / 4);
       return false;
+    } finally {
+      memory.resize(-heldBytes);
     }
+  }
+
+  /** Reads one batch for each step, and passes it to its task. No task gets any if `holdBatch` throws. */
+  async #examine(
+    model: Model,
+    steps: readonly Step[],
+    { isRelated, report, holdBatch }: ReadScope & { holdBatch: (bytes: number) => void },
+  ): Promise<void> {
+    const { reads, budget, clock } = this.#deps;
+    const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
+    const meter = { add: (bytes: number) => holdBatch(2 * bytes) };
+    const requests = steps.map(({ scan, size }) => scan.nextRead(size));
+    const batches = await reads.read(requests, { model, isRelated, omitValues, meter });
     const results = [];
-    for (const [at, { task, scan, size }] of steps.entries()) {
+    for (const [at, step] of steps.entries()) {
       const batch = batches[at];
       if (!batch) throw new Error('a read has no result');
-      const entries = scan.entriesOf(batch);
-      const check = (entry: Entry): Examined => examine(model, task, entry);
-      // A wide filter can take long on large values. That of an exact scan has only a few conditions.
-      const examining = scan.scan.isExact ? entries.map(check) : mapInSlices(clock, entries, check);
+      const examining = mapInSlices(clock, step.scan.entriesOf(batch), (entry) => {
+        const record = examine(model, step.task, entry);
+        holdBatch(record.bytes - 2 * valueBytes(entry.cell));
+        return record;
+      });
       const records = examining instanceof Promise ? await examining : examining;
       const pause = reads.pause();
       if (pause) await pause;
+      results.push({ ...step, batch, records });
+    }
+    for (const { task, scan, size, batch } of results) {
       const count = scan.scan.source.kind === 'keys' ? size : lengthOf(batch);
       budget.spend(count, task.keyWeight);
       report.examined += count;
-      results.push({ task, scan, size, batch, records });
     }
     if (results.some(({ records }) => records.some(({ isMatch }) => isMatch === undefined)))
       await this.#decideRelations(model, results);
-    for (const { task, scan, size, batch, records } of results) {
-      scan.advance(batch, size);
-      task.add(scan, records);
-      if (batch.bareKeys) task.addKeys?.(batch.bareKeys);
-    }
-    return true;
+    const deliveries = results.flatMap(({ task, scan, size, batch, records }) => [
+      ...records.filter(({ isMatch }) => isMatch).map((record) => () => task.add(record)),
+      () => {
+        scan.advance(batch, size);
+        task.endBatch?.(scan, records.at(-1));
+        if (batch.bareKeys) task.addKeys?.(batch.bareKeys);
+      },
+    ]);
+    const delivering = mapInSlices(clock, deliveries, (deliver) => deliver());
+    if (delivering instanceof Promise) await delivering;
   }
 
   /** Checks one relation at a time, for all records that are still undecided. */
@@ -223,11 +279,12 @@ export class Execution {
       const ids = open.flatMap(({ record }) => idsIn(record.row, join.own));
       await this.#checkIds(related, join, ids);
       joins.set(related, join);
-      for (const { record, filter } of open)
+      await mapInSlices(this.#deps.clock, open, ({ record, filter }) => {
         record.isMatch = matches(filter, record.row, (one) => {
           const own = joins.get(one)?.own;
           return own && idsIn(record.row, own).some((id) => this.#verdicts.get(one)?.get(id));
         });
+      });
       open = open.filter(({ record }) => record.isMatch === undefined);
     }
   }
@@ -239,6 +296,7 @@ export class Execution {
     const ids = [...new Set(all)].filter((id) => !verdicts.has(id));
     if (ids.length === 0) return;
     if (ids.length > this.#deps.budget.left) throw new Exhausted();
+    for (const id of ids) hold(this.#deps.memory, memberBytes(id));
     // A `@belongsTo` reads all its keys in one query. A `@hasMany` has one for each parent, which ends at a match.
     const isByKey = theirs === idColumn;
     const queries = (isByKey ? [ids] : ids.map((id) => [id])).map((some) => {
@@ -312,9 +370,7 @@ export function forEachMatch(
     ...planned,
     scans,
     next: () => scans.filter(({ isDone }) => !isDone),
-    add(_scan, records) {
-      for (const { row, isMatch } of records) if (isMatch) use(row);
-    },
+    add: ({ row }) => void use(row),
   };
 }
 
@@ -325,9 +381,10 @@ export function countOf(scans: readonly OpenScan[]): number {
 const undecided = (): undefined => undefined;
 
 function examine({ shape }: Model, { keyWeight, query }: Task, entry: Entry): Examined {
-  if (keyWeight !== undefined) return { entry, row: { id: entry.key, values: {} }, isMatch: true };
-  const row = toRow(shape, entry);
-  return { entry, row, isMatch: matches(query.filter, row, undecided) };
+  const row = keyWeight === undefined ? toRow(shape, entry) : { id: entry.key, values: {} };
+  const bytes = entryBytes + 2 * valueBytes(entry.cell) + decodedBytes(row.values);
+  const isMatch = keyWeight !== undefined || matches(query.filter, row, undecided);
+  return { entry, row, bytes, isMatch };
 }
 
 function* splitIntoCalls(steps: readonly Step[], maxRows: number): Generator<readonly Step[]> {
@@ -342,14 +399,4 @@ function* splitIntoCalls(steps: readonly Step[], maxRows: number): Generator<rea
     rows += step.size;
   }
   yield call;
-}
-
-function createMeter(): { add(bytes: number): void } {
-  let total = 0;
-  return {
-    add(bytes) {
-      total += bytes;
-      if (total > bytesPerCall) throw new CallTooLarge();
-    },
-  };
 }

@@ -3,8 +3,9 @@ import { PageCollector, type PageSize, type Sortable } from '../../../queries/pa
 import { orderings, type Plan } from '../../../queries/plan.ts';
 import { frontierOf, placeOf } from '../../../queries/scan-marks.ts';
 import type { Mark, SortOrder } from '../../../queries/sort-order.ts';
+import type { Workspace } from '../../../quotas/gateway-budget.ts';
 import type { Entry, Page } from '../../../service/store.ts';
-import { Exhausted } from './runner-budget.ts';
+import { hold } from './runner-budget.ts';
 import { digestOf, type Position, type QueryCursors } from './runner-cursors.ts';
 import { countOf, type Examined, type Planned, type Task } from './runner-execution.ts';
 import { OpenScan } from './runner-scan.ts';
@@ -19,15 +20,13 @@ export interface PageRequest {
   readonly isLate: () => boolean;
   /** Identifies the current build of an index, to which the store's cursors are bound. */
   readonly indexIdOf: (name: string) => string | undefined;
-  /** The size of the records on the pages, and of those that wait for their place. */
+  readonly memory: Workspace;
+  /** The memory of the records on the pages, and of those that wait for their place. */
   readonly held: { bytes: number };
 }
 
-interface Item extends Sortable {
-  readonly entry: Entry;
-}
+type Item = Sortable<Entry>;
 
-export const maxHeldBytes = 64 * 1_048_576;
 const maxPageSize = 1_000;
 const minFilteredSize = 50;
 
@@ -80,16 +79,18 @@ export class PageTask implements Task {
     return this.#unfinished().flatMap(([scan, { frontier }]) => (isNeeded(frontier) ? scan : []));
   }
 
-  add(scan: OpenScan, records: readonly Examined[]): void {
-    const { order, start, end, held } = this.#request;
-    for (const { entry, row, isMatch } of records) {
-      if (!isMatch) continue;
-      const key = order.keyOf(row);
-      if (start && order.compare(key, start.mark) <= 0) continue;
-      if (end && !order.isBeforeEnd(key, end.mark)) continue;
-      this.#collector.add({ id: row.id, key, entry, bytes: valueBytes(entry.cell) });
-    }
-    const [last, before] = [records.at(-1), this.#progress.get(scan)];
+  add({ entry, row, bytes: contentBytes }: Examined): void {
+    const { order, start, end } = this.#request;
+    const key = order.keyOf(row);
+    if (start && order.compare(key, start.mark) <= 0) return;
+    if (end && !order.isBeforeEnd(key, end.mark)) return;
+    const bytes = valueBytes(entry.cell);
+    this.#collector.add({ id: row.id, key, bytes, content: entry, contentBytes });
+  }
+
+  endBatch(scan: OpenScan, last: Examined | undefined): void {
+    const { order, size, held, memory } = this.#request;
+    const before = this.#progress.get(scan);
     if (last && before) {
       const lastKey = order.keyOf(last.row);
       const reached = frontierOf(scan.scan, order, lastKey, scan.isReverse);
@@ -97,10 +98,29 @@ export class PageTask implements Task {
       this.#progress.set(scan, { frontier, lastKey });
     }
     this.#collector.advance(this.#frontier());
-    const { heldBytes } = this.#collector;
-    held.bytes += heldBytes - this.#heldBytes;
-    this.#heldBytes = heldBytes;
-    if (held.bytes > maxHeldBytes) throw new Exhausted('memory');
+    // Small records are cheaper to keep than to read again.
+    if (held.bytes + this.#collector.heldBytes - this.#heldBytes > size.bytes)
+      this.#collector.shed();
+    const change = this.#collector.heldBytes - this.#heldBytes;
+    hold(memory, change);
+    held.bytes += change;
+    this.#heldBytes += change;
+  }
+
+  /** The records on the page of which only the sort keys were kept. */
+  get shedIds(): readonly string[] {
+    return this.#collector.items.filter(({ content }) => !content).map(({ id }) => id);
+  }
+
+  /** Takes the records of `shedIds` that still match. One that has moved since it was sorted stays off the page. */
+  restore(records: readonly Examined[]): void {
+    const { order } = this.#request;
+    const byId = new Map(records.map((record) => [record.row.id, record]));
+    for (const item of this.#collector.items) {
+      const record = byId.get(item.id);
+      if (record && order.compare(order.keyOf(record.row), item.key) === 0)
+        item.content = record.entry;
+    }
   }
 
   /** Returns undefined if the page is incomplete and cannot end early. */
@@ -109,11 +129,16 @@ export class PageTask implements Task {
     const hasMore = this.#hasMore();
     const stop = hasMore === undefined ? this.#shortPageEnd() : undefined;
     if (hasMore === undefined && !stop) return undefined;
-    const edges = this.#collector.items.map((item) => new QueryEdge(item, cursors));
+    const { items } = this.#collector;
+    const edges: QueryEdge[] = [];
+    for (const { content, key } of items)
+      if (content) edges.push(new QueryEdge(content, key, cursors));
+    const last = items.at(-1);
+    const position = stop ?? (last && !last.content ? { mark: last.key } : undefined);
     // As in a range, a cursor implies that a record existed on its other side.
     const hasEarlier = start !== undefined || size.offset > 0;
     const hasLater = hasMore ?? true;
-    const cursor = stop && cursors.sign(stop);
+    const cursor = position && cursors.sign(position);
     if (!order.isBackward)
       return {
         edges,
@@ -199,7 +224,7 @@ class QueryEdge {
   readonly #mark: Mark;
   readonly #cursors: QueryCursors;
 
-  constructor({ entry, key }: Item, cursors: QueryCursors) {
+  constructor(entry: Entry, key: Mark, cursors: QueryCursors) {
     this.entry = entry;
     this.#mark = key;
     this.#cursors = cursors;

@@ -1,6 +1,7 @@
 import { StoreError } from '../../../errors.ts';
 import type { Field, RecordShape } from '../../../models/model.ts';
 import type { Row } from '../../../queries/matches.ts';
+import { detached } from '../../../runtime/detached.ts';
 import { currentVersion } from '../../../service/entry.ts';
 import type { Entry } from '../../../service/store.ts';
 import { decodeValues, Misfit } from '../reads/decode-values.ts';
@@ -11,14 +12,25 @@ import { toValues } from '../record.ts';
  * would list it, so the record keeps its place in lists and counts, and shows its error there.
  */
 export function toRow(shape: RecordShape, entry: Entry): Row {
-  const { key: id, live } = entry;
-  const version = currentVersion(entry) ?? live[0];
+  // Sorts and counts keep IDs, and a key is cut from the same text as its value.
+  const id = detached(entry.key);
+  const version = currentVersion(entry) ?? entry.live[0];
   if (!version) return { id, values: {} };
   const values = toValues(shape, entry, version);
   if (!(values instanceof StoreError)) return { id, values };
   const text = version.value ?? 'null';
   const fields = shape.fields.map((field) => [field.name, salvage(shape, field, text)] as const);
   return { id, values: Object.fromEntries(fields) };
+}
+
+/** Estimates the memory of decoded values. A list of small objects takes many times the size of its text. */
+export function decodedBytes(value: unknown): number {
+  if (typeof value === 'string') return 24 + 2 * value.length;
+  if (typeof value !== 'object' || value === null) return 16;
+  let bytes = 32;
+  if (Array.isArray(value)) for (const item of value) bytes += decodedBytes(item);
+  else for (const name in value) bytes += decodedBytes((value as Row['values'])[name]);
+  return bytes;
 }
 
 function salvage(shape: RecordShape, field: Field, text: string): unknown {

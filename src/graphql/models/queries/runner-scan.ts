@@ -1,3 +1,4 @@
+import { valueBytes } from '../../../coordinator/range/page-fill.ts';
 import { keyAfter, type KeyBounds } from '../../../placement/key-bounds.ts';
 import { compareKeys } from '../../../placement/key-order.ts';
 import { intersect, isKeyBound } from '../../../queries/conditions.ts';
@@ -13,6 +14,8 @@ interface Window {
   readonly lower?: Place | undefined;
   readonly upper?: Place | undefined;
 }
+
+const maxKeptBytes = 1_024;
 
 /** Tracks how far one scan of a plan has been read. */
 export class OpenScan {
@@ -30,7 +33,7 @@ export class OpenScan {
   readonly #window: Window;
   readonly #source: Source;
   /** Its cursor is signed only if the scan continues. */
-  #lastEdge: Batch['edges'][number] | undefined;
+  #lastEdge: { readonly cursor: string } | undefined;
 
   constructor(scan: Scan, window: Window = {}) {
     const source = narrow(scan.source, window);
@@ -84,7 +87,10 @@ export class OpenScan {
     this.isDone = !(this.isReverse ? batch.hasPreviousPage : batch.hasNextPage);
     this.hasNextRow = !this.isDone && stop === undefined;
     this.stoppedAt = stop;
-    this.#lastEdge = this.isReverse ? edges[0] : edges.at(-1);
+    const last = this.isDone ? undefined : edges.at(this.isReverse ? 0 : -1);
+    // An edge keeps its record in memory, and a query can have thousands of scans.
+    const isLarge = last !== undefined && valueBytes(last.entry.cell) > maxKeptBytes;
+    this.#lastEdge = isLarge ? { cursor: last.cursor } : last;
   }
 }
 

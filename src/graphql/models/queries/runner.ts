@@ -4,18 +4,22 @@ import { collationAt, type IndexInput } from '../../../indexing/definition.ts';
 import { keyspaceFor } from '../../../models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { joinOf, relationsIn } from '../../../queries/joins.ts';
+import { memberBytes } from '../../../queries/page-collector.ts';
 import { orderings, planQuery } from '../../../queries/plan.ts';
 import type { Filter, GroupedSummary, Query, SummaryRequest } from '../../../queries/query.ts';
 import { SortOrder } from '../../../queries/sort-order.ts';
 import { Summarizer } from '../../../queries/summarizer.ts';
+import type { Workspace } from '../../../quotas/gateway-budget.ts';
+import { detached } from '../../../runtime/detached.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import type { Random } from '../../../runtime/random.ts';
+import { mapInSlices } from '../../../runtime/time-slices.ts';
 import type { Index, PageArguments } from '../../../service/indexes/index-api.ts';
 import { checkInteger, checkPage } from '../../../service/request/validation.ts';
 import type { ConsistencyOptions, RangeResult, StoreResult } from '../../../service/store.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { RequestContext } from '../../request-context.ts';
-import { Exhausted, ScanBudget } from './runner-budget.ts';
+import { Exhausted, hold, ScanBudget } from './runner-budget.ts';
 import { QueryCursors } from './runner-cursors.ts';
 import {
   Execution,
@@ -24,7 +28,7 @@ import {
   type PlanReport,
   type Task,
 } from './runner-execution.ts';
-import { maxHeldBytes, PageTask, type PageRequest } from './runner-page.ts';
+import { PageTask, type PageRequest } from './runner-page.ts';
 import { IndexUnavailable, QueryReads, type ReadDeps } from './runner-reads.ts';
 import { toRow } from './runner-rows.ts';
 
@@ -34,6 +38,8 @@ export interface QueryRunnerDeps extends ReadDeps {
   readonly maxScannedRecords: number;
   readonly pageBytes: number;
   readonly random: Random;
+  /** Returns the memory for one field, which is charged to the caller. */
+  readonly openWorkspace: () => Workspace;
   /** Charges the caller's quotas for records that were examined. */
   readonly charge?: (cost: number) => void;
 }
@@ -75,6 +81,7 @@ export function queryRunnerFor(
     models,
     maxScannedRecords: queryLimits.scannedRecords,
     pageBytes: queryLimits.pageBytes,
+    openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
     charge(cost) {
       admission.chargeScan(caller, cost);
     },
@@ -88,10 +95,24 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
   const operation = { deps, plans, budget: new ScanBudget({ maxScannedRecords, charge, random }) };
   return {
     plans,
-    pages: (queries, page, options) =>
-      attempt(operation, queries, options, (run) => readPages(run, queries, page)),
-    summaries: (queries, request, options) =>
-      attempt(operation, queries, options, (run) => readSummaries(run, queries, request)),
+    // The response is charged once the workspace has been released, so that nothing counts twice.
+    async pages(queries, page, options) {
+      const pages = await attempt(operation, queries, options, (run) =>
+        readPages(run, queries, page),
+      );
+      for (const { edges } of options.omitValues ? [] : pages)
+        for (const { entry } of edges) options.responseSize?.add(valueBytes(entry.cell));
+      return pages;
+    },
+    async summaries(queries, request, options) {
+      const summaries = await attempt(operation, queries, options, (run) =>
+        readSummaries(run, queries, request),
+      );
+      for (const { groupLists } of summaries)
+        for (const { key } of groupLists.flat())
+          options.responseSize?.add(JSON.stringify(key).length);
+      return summaries;
+    },
   };
 }
 
@@ -104,8 +125,8 @@ interface Operation {
 interface Run {
   readonly deps: QueryRunnerDeps;
   readonly budget: ScanBudget;
+  readonly memory: Workspace;
   readonly model: Model;
-  readonly options: ConsistencyOptions;
   readonly reads: QueryReads;
   readonly execution: Execution;
   /** The model's indexes, as its keyspace has them. */
@@ -136,22 +157,27 @@ async function attempt<Result>(
   const stored = await storedOf(model);
   for (;;) {
     const indexes = usable(model, stored);
+    const memory = deps.openWorkspace();
     const execution = new Execution({
       models,
       clock: deps.clock,
       reads,
       budget,
+      memory,
       indexesOf: async (of) => (of === model ? indexes : usable(of, await storedOf(of))),
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
       report: (plan) => plans.push(plan),
     });
     try {
-      return await work({ deps, budget, model, options, reads, execution, stored, indexes });
+      return await work({ deps, budget, memory, model, reads, execution, stored, indexes });
     } catch (error) {
-      if (error instanceof Exhausted) throw limitError(deps, model, error, unavailable);
+      if (error instanceof Exhausted)
+        throw limitError({ ...deps, memory }, model, error, unavailable);
       if (!(error instanceof IndexUnavailable)) throw error;
       unavailable.push(error);
+    } finally {
+      memory.release();
     }
   }
 }
@@ -183,7 +209,7 @@ async function readPages(
   queries: readonly Query[],
   args: Parameters<QueryRunner['pages']>[1],
 ): Promise<readonly RangeResult[]> {
-  const { deps, model, execution, reads, options } = run;
+  const { deps, model, execution, reads } = run;
   const request = await toPageRequest(run, queries[0]?.order ?? [], args);
   const planned = await execution.plan(model, queries, 'preferred');
   // A sort suits a small selection. For a large one, a wider scan that is already in order does less work.
@@ -203,11 +229,12 @@ async function readPages(
     if (!(error instanceof Exhausted)) throw error;
     exhausted = error;
   }
+  for (const task of tasks) {
+    const { shedIds } = task;
+    if (shedIds.length > 0) task.restore(await execution.readAgain(model, task, shedIds));
+  }
   const pages = tasks.map((task) => task.result());
   if (!pages.every((page) => page !== undefined)) throw exhausted ?? new Exhausted();
-  if (!options.omitValues)
-    for (const { edges } of pages)
-      for (const { entry } of edges) options.responseSize?.add(valueBytes(entry.cell));
   const shared = await reads.finish(model);
   return pages.map((page) => Object.assign(page, shared));
 }
@@ -223,7 +250,7 @@ function orderedAlternative(
 }
 
 async function toPageRequest(
-  { deps, model, reads, stored }: Run,
+  { deps, model, reads, stored, memory }: Run,
   fields: Query['order'],
   args: Parameters<QueryRunner['pages']>[1],
 ): Promise<PageRequest> {
@@ -248,6 +275,7 @@ async function toPageRequest(
     end: reverse ? lower : upper,
     isLate: () => reads.isLate,
     indexIdOf: (name) => stored.find((index) => index.name === name)?.id,
+    memory,
     held: { bytes: 0 },
   };
 }
@@ -256,25 +284,28 @@ async function toPageRequest(
 const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
 
 async function readSummaries(
-  { deps, model, execution, reads, budget, options }: Run,
+  { deps, model, execution, reads, budget, memory }: Run,
   queries: readonly Query[],
   request: SummaryRequest,
 ): Promise<readonly SummaryResult[]> {
   const isCount = request.aggregates.length === 0 && !request.groupBy;
-  let heldBytes = 0;
-  const hold = (bytes: number): void => {
-    heldBytes += bytes;
-    if (heldBytes > maxHeldBytes) throw new Exhausted('memory');
+  const limits = {
+    maxCandidates: deps.maxScannedRecords,
+    hold: (bytes: number) => hold(memory, bytes),
   };
-  const limits = { maxCandidates: deps.maxScannedRecords, hold };
   const parts = (await execution.plan(model, queries, 'ignored')).map((planned) => {
     const { scans } = planned.plan;
     const summarizer = new Summarizer(model.shape, request, limits);
     // Otherwise a record can be in two scans, or move ahead of one.
     const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
+    const isNew = (id: string): boolean => {
+      if (!seen || seen.has(id)) return !seen;
+      hold(memory, memberBytes(id));
+      seen.add(detached(id));
+      return true;
+    };
     const all = forEachMatch(planned, (row) => {
-      if (seen?.has(row.id)) return;
-      seen?.add(row.id);
+      if (!isNew(row.id)) return;
       const groups = summarizer.add(row);
       if (groups < 2) return;
       budget.spend(groups - 1);
@@ -285,11 +316,8 @@ async function readSummaries(
     });
     const needsValues = !isCount || scans.some(({ isExact }) => !isExact);
     const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
-    const addKeys = (keys: readonly string[]): void => {
-      const before = seen?.size ?? 0;
-      if (seen) for (const key of keys) seen.add(key);
-      summarizer.addCount(seen ? seen.size - before : keys.length);
-    };
+    const addKeys = (keys: readonly string[]): void =>
+      summarizer.addCount((seen ? keys.filter(isNew) : keys).length);
     const task: Task = needsValues ? all : { ...all, keyWeight, addKeys };
     return { task, summarizer };
   });
@@ -298,22 +326,20 @@ async function readSummaries(
     parts.map(({ task }) => task),
   );
   const shared = await reads.finish(model);
-  return parts.map(({ summarizer }) => {
-    const summary = summarizer.result();
-    for (const { key } of summary.groupLists.flat())
-      options.responseSize?.add(JSON.stringify(key).length);
-    return { ...summary, ...shared };
-  });
+  return mapInSlices(deps.clock, parts, ({ summarizer }) => ({
+    ...summarizer.result(),
+    ...shared,
+  }));
 }
 
 /** The message has no counts, because a USER may see it. */
 function limitError(
-  { maxScannedRecords }: QueryRunnerDeps,
+  { maxScannedRecords, memory }: QueryRunnerDeps & Pick<Run, 'memory'>,
   { name }: Model,
   { resource, advice }: Exhausted,
   unavailable: readonly IndexUnavailable[],
 ): StoreError {
-  const limit = resource === 'records' ? maxScannedRecords : maxHeldBytes;
+  const limit = resource === 'records' ? maxScannedRecords : memory.maxBytes;
   const problem =
     resource === 'records'
       ? `would examine too many records (limit ${limit} for one operation)`

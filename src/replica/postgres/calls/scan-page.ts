@@ -1,21 +1,32 @@
 import { SharedPages, type ScanPage } from '../../replica.ts';
+import { detached } from '../../../runtime/detached.ts';
 import { FieldReader } from './rows.ts';
 import { rowSeparator } from '../statements/scan-statements.ts';
 
 type Cells = ScanPage['cells'];
 
+/** Beyond this, each row is copied, so that a caller that keeps one row of a page does not keep them all. */
+const maxSharedChars = 65_536;
+
 /** Parses a page from `scanCells`. Rows identical to those in `shared` are reused instead of decoded again. */
 export function parsePage(text: string | null, shared: SharedPages = new SharedPages()): Cells {
   if (text === null) return [];
   if (text === shared.text) return shared.cells;
+  const isLarge = text.length > maxSharedChars;
   const rows = text.split(rowSeparator);
-  const cells = shared.text === '' ? rows.map(parseRow) : parseChangedRows(shared, rows);
-  return Object.assign(shared, { text, rows, cells }).cells;
-}
-
-function parseChangedRows(shared: SharedPages, rows: readonly string[]): Cells {
-  const previous = new Map(shared.rows.map((row, index) => [row, shared.cells[index]]));
-  return rows.map((row) => previous.get(row) ?? parseRow(row));
+  let places: ReadonlyMap<string, number> | undefined;
+  const placeOf = (row: string, at: number): number => {
+    if (shared.rows[at] === row) return at;
+    places ??= new Map(shared.rows.map((known, index) => [known, index]));
+    return places.get(row) ?? -1;
+  };
+  const cells = rows.map((row, at) => {
+    const place = shared.rows.length > 0 ? placeOf(row, at) : -1;
+    if (place < 0) return parseRow((rows[at] = isLarge ? detached(row) : row));
+    rows[at] = shared.rows[place] ?? row;
+    return shared.cells[place] ?? parseRow(row);
+  });
+  return Object.assign(shared, { text: isLarge ? '' : text, rows, cells }).cells;
 }
 
 function parseRow(row: string): Cells[number] {

@@ -45,6 +45,7 @@ export function withRunner(body, { settings, ...options } = {}) {
         models: new Map(compiled.models.map((model) => [model.name, model])),
         maxScannedRecords: 50_000,
         pageBytes: 4_194_304,
+        openWorkspace: () => services.admission.budget.openWorkspace(),
         ...changes,
       });
     const page = async (query, args, changes) =>

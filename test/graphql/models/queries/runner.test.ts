@@ -3,6 +3,7 @@ import { StoreError } from '../../../../src/errors.ts';
 import { matches } from '../../../../src/queries/matches.ts';
 import * as f from '../../../queries/filters.ts';
 import { runSeed as seed } from '../../../support/seed.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../../../src/quotas/gateway-budget.ts';
 import { admin, user, withModels } from '../support.ts';
 import { idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
 
@@ -327,13 +328,72 @@ describe('a long scan', () => {
       expect(pauses).toBeGreaterThan(0);
     }));
 
-  test('asks for fewer records if they are large, and a sort refuses to hold too many', () =>
+  test('asks for fewer records if they are large', () =>
     withRunner(async (world) => {
       const { calls, store } = await repeating(world, 600, 200_000);
-      expect(await world.count({ filter: f.isNull('rank') }, { store })).toBe(600);
+      const changes = { store, ...budgetOf(32_000_000) };
+      expect(await world.count({ filter: f.isNull('rank') }, changes)).toBe(600);
       expect(calls.every(({ first }) => first < 100)).toBe(true);
-      const deep = world.page({ order: 'size' }, { offset: 500 }, { store });
-      expect(await failureOf(deep)).toMatch('would hold too much data');
+    }));
+});
+
+/** Returns a budget of this size, and the dependency that charges a runner to it. */
+function budgetOf(bytes) {
+  const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes });
+  return { budget, openWorkspace: () => budget.openWorkspace() };
+}
+
+describe("the gateway's memory budget", () => {
+  // The titles take 1.2 MB, and one field may hold 600 KB.
+  const tasks = numbered(300, (n) => ({ size: (n * 7) % 300, title: `${n}`.padEnd(4_000, 'a') }));
+  const bySize = tasks.toSorted(([, a], [, b]) => a.size - b.size).map(([id]) => id);
+  const small = () => ({ ...budgetOf(200_000), pageBytes: 50_000 });
+  const groups = { aggregates: [], groupBy: [['title']], groupLists: [{ byKey: 'ASC', first: 1 }] };
+
+  test('a sort keeps only the keys of the records that it skips', () =>
+    withRunner(async ({ fill, page }) => {
+      await fill('Task', tasks);
+      for (const offset of [0, 100, 295]) {
+        const changes = small();
+        const found = await page({ order: 'size' }, { offset, first: 5 }, changes);
+        expect(idsOf(found)).toEqual(bySize.slice(offset, offset + 5));
+        expect(found.edges.every(({ entry }) => entry.live[0].value.length > 4_000)).toBe(true);
+        expect(changes.budget.bytes).toBe(0);
+      }
+    }));
+
+  test('a record that leaves its place before it is read again is not on the page', () =>
+    withRunner(async ({ fill, page, store, put }) => {
+      await fill(
+        'Task',
+        tasks.map(([id, task], n) => [id, { ...task, size: 300 - n }]),
+      );
+      const getMany = async (caller, request, options) => {
+        await put('Task', request.keys.at(-1), { size: 0 });
+        return store.getMany(caller, request, options);
+      };
+      const changes = { ...small(), store: { ...store, getMany } };
+      const found = await page({ order: 'size' }, { offset: 200, first: 3 }, changes);
+      expect(idsOf(found)).toEqual(['t00099', 't00098']);
+      const next = await page({ order: 'size' }, { after: found.endCursor, first: 1 });
+      expect(idsOf(next)).toEqual(['t00096']);
+    }));
+
+  test('a field that cannot fit gets LIMIT_EXCEEDED, and one that must wait for others OVERLOADED', () =>
+    withRunner(async ({ fill, page, runner }) => {
+      await fill('Task', tasks);
+      const queries = [
+        (changes) => page({ order: 'size title' }, { offset: 290 }, changes),
+        (changes) => runner(changes).summaries([toQuery({})], groups, {}),
+      ];
+      for (const query of queries) {
+        const [tight, busy] = [small(), budgetOf(4_000_000)];
+        expect(await failureOf(query(tight))).toMatch('would hold too much data (limit 600000');
+        await query(busy);
+        busy.budget.reserve().grow(3_450_000);
+        await expect(query(busy)).rejects.toMatchObject({ code: 'OVERLOADED' });
+        expect([tight.budget.bytes, busy.budget.bytes]).toEqual([0, 3_450_000]);
+      }
     }));
 });
 

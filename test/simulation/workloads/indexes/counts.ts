@@ -1,4 +1,5 @@
 import { compileSchema } from '../../../../src/graphql/models/compile/compile-schema.ts';
+import { GatewayBudget } from '../../../../src/quotas/gateway-budget.ts';
 import { createQueryRunner } from '../../../../src/graphql/models/queries/runner.ts';
 import { createExecutableSchema } from '../../../../src/graphql/schema.ts';
 import type { Model } from '../../../../src/models/model.ts';
@@ -74,6 +75,7 @@ export async function randomCount(
       random,
       maxScannedRecords: 1_000,
       pageBytes: 1_000_000,
+      openWorkspace: () => new GatewayBudget().openWorkspace(),
     });
     const [page] = lists ? await runner.pages(queries, { first: 100 }, options) : [];
     const [summary] = lists ? [] : await runner.summaries(queries, { aggregates: [] }, options);
