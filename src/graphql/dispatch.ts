@@ -1,13 +1,8 @@
-import {
-  getOperationAST,
-  Kind,
-  subscribe,
-  type ExecutionArgs,
-  type ExecutionResult,
-} from 'graphql';
+import { getOperationAST, Kind, type ExecutionArgs, type ExecutionResult } from 'graphql';
 import { badInput } from '../errors.ts';
 import { selectedFields } from './documents/selected-fields.ts';
 import { fragmentsOf } from './execution/compiled-document.ts';
+import { subscribeMetered } from './execution/run-metered.ts';
 import type { Executor, Operation as BaseOperation, Runner } from './execution/runner.ts';
 import type { SchemaSelector, Selection } from './tenant-schemas/schema-selector.ts';
 import { subscribeToModels } from './tenant-schemas/typed-subscription.ts';
@@ -19,10 +14,13 @@ export interface Operation extends BaseOperation {
 
 type Started = ExecutionResult | AsyncIterator<ExecutionResult>;
 
+const subscribeToBase: Executor = (args) =>
+  subscribeMetered(args, (rootValue, execute) => execute({ ...args, rootValue }));
+
 /** Runs each operation against its schema: the base schema or the tenant's. */
 export function createDispatch(baseRunner: Runner, selector: SchemaSelector) {
   const subscriberFor = (models: Selection): Executor =>
-    models?.pushed.version ? (args) => subscribeToModels(args, models, selector) : subscribe;
+    models?.pushed.version ? (args) => subscribeToModels(args, models, selector) : subscribeToBase;
 
   async function startOnce(operation: Operation): Promise<Started> {
     const { models, host } = operation;

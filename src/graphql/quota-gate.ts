@@ -29,7 +29,7 @@ export interface QuotaGate {
    * because the request may be an administrative one.
    */
   checkBeforeBody(principal: Principal): Reservation;
-  /** Returns a reservation for the bytes of an incomplete WebSocket message. */
+  /** Returns a reservation for the bytes of a WebSocket message that is partly received or sent. */
   reserveIncoming(principal: Principal | undefined): Reservation;
   /** Charges a USER for an operation before its document is parsed. Throws LIMIT_EXCEEDED. */
   chargeUser(principal: Principal): void;

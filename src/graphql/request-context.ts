@@ -1,4 +1,4 @@
-import type { ReadHorizon, StepAside, ResponseSizeMeter, Store } from '../service/store.ts';
+import type { ReadHorizon, StepAside, Store } from '../service/store.ts';
 import type { JobReporter } from '../service/jobs/job.ts';
 import type { Marker } from '../service/marks/marker.ts';
 import type { SchemaService } from '../service/schemas/push-api.ts';
@@ -12,7 +12,7 @@ import type { Random } from '../runtime/random.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Account } from '../quotas/account.ts';
 import type { Admission } from '../quotas/admission.ts';
-import type { Reservation } from '../quotas/gateway-budget.ts';
+import type { Reservation, ResponseMeter } from '../quotas/gateway-budget.ts';
 import type { UsageReport } from '../quotas/usage.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
 import { hasRole, type Principal } from '../tenancy/principal.ts';
@@ -79,7 +79,7 @@ export interface RequestContext extends Services {
   /** Request bytes that the transport has not already reserved in the gateway's budget. */
   readonly unreservedBytes: number;
   readonly reads: ReadLoader;
-  readonly responseSize: ResponseSizeMeter;
+  readonly responseSize: ResponseMeter;
   /** Holds the response's bytes. */
   readonly reservation: Reservation;
   /** The same reservation, if the transport has none. It is then released when the operation ends. */

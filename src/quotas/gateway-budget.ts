@@ -76,7 +76,7 @@ export interface ByteHolder {
  * immediately, before it uses memory. Of the operations in flight, `queue` decides which run and which wait.
  *
  * Invariant: at most `operations` are in flight, and held bytes exceed `bytes` by less than one chunk (plus the
- * operator reserve).
+ * operator reserve, and what `Reservation.force` has added).
  * Invariant: a tenant holds at most `maxShareRatio` times the free budget, so some is always left (Choudhury and Hahne,
  * "Dynamic queue length thresholds", 1998). A user holds at most as much as is free, so at most half of the total.
  */
@@ -171,6 +171,10 @@ export class Reservation {
     this.#isOperator = isOperator;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Reserves the fixed per-request overhead. Throws OVERLOADED. */
   start(): this {
     this.grow(requestOverheadBytes);
@@ -184,6 +188,12 @@ export class Reservation {
   grow(bytes: number): void {
     if (this.#isReleased && this.#retainers === 0) throw overloadedError();
     this.#budget.checkBytes(this.#holder, this.#isOperator);
+    this.force(bytes);
+  }
+
+  /** Like `grow`, for memory that is too late to refuse. It holds back later requests instead. */
+  force(bytes: number): void {
+    if (this.#isReleased && this.#retainers === 0) return;
     this.#budget.addBytes(this.#holder, bytes);
     this.#bytes += bytes;
   }
@@ -240,6 +250,9 @@ export class Workspace {
   }
 }
 
+/** Output is charged in steps, so that an ordinary response costs no bookkeeping. The spare is for keys and syntax. */
+const [outputStepBytes, spareOutputBytes] = [4_096, 1_048_576];
+
 /**
  * Measures an operation's response as values arrive from the replicas. A cheap query can return a lot (1,000 entries of
  * 256 KiB each), so an oversized response must be rejected while it is being collected. Charging `maxValueBytes` in
@@ -249,10 +262,45 @@ export class ResponseMeter implements ResponseSizeMeter {
   readonly #reservation: Reservation;
   readonly #maxBytes: number;
   #bytes = 0;
+  #outputBytes = 0;
+  /** The output repeats the values, so this covers both. */
+  #chargedBytes = 0;
+  #guaranteedBytes = 0;
 
   constructor(reservation: Reservation, maxBytes: number) {
     this.#reservation = reservation;
     this.#maxBytes = maxBytes;
+  }
+
+  /** The limit on the result as a whole. Aliases and lists can make it far larger than the values that were read. */
+  get maxOutput(): number {
+    return 2 * Math.max(this.#maxBytes, this.#bytes, this.#guaranteedBytes) + spareOutputBytes;
+  }
+
+  /** Exempts an echo of this many bytes from OVERLOADED, with room for one more value. */
+  guarantee(bytes: number): void {
+    this.#guaranteedBytes = bytes + spareOutputBytes;
+  }
+
+  /** Counts a part of the result that is being built. Throws LIMIT_EXCEEDED or OVERLOADED. */
+  addOutput(bytes: number): void {
+    const total = this.#outputBytes + bytes;
+    if (total > this.#chargedBytes + outputStepBytes) this.#cover(total, total);
+    this.#outputBytes = total;
+  }
+
+  /** Counts the text of a result whose objects `addOutput` has counted. It takes two bytes of memory per character. */
+  addText(length: number): void {
+    this.#cover(Math.ceil((2 * length) / memoryPerByte), length);
+  }
+
+  #cover(bytes: number, length: number): void {
+    if (length > this.maxOutput) throw outputTooLargeError(this.maxOutput);
+    const missing = Math.ceil(bytes - this.#chargedBytes);
+    if (missing <= outputStepBytes) return;
+    if (length <= this.#guaranteedBytes) this.#reservation.force(missing);
+    else this.#reservation.grow(missing);
+    this.#chargedBytes += missing;
   }
 
   /**
@@ -265,7 +313,13 @@ export class ResponseMeter implements ResponseSizeMeter {
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
     this.#reservation.grow(bytes);
     this.#bytes += bytes;
+    this.#chargedBytes += bytes;
   }
+}
+
+function outputTooLargeError(limit: number): StoreError {
+  const message = `Response is too large (limit ${limit} bytes). Request fewer entries, or select each list and value once.`;
+  return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
 }
 
 function responseTooLargeError(limit: number, used: number): StoreError {

@@ -4,6 +4,11 @@ const sliceMs = 20;
 
 type SliceClock = Pick<Clock, 'monotonicMs' | 'endOfTick'>;
 
+interface Waiter {
+  readonly resume: () => void;
+  readonly estimatedMs: number;
+}
+
 /**
  * The time for long work in one turn of the event loop. All requests share it, or a hundred of them would hold the loop
  * for a hundred slices.
@@ -12,8 +17,8 @@ class Slice {
   readonly #clock: SliceClock;
   #spentMs = 0;
   /** Work that got none of this slice goes first in the next. */
-  #starved: (() => void)[] = [];
-  #served: (() => void)[] = [];
+  #starved: Waiter[] = [];
+  #served: Waiter[] = [];
 
   constructor(clock: SliceClock) {
     this.#clock = clock;
@@ -28,18 +33,39 @@ class Slice {
     this.#spentMs += ms;
   }
 
-  next(wasServed: boolean): Promise<void> {
-    return new Promise((resolve) => (wasServed ? this.#served : this.#starved).push(resolve));
+  next(wasServed: boolean, estimatedMs = 0): Promise<void> {
+    const waiters = wasServed ? this.#served : this.#starved;
+    return new Promise((resume) => waiters.push({ resume, estimatedMs }));
   }
 
   #restart(): void {
     const waiting = [...this.#starved, ...this.#served];
     [this.#spentMs, this.#starved, this.#served] = [0, [], []];
-    for (const resume of waiting) resume();
+    for (const waiter of waiting) {
+      if (this.isOver) this.#starved.push(waiter);
+      else {
+        this.spend(waiter.estimatedMs);
+        waiter.resume();
+      }
+    }
   }
 }
 
 const slices = new WeakMap<SliceClock, Slice>();
+
+function sliceOf(clock: SliceClock): Slice {
+  const slice = slices.get(clock) ?? new Slice(clock);
+  slices.set(clock, slice);
+  return slice;
+}
+
+/** Claims time for work that follows, and that cannot be measured. Returns a promise only if the work must wait. */
+export function takeSlice(clock: SliceClock, estimatedMs: number): Promise<void> | undefined {
+  const slice = sliceOf(clock);
+  if (slice.isOver) return slice.next(false, estimatedMs);
+  slice.spend(estimatedMs);
+  return undefined;
+}
 
 /** Calls `step` until `isDone`, and lets other requests run in between. Returns a promise only if it has to wait. */
 export function repeatInSlices(
@@ -47,8 +73,7 @@ export function repeatInSlices(
   isDone: () => boolean,
   step: () => void,
 ): Promise<void> | undefined {
-  const slice = slices.get(clock) ?? new Slice(clock);
-  slices.set(clock, slice);
+  const slice = sliceOf(clock);
   /** Returns the wait for the next slice, unless the work is done. */
   const work = (): Promise<void> | undefined => {
     for (let wasServed = false, lastMs = clock.monotonicMs(); !isDone(); wasServed = true) {

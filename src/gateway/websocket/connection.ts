@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import { GRAPHQL_TRANSPORT_WS_PROTOCOL } from 'graphql-ws';
 import type { RawData, WebSocket } from 'ws';
 import { extensionsOf } from '../../graphql/mask-errors.ts';
+import type { Reservation } from '../../quotas/gateway-budget.ts';
 import { trackIncomingBytes } from './incoming-bytes.ts';
 import { startInitTimeout } from './init-timeout.ts';
 import { closeReasons } from './close-codes.ts';
@@ -37,7 +38,10 @@ export function acceptSocket(socket: WebSocket, upgrade: UpgradeContext): Connec
       protocol: subprotocol ? GRAPHQL_TRANSPORT_WS_PROTOCOL : socket.protocol,
       async send(text) {
         const messages = subprotocol ? translateOutgoing(text, subprotocol) : [text];
-        await Promise.all(messages.map((message) => sendText(socket, splicer.unwrap(message))));
+        const reserve = () => deps.engine.reserveIncoming(connection.principal);
+        await Promise.all(
+          messages.map((message) => sendText(socket, splicer.unwrap(message), reserve)),
+        );
       },
       close: (code, reason) => socket.close(code, reason),
       onMessage: (handle) => forwardMessages(socket, { handle, connection, log }),
@@ -132,8 +136,17 @@ function decodeMessage(data: RawData): string {
   return (Array.isArray(data) ? Buffer.concat(data) : Buffer.from(data as Buffer)).toString();
 }
 
-async function sendText(socket: WebSocket, text: string): Promise<void> {
+async function sendText(
+  socket: WebSocket,
+  text: string,
+  reserve: () => Reservation,
+): Promise<void> {
   if (socket.readyState !== socket.OPEN) return;
+  const sending = new Promise<void>((resolve) => socket.send(text, () => resolve()));
+  // An operation's own charge ends before its result is sent, so a client that stops reading must pay for the buffer.
+  const unsent = socket.bufferedAmount > 0 ? reserve() : undefined;
+  unsent?.force(Math.ceil(text.length / 2));
   // Backpressure: a subscription's next event stays in its bounded queue until this one is written.
-  await new Promise<void>((resolve) => socket.send(text, () => resolve()));
+  await sending;
+  unsent?.release();
 }

@@ -11,6 +11,7 @@ import type { Plugin, YogaInitialContext } from 'graphql-yoga';
 import { badInput } from '../../errors.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Engine, Executor, Operation } from '../../graphql/engine.ts';
+import { executeMetered } from '../../graphql/execution/run-metered.ts';
 import { checkRootFields } from '../../graphql/extensions/custom-fields.ts';
 import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';
 import { HttpError } from '../body.ts';
@@ -41,7 +42,7 @@ export function useDocuments(engine: Engine): Plugin {
           }),
       );
     },
-    onExecute: ({ setExecuteFn }) => setExecuteFn(execute),
+    onExecute: ({ setExecuteFn }) => setExecuteFn(executeMetered),
     onSubscribe: ({ setSubscribeFn, context }) =>
       setSubscribeFn(engine.subscriberFor(hostedOperationOf(context).models)),
   };

@@ -48,5 +48,7 @@ export type Printer = (value: unknown, scope: PrintScope) => string;
 
 export interface PrintScope {
   readonly context: unknown;
+  /** Counts characters of the response, and throws if it is too large. */
+  readonly count: (length: number) => void;
   readonly batches: { get(field: FieldPlan, parent: unknown): unknown } | undefined;
 }

@@ -21,6 +21,11 @@ export function markPrintable(type: GraphQLNamedType): void {
   printableModels.add(type);
 }
 
+/** What an item of a list counts beside its text: a comma, and the memory of joining it. */
+export const itemChars = 6;
+/** The approximate length of an error's text, without its path. */
+export const errorChars = 500;
+
 const noArgs = Object.freeze({});
 
 /** Returns undefined if any selected field needs the general executor. */
@@ -31,7 +36,9 @@ export function printerOf({ type, fields }: ObjectPlan): Printer | undefined {
     return read && print ? { prefix: `${index === 0 ? '{' : ','}${field.label}`, read, print } : [];
   });
   if (members.length < fields.length) return undefined;
+  const length = members.reduce((sum, { prefix }) => sum + prefix.length, 1);
   return (source, scope) => {
+    scope.count(length);
     let text = '';
     for (const { prefix, read, print } of members)
       text += prefix + print(read(source, scope), scope);
@@ -78,7 +85,11 @@ function nonNullPrinter(plan: ValuePlan): Printer | undefined {
     case 'typeName':
       return stringifyLeaf;
     case 'leaf':
-      return (value) => stringifyLeaf(plan.type.serialize(value));
+      return (value, scope) => {
+        const text = stringifyLeaf(plan.type.serialize(value));
+        scope.count(text.length);
+        return text;
+      };
     case 'object':
       return plan.print;
     case 'list': {
@@ -86,6 +97,7 @@ function nonNullPrinter(plan: ValuePlan): Printer | undefined {
       if (!print) return undefined;
       return (items, scope) => {
         if (!Array.isArray(items)) throw new Error('a list field did not resolve to an array');
+        scope.count(itemChars * items.length);
         let text = '';
         for (const item of items)
           text += text === '' ? print(item, scope) : `,${print(item, scope)}`;

@@ -59,6 +59,17 @@ export function batchResolverOf(resolve: object): BatchResolver<unknown, unknown
   return batchResolvers.get(resolve) as BatchResolver<unknown, unknown> | undefined;
 }
 
+/** Marks a wrapper like the resolver that it calls. It must work with the same arguments. */
+export function withSameInputs<Resolve extends object>(
+  resolve: Resolve,
+  wrapper: Resolve,
+): Resolve {
+  const resolveAll = batchResolvers.get(resolve);
+  if (resolveAll) batchResolvers.set(wrapper, resolveAll);
+  declaredInputs.set(wrapper, inputsOf(resolve));
+  return wrapper;
+}
+
 export function inputsOf(resolve: object): ResolverInputs {
   return declaredInputs.get(resolve) ?? 'all';
 }

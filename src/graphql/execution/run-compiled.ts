@@ -11,6 +11,8 @@ import type { CompiledOperation } from './compiled-document.ts';
 import { coerceVariables } from './compiled-variables.ts';
 import { PlainResult } from './plain-result.ts';
 import type { FieldPlan, ObjectPlan, Printer, ValuePlan } from './plan.ts';
+import { errorChars, itemChars } from './printer.ts';
+import type { ResponseMeter } from '../../quotas/gateway-budget.ts';
 import { RawJson } from '../../json/raw.ts';
 import { abandonedError } from '../../service/request/request-plan.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -29,6 +31,9 @@ interface Execution {
   readonly isAbandoned: (() => boolean) | undefined;
   /** Created for the first value that has batched fields. */
   batches: Batches | undefined;
+  /** Counts characters of the response. Once it has thrown `refusal`, it always does. */
+  readonly count: (length: number) => void;
+  refusal: Error | undefined;
 }
 
 type Data = Record<string, unknown>;
@@ -46,6 +51,7 @@ export function runCompiled(
     readonly variables: Readonly<Record<string, unknown>>;
     /** Once it returns true, values that arrive are not completed. */
     readonly isAbandoned?: (() => boolean) | undefined;
+    readonly output?: ResponseMeter | undefined;
   },
 ): ExecutionResult | Promise<ExecutionResult> {
   const { operation, root } = compiled;
@@ -58,6 +64,15 @@ export function runCompiled(
     errors: [],
     isAbandoned: request.isAbandoned,
     batches: undefined,
+    refusal: undefined,
+    count(length) {
+      if (execution.refusal) throw execution.refusal;
+      try {
+        request.output?.addOutput(length);
+      } catch (error) {
+        throw (execution.refusal = error as Error);
+      }
+    },
   };
   const isSerial = operation.operation === OperationTypeNode.MUTATION;
   try {
@@ -128,6 +143,8 @@ function executeField(field: FieldPlan, scope: ParentScope): unknown {
   const path = { prev: scope.path, key: field.key, typename: field.parent.name };
   try {
     const fieldScope = { field, path, execution: scope.execution };
+    // A root field is never refused, because its mutation must be reported as having run.
+    if (scope.path) scope.execution.count(field.label.length + itemChars);
     const loaded = field.resolveAll && scope.execution.batches?.get(field, scope.source);
     if (loaded !== undefined) return completeField(loaded, fieldScope);
     let resolvedValue = resolveField(field, path, scope);
@@ -229,7 +246,13 @@ function handleFieldError(
   { field, path, execution }: FieldScope,
 ): null {
   const error = locatedError(raw, field.nodes, pathToArray(path));
-  if (plan.kind === 'nonNull') throw error;
+  // A refusal ends its root field, instead of being repeated for each remaining value.
+  if (plan.kind === 'nonNull' || (execution.refusal && path.prev)) throw error;
+  try {
+    if (path.prev) execution.count(errorChars + (error.path?.join().length ?? 0));
+  } catch (refusal) {
+    throw locatedError(refusal, field.nodes, error.path);
+  }
   execution.errors.push(error);
   return null;
 }
@@ -255,6 +278,8 @@ function completeValue(plan: ValuePlan, value: unknown, fieldScope: FieldScope):
       return value;
     case 'leaf': {
       const serialized: unknown = plan.type.serialize(value);
+      const text = serialized instanceof RawJson ? serialized.text : serialized;
+      if (typeof text === 'string' && fieldScope.path.prev) fieldScope.execution.count(text.length);
       if (serialized !== null && serialized !== undefined) return serialized;
       throw new Error(`Expected ${plan.type.name}.serialize to return a non-null value.`);
     }
@@ -298,9 +323,16 @@ function completeList(plan: ValuePlan, value: unknown, fieldScope: FieldScope): 
   }
   const { field, execution } = fieldScope;
   const items: unknown[] = [];
-  for (const item of value) {
-    const path = { prev: fieldScope.path, key: items.length, typename: undefined };
-    items.push(completeItem(plan, item, { field, path, execution }));
+  try {
+    for (const item of value) {
+      const path = { prev: fieldScope.path, key: items.length, typename: undefined };
+      if (fieldScope.path.prev) execution.count(itemChars);
+      items.push(completeItem(plan, item, { field, path, execution }));
+    }
+  } catch (error) {
+    // Nothing awaits the earlier items any more.
+    void Promise.allSettled(items.filter(isPromise));
+    throw error;
   }
   return items.some(isPromise) ? Promise.all(items) : items;
 }

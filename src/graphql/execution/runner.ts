@@ -1,5 +1,4 @@
 import {
-  execute,
   getOperationAST,
   type DocumentNode,
   type ExecutionArgs,
@@ -12,6 +11,7 @@ import type { VisibleSchemas } from '../visible-schema.ts';
 import { CompiledDocuments } from './compiled-document.ts';
 import { withRawJson } from './json-variables.ts';
 import { runCompiled } from './run-compiled.ts';
+import { executeMetered, outputOf } from './run-metered.ts';
 
 /** A parsed and validated operation. */
 export interface Operation {
@@ -61,12 +61,13 @@ export function createRunner(
     const definition = plans && getOperationAST(document, operationName);
     const schema = visible.schemaFor(fullSchema, document, context.principal.role);
     const plan = definition && plans.get(document, definition, schema);
-    if (!plan) return execute(argumentsOf(operation));
+    if (!plan) return executeMetered(argumentsOf(operation));
     const { isAbandoned } = context.progress;
-    if (!plan.usesJson) return runCompiled(plan, { context, variables, isAbandoned });
+    const output = outputOf(context, definition.operation);
+    if (!plan.usesJson) return runCompiled(plan, { context, variables, isAbandoned, output });
     const rawVariables = { parsed: variables, source: context.variablesSource };
     const withJson = withRawJson(schema, definition, rawVariables);
-    return runCompiled(plan, { context, variables: withJson, isAbandoned });
+    return runCompiled(plan, { context, variables: withJson, isAbandoned, output });
   }
 
   return { argumentsOf, run };
