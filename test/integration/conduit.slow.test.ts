@@ -107,7 +107,7 @@ describe('through the API', () => {
       ['ben', article(`createdAt: ${time}`)],
       ['ben', article(`updatedAt: ${time}`)],
       ['ben', article('id: "article-99"')],
-      ['ben', article('', [...'abcdefghijk'])],
+      ['ben', article('', [...'abcdefghijk']), invalid],
       ['ben', comment('authorId: "ada"')],
       ['ben', comment(`createdAt: ${time}`)],
       ['ben', 'updateArticle(id: "article-2", input: { authorId: "ada" })', invalid],
@@ -314,12 +314,26 @@ describe('through the API', () => {
 
   test('edit the article and the profile', async () => {
     await click(ada, 'Edit');
+    await fill(ada, { Tags: 'a b c d e f g h i j k' }, 'Save changes');
+    await note(ada, 'Tags').getByText('Enter up to 10 tags').waitFor();
+    // Each form stays open while another window changes a field that the user leaves alone.
+    const elsewhere = (query) => mustSend(`${origin}/graphql`, query);
+    const { articleBySlug } = await elsewhere('{ articleBySlug(slug: "cafe-b-notes-b") { id } }');
+    await elsewhere(
+      `mutation { updateArticle(id: "${articleBySlug.id}", input: { body: "Kept" }) { id } }`,
+    );
+    await shows(dan, '.article > .text', ['Kept']);
     await fill(ada, { Title: 'Second thoughts', Tags: 'roof' }, 'Save changes');
     await shows(dan, '.article :is(h1, .tags li)', ['Second thoughts', 'roof']);
+    await shows(dan, '.article > .text', ['Kept']);
     await click(ada, 'Settings');
+    await ada.getByLabel('Email').waitFor();
+    await elsewhere(
+      'mutation { updateProfile(id: "ada", input: { bio: "Counts gears." }) { id } }',
+    );
     await fill(ada, { 'User name': 'Dan', Email: 'lovelace@example.com' }, 'Save settings');
     await note(ada, 'User name').getByText('already taken').waitFor();
-    await fill(ada, { 'User name': 'lovelace', 'About you': 'Counts gears.' }, 'Save settings');
+    await fill(ada, { 'User name': 'lovelace' }, 'Save settings');
     await shows(ada, '.profile :is(h1, .summary)', ['lovelace', 'Counts gears.']);
     await shows(dan, '.byline a', ['lovelace', 'dan', 'lovelace', 'lovelace']);
     await click(ada, 'Settings');

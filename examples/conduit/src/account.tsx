@@ -1,6 +1,6 @@
 import { useMutation, useQuery } from '@apollo/client/react';
 import { MyAccountDocument, SaveSettingsDocument, SignUpDocument } from './api.generated.ts';
-import { confirmed, Field, Form } from './form.tsx';
+import { confirmed, Field, Form, type Inputs } from './form.tsx';
 import { Placeholder } from './parts.tsx';
 import { go, paths } from './routes.ts';
 import type { Me } from './session.ts';
@@ -35,7 +35,7 @@ export function SignUp({ id }: { id: string }) {
       <Form
         button="Create profile"
         result={result}
-        onSubmit={(text) =>
+        onSubmit={({ text }) =>
           signUp({
             variables: {
               profile: { id, username: text('username') },
@@ -55,10 +55,15 @@ export function Settings({ me }: { me: Me }) {
   const query = useQuery(MyAccountDocument, { variables: { id: me.id } });
   const [save, result] = useMutation(SaveSettingsDocument, confirmed);
   if (!query.data) return <Placeholder query={query} />;
-  async function submit(text: (name: string) => string) {
-    const profile = { username: text('username'), bio: text('bio'), image: text('image') || null };
-    await save({ variables: { id: me.id, profile, account: { email: text('email') } } });
-    go(paths.profile(profile.username));
+  async function submit({ edited }: Inputs) {
+    const image = edited('image');
+    const profile = {
+      username: edited('username'),
+      bio: edited('bio'),
+      image: image === '' ? null : image,
+    };
+    await save({ variables: { id: me.id, profile, account: { email: edited('email') } } });
+    go(paths.profile(profile.username ?? me.username));
   }
   return (
     <div className="narrow">

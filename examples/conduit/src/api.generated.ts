@@ -91,7 +91,7 @@ export type CreateArticleInput = {
   id?: string | number | null | undefined;
   /** The last part of the article's address. It never changes, so links keep working. It never changes. It must have at most 120 characters and match `^[a-z0-9]+(-[a-z0-9]+)*$`. */
   slug: string;
-  /** The `tags` field. Each element must match `^[a-z0-9-]{1,24}$`. */
+  /** The `tags` field. It must have at most 10 items. Each element must match `^[a-z0-9-]{1,24}$`. */
   tags: Array<string>;
   /** The `title` field. It must have at most 120 characters and match `.*\S`. */
   title: string;
@@ -277,7 +277,7 @@ export type UpdateArticleInput = {
   body?: string | null | undefined;
   /** The `description` field. It must have at most 300 characters and match `.*\S`. */
   description?: string | null | undefined;
-  /** The `tags` field. Each element must match `^[a-z0-9-]{1,24}$`. */
+  /** The `tags` field. It must have at most 10 items. Each element must match `^[a-z0-9-]{1,24}$`. */
   tags?: Array<string> | null | undefined;
   /** The `title` field. It must have at most 120 characters and match `.*\S`. */
   title?: string | null | undefined;

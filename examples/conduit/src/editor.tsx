@@ -6,7 +6,7 @@ import {
   PublishArticleDocument,
   type ArticleQuery,
 } from './api.generated.ts';
-import { confirmed, Field, Form } from './form.tsx';
+import { confirmed, Field, Form, type Inputs } from './form.tsx';
 import { NotFound, Placeholder } from './parts.tsx';
 import { go, paths } from './routes.ts';
 import type { Me } from './session.ts';
@@ -16,8 +16,9 @@ export function NewArticle() {
   const [title, setTitle] = useState('');
   const [typedSlug, setSlug] = useState<string>();
   const slug = typedSlug ?? toSlug(title);
-  async function submit(text: (name: string) => string) {
-    await publish({ variables: { input: { slug, ...readArticle(text) } } });
+  async function submit({ text }: Inputs) {
+    const content = { title: text('title'), description: text('description'), body: text('body') };
+    await publish({ variables: { input: { slug, ...content, tags: toTags(text('tags')) } } });
     go(paths.article(slug));
   }
   return (
@@ -44,8 +45,15 @@ export function EditArticle({ slug, me }: { slug: string; me: Me }) {
   if (!query.data) return <Placeholder query={query} />;
   const article = query.data.articleBySlug;
   if (!article) return <NotFound what="article" />;
-  const submit = async (text: (name: string) => string) => {
-    await edit({ variables: { id: article.id, input: readArticle(text) } });
+  const submit = async ({ edited }: Inputs) => {
+    const tags = edited('tags');
+    const input = {
+      title: edited('title'),
+      description: edited('description'),
+      body: edited('body'),
+      tags: tags === undefined ? undefined : toTags(tags),
+    };
+    await edit({ variables: { id: article.id, input } });
     go(paths.article(slug));
   };
   return (
@@ -68,22 +76,14 @@ function ContentFields({ article }: { article?: ArticleQuery['articleBySlug'] })
         name="tags"
         label="Tags"
         hint="Up to 10 words."
-        pattern="[\s,]*([^\s,]+([\s,]+|$)){0,10}"
         defaultValue={article?.tags.join(' ')}
       />
     </>
   );
 }
 
-function readArticle(text: (name: string) => string) {
-  const tags = [
-    ...new Set(
-      text('tags')
-        .toLowerCase()
-        .match(/[^\s,]+/g),
-    ),
-  ];
-  return { title: text('title'), description: text('description'), body: text('body'), tags };
+function toTags(text: string): string[] {
+  return [...new Set(text.toLowerCase().match(/[^\s,]+/g))];
 }
 
 /** Suggests an address: "Café notes!" becomes "cafe-notes". */
