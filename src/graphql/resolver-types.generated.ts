@@ -813,6 +813,7 @@ export type MutationPushSchemaArgs = {
   dryRun?: InputMaybe<Scalars['Boolean']['input']>;
   expectedVersion?: InputMaybe<Scalars['Int']['input']>;
   force?: InputMaybe<Scalars['Boolean']['input']>;
+  fromVersion?: InputMaybe<Scalars['Int']['input']>;
   sdl: Scalars['String']['input'];
 };
 

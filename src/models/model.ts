@@ -183,6 +183,8 @@ export interface CompiledSchema {
   readonly takesReservedNames?: true;
   /** Every push carries these on, so a name finds its data after `@renamed` is removed, and in an earlier file. */
   readonly storedNames?: StoredNames;
+  /** The keyspaces, and the `Keyspace.member`s and `Embedded.member`s, that hold the data of removed models and fields. */
+  readonly removedNames?: readonly string[];
 }
 
 export interface SchemaProblem {

@@ -940,6 +940,7 @@ export type PushSchemaMutationVariables = Exact<{
   expectedVersion: number;
   dryRun: boolean;
   force: boolean;
+  fromVersion?: number | null | undefined;
 }>;
 
 
@@ -2564,12 +2565,13 @@ export const WritePlansDocument = new TypedDocumentString(`
 }
     `) as unknown as TypedDocumentString<WritePlansQuery, WritePlansQueryVariables>;
 export const PushSchemaDocument = new TypedDocumentString(`
-    mutation PushSchema($sdl: String!, $expectedVersion: Int!, $dryRun: Boolean!, $force: Boolean!) {
+    mutation PushSchema($sdl: String!, $expectedVersion: Int!, $dryRun: Boolean!, $force: Boolean!, $fromVersion: Int) {
   pushSchema(
     sdl: $sdl
     expectedVersion: $expectedVersion
     dryRun: $dryRun
     force: $force
+    fromVersion: $fromVersion
   ) {
     version
     changes {

@@ -15,6 +15,8 @@ export type Changes = Payload['changes'];
 export interface Schema {
   readonly version: number;
   readonly sdl: string;
+  /** Set in a draft that is the unchanged file of this earlier version. */
+  readonly fromVersion?: number | undefined;
 }
 
 export interface Problem extends SchemaProblem {
@@ -63,11 +65,12 @@ export async function pushSchema(send: Send, draft: Schema, accepted: Changes): 
 
 async function sendPush(
   send: Send,
-  { sdl, version: expectedVersion }: Schema,
+  { sdl, version: expectedVersion, fromVersion }: Schema,
   options: { readonly dryRun: boolean; readonly force: boolean },
 ): Promise<Outcome> {
   try {
-    const response = await send(PushSchemaDocument, { sdl, expectedVersion, ...options });
+    const variables = { sdl, expectedVersion, ...options, ...(fromVersion && { fromVersion }) };
+    const response = await send(PushSchemaDocument, variables);
     const { version, changes, warnings, building, preparing, writes, cutOffLookups } =
       response.pushSchema;
     if (options.dryRun)

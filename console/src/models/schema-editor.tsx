@@ -27,8 +27,8 @@ export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
     action();
     input.current?.focus();
   };
-  const load = (sdl: string): void => {
-    editor.edit(sdl);
+  const load = (sdl: string, version?: number): void => {
+    editor.edit(sdl, version);
     input.current?.focus();
   };
   const problems = outcome?.kind === 'problems' ? outcome.problems : [];

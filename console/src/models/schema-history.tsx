@@ -18,7 +18,7 @@ type Version = NonNullable<SchemaHistoryQuery['pushedSchema']>['history'][number
 interface SchemaHistoryProps {
   readonly saved: Schema;
   readonly draft: Schema;
-  readonly onLoad: (sdl: string) => void;
+  readonly onLoad: (sdl: string, version: number) => void;
 }
 
 /** Lists the kept versions, and loads one into the editor unless that would discard edits. */
@@ -29,7 +29,7 @@ export function SchemaHistory({ saved, draft, onLoad }: SchemaHistoryProps) {
     const [file] = (await request(SchemaVersionDocument, { version })).pushedSchema?.history ?? [];
     if (!file) throw new RequestError('NOT_FOUND', `Version ${version} is no longer kept.`);
     setLoaded(file.sdl);
-    onLoad(file.sdl);
+    onLoad(file.sdl, version);
   });
   const hasEdits = draft.sdl !== saved.sdl && draft.sdl !== loaded;
   const loadButton = ({ version }: Version) => (

@@ -41,10 +41,10 @@ export function useSchemaDraft(tenant: string, loaded: Schema, onPushed: () => v
     setState((previous) => withOutcome(previous, outcome, draft));
     if (outcome.kind === 'pushed') onPushed();
   });
-  const edit = (sdl: string): void =>
+  const edit = (sdl: string, fromVersion?: number): void =>
     setState(({ outcome, ...previous }) => ({
       ...previous,
-      draft: { ...previous.draft, sdl },
+      draft: { ...previous.draft, sdl, fromVersion },
       outcome: outcome?.kind === 'problems' || outcome?.kind === 'conflict' ? outcome : undefined,
     }));
   return {

@@ -18,6 +18,7 @@ export interface PushVariables {
   readonly dryRun?: boolean;
   readonly force: boolean;
   readonly expectedVersion?: number | undefined;
+  readonly fromVersion?: number | undefined;
 }
 
 export type FileProblem = SchemaProblem & Pick<ModelProblem, 'ids' | 'hasMore'>;
@@ -49,14 +50,33 @@ const mutation = `mutation ($sdl: String!, $dryRun: Boolean, $force: Boolean, $e
   }
 }`;
 
+const mutationFromVersion = mutation
+  .replace('(', '($fromVersion: Int, ')
+  .replace('pushSchema(', 'pushSchema(fromVersion: $fromVersion, ');
+
+async function requestPush(address: GatewayAddress, { fromVersion, ...variables }: PushVariables) {
+  type Response = { pushSchema: PushResponse };
+  try {
+    if (fromVersion !== undefined)
+      return await queryGateway<Response>(address, mutationFromVersion, {
+        ...variables,
+        fromVersion,
+      });
+  } catch (error) {
+    // A gateway without this argument gives every returning name its earlier data anyway.
+    const isOlder = error instanceof RejectedError && error.code === 'GRAPHQL_VALIDATION_FAILED';
+    if (!isOlder) throw error;
+  }
+  return queryGateway<Response>(address, mutation, variables);
+}
+
 /** Retries transient failures, which is safe because a push is idempotent. */
 export async function sendPush(
   address: GatewayAddress,
   variables: PushVariables,
   { random }: Pick<CliContext, 'random'>,
 ): Promise<{ readonly pushSchema: PushResponse } | { readonly refused: PushRefusal }> {
-  const send = () =>
-    queryGateway<{ pushSchema: PushResponse }>(address, mutation, { ...variables });
+  const send = () => requestPush(address, variables);
   try {
     return await withRetries(send, { ...address, random, advice: 'Push again to complete it.' });
   } catch (error) {

@@ -22,7 +22,8 @@ export async function pushCommand(
   const expectedVersion = integerFlag(flags, 'expected-version', { min: 0, max: 2 ** 31 - 1 });
   const { file, sdl } = await readSource(path, flags, ctx);
   const dryRun = flags['dry-run'] === true;
-  const variables = { sdl, dryRun, force: flags['force'] === true, expectedVersion };
+  const force = flags['force'] === true;
+  const variables = { sdl, dryRun, force, expectedVersion, fromVersion: versionFlag(flags) };
   const response = await sendPush(address, variables, ctx);
   const isJson = flags['json'] === true;
   if ('refused' in response) {

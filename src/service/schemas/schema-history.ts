@@ -1,3 +1,4 @@
+import type { Model } from '../../models/model.ts';
 import type { SystemRecords } from '../system/system-records.ts';
 import { bodyKey, unpackSchema, type SchemaBody } from './schema-records.ts';
 
@@ -6,6 +7,7 @@ export interface SchemaVersion extends Pick<SchemaBody, 'version' | 'pushedAtMs'
   readonly sdl: string;
   /** The keyspaces of its models. */
   readonly keyspaces: readonly string[];
+  readonly models: readonly Model[];
 }
 
 const keptVersions = 20;
@@ -69,5 +71,6 @@ function prefixOf(tenant: string): string {
 function toVersion(body: SchemaBody): SchemaVersion {
   const { version, pushedAtMs, author } = body;
   const { sdl, compiled } = unpackSchema(body);
-  return { version, pushedAtMs, author, sdl, keyspaces: compiled.models.map(({ name }) => name) };
+  const { models } = compiled;
+  return { version, pushedAtMs, author, sdl, models, keyspaces: models.map(({ name }) => name) };
 }

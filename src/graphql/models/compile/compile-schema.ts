@@ -2,11 +2,13 @@ import type { GraphQLSchema } from 'graphql';
 import { isEmptySchema, noModels } from '../../../models/empty-schema.ts';
 import type {
   CompiledSchema,
+  Model,
   ModelNames,
   SchemaProblem,
   StoredNames,
 } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
+import { removedNamesAfter } from '../evolution/removed-names.ts';
 import { printApi } from './api/print-api.ts';
 import { withCascades } from './cascades.ts';
 import { warnOfPatterns } from './checks.ts';
@@ -29,7 +31,7 @@ import { checkNesting, shapeOf } from './shapes.ts';
 import { checkCompiledSize, checkSize } from './size.ts';
 import { readStoredFields } from './stored-fields.ts';
 import { reportTakenNames, withTakenNames } from './taken-names.ts';
-import { readNaming } from './stored-names.ts';
+import { checkRestoredFields, readNaming, withNamesOf } from './stored-names.ts';
 import { withStoredNames } from './renames.ts';
 
 export type CompileResult =
@@ -39,6 +41,8 @@ export type CompileResult =
 interface CompileOptions {
   readonly allowsEmpty?: boolean;
   readonly previous?: CompiledSchema | undefined;
+  /** The models of an earlier version of this file. Each name gets the data that it had there. */
+  readonly restored?: readonly Model[] | undefined;
 }
 
 /**
@@ -48,26 +52,32 @@ interface CompileOptions {
 export function compileSchema(
   sdl: string,
   baseSchema: GraphQLSchema,
-  { allowsEmpty = false, previous }: CompileOptions = {},
+  { allowsEmpty = false, previous, restored }: CompileOptions = {},
 ): CompileResult {
   const source = withoutBom(sdl);
   const problems = new Problems(source);
   if (!checkText(source, problems, { allowsEmpty })) return { problems: problems.list() };
   if (isEmptySchema(source))
-    return { compiled: keepNames(noModels, previous?.storedNames), warnings: [] };
+    return { compiled: keepNames(noModels, previous?.storedNames, previous), warnings: [] };
   try {
     const document = parseSource(source, problems);
     if (document && checkSize(document, problems)) {
       const declarations = readDeclarations(document, problems);
       const declared = readModels(declarations, baseSchema, problems);
       checkForgottenModels(declared, declarations, problems);
-      const naming = readNaming(declarations, previous, problems);
+      const naming = readNaming(
+        declarations,
+        restored ? withNamesOf(restored, previous) : previous,
+        problems,
+      );
       const deps = { baseSchema, declarations, naming, previous, problems };
       const stored = problems.count === 0 ? withStoredNames(declared, deps) : [];
       if (problems.count === 0) {
         const models = withQueriedDefaults(stored.map(({ model }) => model));
         const api = printApi(stored, declarations);
-        const compiled = keepNames(withTakenNames(models, api), naming.storedNames);
+        const compiled = keepNames(withTakenNames(models, api), naming.storedNames, previous);
+        if (previous && !restored)
+          checkRestoredFields(models, { previous, declarations, problems });
         const warnings = new Problems(source);
         reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
@@ -88,8 +98,17 @@ function resultOf(compiled: CompiledSchema, problems: Problems, warnings: Proble
   return { compiled, warnings: warnings.list() };
 }
 
-function keepNames(compiled: CompiledSchema, storedNames: StoredNames | undefined): CompiledSchema {
-  return storedNames ? { ...compiled, storedNames } : compiled;
+function keepNames(
+  compiled: CompiledSchema,
+  storedNames: StoredNames | undefined,
+  previous: CompiledSchema | undefined,
+): CompiledSchema {
+  const removedNames = previous ? removedNamesAfter(previous, compiled.models) : [];
+  return {
+    ...compiled,
+    ...(storedNames && { storedNames }),
+    ...(removedNames.length > 0 && { removedNames }),
+  };
 }
 
 function readModels(

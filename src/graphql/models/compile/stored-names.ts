@@ -1,7 +1,9 @@
 /** Decides which keyspace and which member hold the data of each model and field. See docs/internals/schema-pushes.md. */
-import { apiShapeOf } from '../../../models/aliases.ts';
-import type { CompiledSchema, Field, StoredNames } from '../../../models/model.ts';
+import type { NameNode } from 'graphql';
+import { apiShapeOf, memberName, withAliasModels } from '../../../models/aliases.ts';
+import type { CompiledSchema, Field, Model, StoredNames } from '../../../models/model.ts';
 import { typeNameOf } from '../../../models/names.ts';
+import { findRemovals, membersIn } from '../evolution/removed-names.ts';
 import type { Declarations } from './declarations.ts';
 import { findDirective, type Directive } from './directives.ts';
 import { schemaLimits } from './limits.ts';
@@ -10,6 +12,7 @@ import { isInheritedName } from './read-declarations.ts';
 import { isRelation } from './stored-fields.ts';
 
 interface Declared {
+  readonly node: { readonly name: NameNode };
   readonly directives: readonly Directive[];
 }
 
@@ -27,26 +30,47 @@ interface Scope {
   readonly declared: ReadonlyMap<string, Declared>;
   /** The names in the published schema, without aliases. */
   readonly published: readonly string[];
+  /** The stored names that hold the data of removed models or fields. */
+  readonly removed: readonly string[];
 }
+
+type Previous = Pick<CompiledSchema, 'models' | 'storedNames' | 'removedNames'>;
 
 const maxFormerNames = 4;
 
-/** Returns the names in `@renamed(from:)`, newest first. */
-export function formerNames({ directives }: Declared): readonly string[] {
+/** Returns the aliases from `@renamed`, newest first. */
+export function formerNames(declared: Declared): readonly string[] {
+  return sourcesOf(declared).filter((name) => name !== declared.node.name.value);
+}
+
+/** Returns the names in `@renamed(from:)`. A declaration's own name asks for the data that it had when it was removed. */
+function sourcesOf({ directives }: Declared): readonly string[] {
   return (findDirective(directives, 'renamed')?.args.get('from')?.value ?? []) as readonly string[];
+}
+
+/** Returns the names as if `models` were still published. Those that they lack stay as in `previous`. */
+export function withNamesOf(models: readonly Model[], previous: Previous | undefined): Previous {
+  const storedNames = new Map(Object.entries(previous?.storedNames ?? {}));
+  for (const model of withAliasModels(models)) {
+    storedNames.set(typeNameOf(model), model.name);
+    const { fields, objects } = apiShapeOf(model);
+    for (const [owner, all] of [[model.name, fields] as const, ...Object.entries(objects)])
+      for (const field of all) storedNames.set(`${owner}.${field.name}`, memberName(field));
+  }
+  return { models, storedNames: Object.fromEntries(storedNames) };
 }
 
 export function readNaming(
   { objects }: Declarations,
-  previous: CompiledSchema | undefined,
+  previous: Previous | undefined,
   problems: Problems,
 ): Naming {
   const known = new Map(Object.entries(previous?.storedNames ?? {}));
-  const before = previous?.models ?? [];
+  const { models: before = [], removedNames = [] } = previous ?? {};
   const models = new Map([...objects].filter(([, { model }]) => model));
   checkFormerNames(models, { taken: objects, pattern: /^[A-Z]\w*$/, problems });
   const keyspaces = assign(
-    { prefix: '', declared: models, published: before.map(typeNameOf) },
+    { prefix: '', declared: models, published: before.map(typeNameOf), removed: removedNames },
     known,
     problems,
   );
@@ -72,6 +96,7 @@ export function readNaming(
       prefix: `${keyspace ?? name}.`,
       declared: new Map([...fields].filter(([, field]) => !isRelation(field))),
       published: (published ?? []).flatMap((field) => (field.aliasOf ? [] : field.name)),
+      removed: membersIn(removedNames, keyspace ?? name),
     };
     members.set(name, assign(scope, known, problems));
   }
@@ -96,12 +121,12 @@ function checkFormerNames(
   for (const [name, one] of declared) {
     const node = findDirective(one.directives, 'renamed')?.args.get('from')?.node;
     if (!node) continue;
-    const former = formerNames(one);
-    if (former.length < 1 || former.length > maxFormerNames) {
-      const message = `@renamed takes 1 to ${maxFormerNames} names; got ${former.length}.`;
+    const { length } = sourcesOf(one);
+    if (length < 1 || length > maxFormerNames) {
+      const message = `@renamed takes 1 to ${maxFormerNames} names; got ${length}.`;
       problems.add(node, message, 'List only the names that clients still use.');
     }
-    for (const old of former) {
+    for (const old of formerNames(one)) {
       const subject = `${name} cannot be renamed from ${JSON.stringify(old.slice(0, 100))}`;
       if (!pattern.test(old) || old.length > schemaLimits.nameLength || isInheritedName(old))
         problems.add(node, `${subject}, which is not a valid name.`, 'Write the earlier name.');
@@ -120,10 +145,11 @@ function assign(
   known: Map<string, string>,
   problems: Problems,
 ): ReadonlyMap<string, string> {
-  const { prefix, declared, published } = scope;
+  const { prefix, declared, published, removed } = scope;
   const storedOf = (name: string): string => known.get(prefix + name) ?? name;
   const used = new Set([
     ...published.map(storedOf),
+    ...removed,
     ...[...known].flatMap(([key, stored]) => (key.startsWith(prefix) ? stored : [])),
   ]);
   const isKnown = (name: string): boolean =>
@@ -141,7 +167,8 @@ function assign(
       former.at(-1);
     let stored = storedOf(source ?? name);
     const isFree = (candidate: string) => !used.has(candidate) && !declared.has(candidate);
-    if (claimed.has(stored)) for (let n = 2; !isFree((stored = `${name}_${n}`));) n++;
+    const isUnasked = removed.includes(stored) && !sourcesOf(one).includes(source ?? name);
+    if (claimed.has(stored) || isUnasked) for (let n = 2; !isFree((stored = `${name}_${n}`));) n++;
     claimed.add(stored);
     assigned.set(name, stored);
   }
@@ -172,7 +199,7 @@ function checkSources(
   for (const [name, one] of declared) {
     const node = findDirective(one.directives, 'renamed')?.args.get('from')?.node;
     const [former, stored] = [formerNames(one), assigned.get(name)];
-    if (!node) continue;
+    if (!node || former.length === 0) continue;
     const subject = `${name} cannot be renamed from "${former.join('", "')}"`;
     if (
       published.includes(name) &&
@@ -185,5 +212,20 @@ function checkSources(
       const message = `${subject}, which the current schema does not have.`;
       problems.add(node, message, suggest(former[0] ?? '', dropped, fallback));
     }
+  }
+}
+
+/** Refuses a field that would get the values of a removed one because an object has been given another embedded type. */
+export function checkRestoredFields(
+  models: readonly Model[],
+  deps: { previous: Previous; declarations: Declarations; problems: Problems },
+): void {
+  for (const { kind, type, field } of findRemovals(deps.previous, models)) {
+    const declared = deps.declarations.objects.get(type)?.fields.get(field ?? '');
+    if (kind !== 'restored' || !declared || sourcesOf(declared).length > 0) continue;
+    const { name } = declared.node;
+    const message = `${type}.${name.value} would get the values of a removed field, from objects that had another type.`;
+    const hint = `To start empty, use another name. To keep those values, add @renamed(from: "${name.value}").`;
+    deps.problems.add(name, message, hint);
   }
 }

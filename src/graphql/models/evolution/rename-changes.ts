@@ -82,16 +82,20 @@ const namedField = (field: Field): Named => ({
   likeness: printFieldType(field).replaceAll('!', ''),
 });
 
-/** Pairs embedded types by the member that holds them, because their names can change freely. */
-function pairTypes(before: RecordShape, after: RecordShape, type: string) {
-  const pairs = new Map([['', { type, from: before.fields, to: after.fields }]]);
+/**
+ * Pairs embedded types by the member that holds them, because their names can change freely. `was` and `now` are the
+ * names of the embedded types, or of the keyspace for a model's own fields.
+ */
+export function pairTypes(before: RecordShape, after: RecordShape, type: string) {
+  const own = { type, was: before.name, now: after.name, from: before.fields, to: after.fields };
+  const pairs = new Map([['', own]]);
   for (const { from, to } of pairs.values())
     for (const field of to) {
       const old = from.find((one) => memberName(one) === memberName(field));
       const [a, b] = [old && namedTypeOf(old.type), namedTypeOf(field.type)];
       if (a?.kind !== 'object' || b.kind !== 'object') continue;
       const fields = { from: before.objects[a.name] ?? [], to: after.objects[b.name] ?? [] };
-      pairs.set(`${a.name} ${b.name}`, { type: b.name, ...fields });
+      pairs.set(`${a.name} ${b.name}`, { type: b.name, was: a.name, now: b.name, ...fields });
     }
   return pairs.values();
 }

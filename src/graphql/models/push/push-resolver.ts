@@ -8,6 +8,7 @@ import type { MutationResolvers } from '../../resolver-types.generated.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { compileSchema } from '../compile/compile-schema.ts';
 import { locateModel } from '../compile/locate-model.ts';
+import { readEarlierSchemas } from './earlier-schemas.ts';
 import { reviewSchema } from './review.ts';
 
 /** `baseSchema` returns the API without any tenant's models, which `info.schema` may have. */
@@ -15,15 +16,15 @@ export function pushMutations(
   baseSchema: () => GraphQLSchema,
 ): Pick<MutationResolvers, 'pushSchema'> {
   return {
-    pushSchema: async (_root, { sdl, expectedVersion, dryRun, force }, context) => {
+    pushSchema: async (_root, args, context) => {
+      const { sdl, expectedVersion, dryRun, force } = args;
       const { schemas, principal, marker } = context;
       const published = await schemas.reload(principal.tenant);
       // A problem can name the models and fields of the published schema.
       for (const { name } of published?.compiled.models ?? []) authorizeKeyspace(principal, name);
-      const result = compileSchema(sdl, baseSchema(), {
-        allowsEmpty: force,
-        previous: published?.compiled,
-      });
+      const fromVersion = orUndefined(args.fromVersion);
+      const earlier = await readEarlierSchemas(context, published, { sdl, fromVersion });
+      const result = compileSchema(sdl, baseSchema(), { allowsEmpty: force, ...earlier });
       if ('problems' in result) throw schemaRefused(result.problems);
       const { compiled, warnings } = result;
       if (force && !dryRun) await marker?.before(principal, 'a forced push');
@@ -35,12 +36,13 @@ export function pushMutations(
         force,
         review(previous) {
           const hasRenames = (previous?.storedNames ?? compiled.storedNames) !== undefined;
-          if (hasRenames && !isSameJson(previous, published?.compiled))
+          const isSame = isSameJson(previous, published?.compiled);
+          if (hasRenames && !isSame)
             throw new StoreError(
               'CONFLICT',
               'Another push changed the schema meanwhile. Push again.',
             );
-          return reviewSchema(previous, compiled);
+          return reviewSchema(isSame ? earlier.previous : previous, compiled);
         },
         authorize: (keyspace) => authorizeKeyspace(principal, keyspace),
         locate(keyspace) {

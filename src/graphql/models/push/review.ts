@@ -4,6 +4,7 @@ import { findMissingPath } from '../evolution/data-checks.ts';
 import { planPush } from '../evolution/plan-push.ts';
 import type { DataCheck } from '../evolution/push-plan.ts';
 import { findStoredMisfit } from './stored-misfit.ts';
+import { describeRemoval, findRemovals } from '../evolution/removed-names.ts';
 import { findRenameChanges } from '../evolution/rename-changes.ts';
 
 /** The plan's impossible changes are not passed on, because the push compares those settings with the keyspaces. */
@@ -13,16 +14,23 @@ export function reviewSchema(
 ): SchemaReview {
   const { steps, breakingChanges, dataChecks } = planPush(previous, next);
   const renames = findRenameChanges(previous?.models ?? [], next.models);
+  const removals = previous ? findRemovals(previous, next.models) : [];
+  const notes = removals.map((one) => ({ model: one.keyspace, description: describeRemoval(one) }));
   return {
     breakingChanges: [...breakingChanges, ...renames.breaks],
     stepsFor: (name) =>
-      [...renames.steps, ...steps]
+      [...renames.steps, ...steps, ...notes]
         .filter(({ model }) => model === name)
         .map((step) => step.description),
     recordCheckFor(model, isUnchecked) {
       const planned = dataChecks.find((check) => check.model === model.name);
       if (planned) return toRecordCheck(planned);
-      return isUnchecked ? toRecordCheck({ shape: model.shape, storedPaths: [] }) : undefined;
+      const restores = removals.some(
+        ({ kind, keyspace }) => kind === 'restored' && keyspace === model.name,
+      );
+      return isUnchecked || restores
+        ? toRecordCheck({ shape: model.shape, storedPaths: [] })
+        : undefined;
     },
   };
 }

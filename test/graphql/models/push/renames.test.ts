@@ -45,7 +45,7 @@ test.each([
   ['the directive is removed', [a, bFromA, b], /^b=Task.a force/],
   ['a return to the first file', [a, bFromA, b, a], /^a=Task.a force/],
   ['a return to a later file', [a, bFromA, b, a, b], /^b=Task.a force/],
-  ['a return after an empty file', [a, bFromA, '', b], /^b=Task.a$/],
+  ['a return after an empty file', [a, bFromA, '', b], /^b=Task_2.b$/],
   ['the old name is reused', [a, bFromA, b, task(text('a'), text('b'))], /^a=Task.a_2 b=Task.a$/],
   [
     'it is reused at once',

@@ -31,7 +31,7 @@ export function printRecordTypes(
       : member('id', 'ID!', 'The ID of the record, which is its key.');
     const description = describe(node, plain.description);
     const current = { ...plain, description, deprecation: deprecationOf(directives) };
-    return andAliases(current, formerNames({ directives }));
+    return andAliases(current, formerNames({ node, directives }));
   });
   const changeable = stored.filter(({ field }) => isChangeable(field));
   const idNote = model.shape.isGenerated
