@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { buildSchema, findBreakingChanges, print } from 'graphql';
+import { buildSchema, findBreakingChanges } from 'graphql';
 import { parse as parseYaml } from 'yaml';
 import * as apollo from '../packages/client/src/quorate-link.ts';
 import { commands } from '../src/cli/help.ts';
 import { parseConfig } from '../src/config/config.ts';
-import { typedApi } from '../src/graphql/models/typed-api.ts';
 import { GatewayBudget, registerBudgetMetrics } from '../src/quotas/gateway-budget.ts';
 import { createMetrics } from '../src/runtime/metrics.ts';
 import * as server from '../src/server/server.ts';
-import { compile } from './graphql/models/support.ts';
+import { appApi, mainApi } from './surface/generated-api.ts';
 import { startSurfaceGateway } from './surface/observed.ts';
 import { sections } from './surface/sections.ts';
 
@@ -18,7 +18,7 @@ import { sections } from './surface/sections.ts';
  * holds the first published surface, and one directory for each later commit (see surface/record.ts). A fixture never
  * loses a fact, and gains only facts that were recorded from its commit.
  */
-const commits = ['b7a170a', '759c249', '9b841c0f'];
+const commits = ['b7a170a', '759c249', '9b841c0f', 'afb2d206'];
 const directories = ['.', ...commits];
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
@@ -45,21 +45,27 @@ test.each(directories)('the schema has no breaking changes (%s)', (directory) =>
 });
 
 test.each([
-  ['models', 'Task'],
-  ['every-directive', 'Seat'],
+  ['9b841c0f/models', 'Task', ['api']],
+  ['9b841c0f/every-directive', 'Seat', ['api']],
+  ['afb2d206/models', 'Task', ['api', 'app']],
+  ['afb2d206/conduit', 'Comment', ['api', 'app']],
+  ['afb2d206/every-directive', 'Seat', ['api', 'app']],
 ])(
   '%s.graphql still generates the API that it did, and a renamed %s is detected',
-  (file, model) => {
-    const [base, models, api] = ['schema', file, `${file}-api`].map((name) =>
-      offered(`9b841c0f/${name}.graphql`),
-    );
-    const breaks = (sdl) =>
-      findBreakingChanges(
-        buildSchema(base + api),
-        buildSchema(schema + print(typedApi(compile(sdl)).document)),
-      );
-    expect(breaks(models)).toEqual([]);
-    expect(breaks(models.replaceAll(model, 'Card'))).not.toEqual([]);
+  (file, model, endpoints) => {
+    const models = offered(`${file}.graphql`);
+    const base = offered(`${dirname(file)}/schema.graphql`);
+    for (const endpoint of endpoints) {
+      const api = offered(`${file}-${endpoint}.graphql`);
+      const recorded = buildSchema(endpoint === 'app' ? api : base + api);
+      const breaks = (sdl) =>
+        findBreakingChanges(
+          recorded,
+          buildSchema(endpoint === 'app' ? appApi(sdl) : schema + mainApi(sdl)),
+        );
+      expect(breaks(models)).toEqual([]);
+      expect(breaks(models.replaceAll(model, 'Card'))).not.toEqual([]);
+    }
   },
 );
 

@@ -10,7 +10,9 @@ import { addresses, send } from './edge.ts';
 import { connectSocket } from './socket.ts';
 import { generousTimeouts } from './timeouts.ts';
 
-const place = new URL('../fixtures/databases-of-6282a67/', import.meta.url);
+/** Returns the location of a file of the fixture that a commit wrote. */
+export const fixtureFile = (commit: string, name: string): URL =>
+  new URL(`../fixtures/databases-of-${commit}/${name}`, import.meta.url);
 
 /** Credentials and tokens saved with the fixture databases. See `make.ts` in their folder. */
 export interface SavedClient {
@@ -35,18 +37,24 @@ export interface SavedClient {
 }
 
 export const savedClient = JSON.parse(
-  readFileSync(new URL('client.json', place), 'utf8'),
+  readFileSync(fixtureFile('6282a67', 'client.json'), 'utf8'),
 ) as SavedClient;
 
 /**
- * Restores three databases written by commit 6282a67 into new servers. `inPlace` adjusts transaction ids and server
+ * Restores three databases written by a commit into new servers. `inPlace` adjusts transaction ids and server
  * identity as if they had never moved; otherwise they look restored from a dump.
  */
-export async function startRestored({ inPlace }: { inPlace: boolean }): Promise<TestCluster> {
+export async function startRestored({
+  inPlace,
+  commit = '6282a67',
+}: {
+  inPlace: boolean;
+  commit?: string;
+}): Promise<TestCluster> {
   const cluster = await startTestCluster({ migrated: false });
   await Promise.all(
     cluster.replicas.map(async ({ id, url }) => {
-      await restore(url, readFileSync(new URL(`${id}.sql`, place), 'utf8'));
+      await restore(url, readFileSync(fixtureFile(commit, `${id}.sql`), 'utf8'));
       // The fixture's hints expired long ago.
       await queryOnce(url, `update hints set expires_at = now() + interval '1 hour'`);
       if (inPlace) await settle(url);
@@ -90,9 +98,12 @@ export interface RestoredGateway {
   close(): Promise<void>;
 }
 
-export const restoredConfig = (replicas: readonly LocalReplica[]) => ({
+export const restoredConfig = (
+  replicas: readonly LocalReplica[],
+  { signingKey, operatorKey } = savedClient.client,
+) => ({
   replicas: replicas.map(({ id, url }) => ({ id, url })),
-  signingKeys: [savedClient.client.signingKey],
+  signingKeys: [signingKey],
   partitions: 64,
   listen: { port: 0, host: '127.0.0.1' },
   timeouts: generousTimeouts,
@@ -101,7 +112,7 @@ export const restoredConfig = (replicas: readonly LocalReplica[]) => ({
       {
         tenant: 'house',
         role: 'OPERATOR' as const,
-        secretHash: createHash('sha256').update(savedClient.client.operatorKey).digest('hex'),
+        secretHash: createHash('sha256').update(operatorKey).digest('hex'),
       },
     ],
   },

@@ -47,6 +47,15 @@ export const directives = (): string[] =>
       ].map((fact) => `@${name.value} ${fact}`),
     );
 
+/** The scalars, enum values and input fields that a schema file can use. */
+export const schemaFileTypes = (): string[] =>
+  parse(read('directives.graphql'))
+    .definitions.filter(({ kind }) => kind !== 'DirectiveDefinition')
+    .flatMap(({ name, values = [], fields = [] }) => [
+      name.value,
+      ...[...values, ...fields].map((member) => `${name.value}.${member.name.value}`),
+    ]);
+
 /** The names of the console's pages, which are part of their URLs. */
 export const consolePages = (): string[] =>
   [...read('console/src/shell/pages.tsx').matchAll(/^ {2}(\w+): \{/gm)].map(([, name]) => name);

@@ -1,9 +1,7 @@
 /** Records the public surface of this checkout in a new directory: `node test/surface/record.ts DIRECTORY`. */
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { print } from 'graphql';
-import { typedApi } from '../../src/graphql/models/typed-api.ts';
-import { compile } from '../graphql/models/support.ts';
+import { appApi, mainApi } from './generated-api.ts';
 import { startSurfaceGateway } from './observed.ts';
 import { sections } from './sections.ts';
 
@@ -15,11 +13,13 @@ copyFileSync('schema.graphql', join(directory, 'schema.graphql'));
 copyFileSync('deploy/quorate.yaml', join(directory, 'quorate.yaml'));
 for (const [name, path] of [
   ['models', 'examples/board/schema.graphql'],
+  ['conduit', 'examples/conduit/schema.graphql'],
   ['every-directive', 'test/surface/every-directive.graphql'],
 ]) {
   const sdl = readFileSync(path, 'utf8');
   writeFileSync(join(directory, `${name}.graphql`), sdl);
-  writeFileSync(join(directory, `${name}-api.graphql`), print(typedApi(compile(sdl)).document));
+  writeFileSync(join(directory, `${name}-api.graphql`), mainApi(sdl));
+  writeFileSync(join(directory, `${name}-app.graphql`), appApi(sdl));
 }
 const edge = await startSurfaceGateway();
 try {

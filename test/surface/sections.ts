@@ -8,6 +8,7 @@ import {
   exitCodes,
   metrics,
   packageExports,
+  schemaFileTypes,
   settings,
   topologyOutput,
 } from './declared.ts';
@@ -27,5 +28,6 @@ export const sections: Readonly<Record<string, (edge: Edge) => string[] | Promis
   packageExports,
   exitCodes,
   directives,
+  schemaFileTypes,
   consolePages,
 };

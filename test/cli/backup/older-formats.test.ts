@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test } from '@jest/globals';
 import { writeBackup } from '../../../src/cli/backup/backup.ts';
+import { fixtureFile } from '../../support/restored-databases.ts';
 import { temporaryFiles } from '../rules/files.ts';
 import { openSite, recorder, restore } from './cluster.ts';
 
@@ -41,3 +42,31 @@ test.each([1, 2])('keys restored from a backup of format %i can be indexed', asy
   expect(await find('posts', '/tags/*', '"b"')).toEqual(['first']);
   expect(await find('seen', '', '2')).toEqual(['ada']);
 });
+
+/** Returns what a backup holds, without its times, checksums and the history of its cells. */
+function contentsOf(file) {
+  const lines = String(gunzipSync(readFileSync(file)))
+    .trimEnd()
+    .split('\n');
+  return lines.flatMap((line) => {
+    const { backup, tenant, apiKey, schema, keyspace, key, cell } = JSON.parse(line);
+    if (backup) return { format: backup.format };
+    if (tenant) return { ...tenant.record, version: expect.anything() };
+    if (schema) return { sdl: schema.sdl };
+    if (cell) return { key, values: JSON.parse(cell.siblings).map(({ value }) => value) };
+    return apiKey ?? keyspace ?? [];
+  });
+}
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])(
+  'a backup that afb2d206 wrote in format %i is restored whole, and keeps its format',
+  async (format) => {
+    const file = fileURLToPath(fixtureFile('afb2d206', `format-${format}.backup`));
+    expect(contentsOf(file)[0]).toEqual({ format });
+    const deployment = newSite();
+    expect(await restore(file, deployment)).toMatchObject({ code: 0 });
+    const again = join(directory, `again-${format}`);
+    await writeBackup(again, { deployment, selection: {} }, recorder().ctx);
+    expect(contentsOf(again)).toMatchObject(contentsOf(file));
+  },
+);
