@@ -62,6 +62,11 @@ export const transferCommands = {
         value: 'TEXT',
         help: 'Models: Text between the items of a list that has no brackets',
       },
+      'list-quotes': {
+        value: 'KIND',
+        help: "Models: Whether {'a'} has single quotes, as in Cassandra, or only double quotes count, as in Postgres",
+        default: 'reject it, unless a row above shows single quotes',
+      },
       expires: {
         value: 'COLUMN',
         help: 'Column, member or JSON Pointer that holds the expiry, in ISO 8601 or Unix time',
@@ -135,6 +140,9 @@ export const transferCommands = {
       },
       columns: {
         help: 'Models: Write a column or member for each field, instead of "key" and "value"',
+      },
+      exact: {
+        help: 'CSV with --columns: Write text unchanged, for a database. A spreadsheet may run it as a formula',
       },
       ...bounds,
       delimiter: {

@@ -16,6 +16,8 @@ export interface ColumnOptions {
 
 /** The expiry column of `quorate export --columns`. No field can have this name, so it also identifies such a file. */
 export const exportedExpiry = '$expiresAt';
+/** The name of that column with `--exact`, whose cells have no escapes. */
+export const exactExpiry = '$expiresAt:exact';
 
 /** Compares a column name with a name from the command line, ignoring case and surrounding spaces. */
 export function isNamed(cell: string, name: string): boolean {

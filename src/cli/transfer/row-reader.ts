@@ -38,7 +38,7 @@ const maxLeadingSpace = 1_048_576;
 const jsonAfterComment = /^\s*(?:(?:\/\/|\/\*|#|```).*[\r\n]\s*)+(?:\[\s*)?\{\s*"/;
 /** The result of `json_agg` as `COPY` writes it, with an escaped line break between the objects. */
 const escapedJsonArray = /^\[\{.*\}, \\n \{"/;
-const modelFlags = ['time-zone', 'dst', 'null', 'list-separator'];
+const modelFlags = ['time-zone', 'dst', 'null', 'list-separator', 'list-quotes'];
 
 /** Returns a reader that detects JSON or CSV from the first character, unless `--format` is set. */
 export function createRowReader(flags: Flags): RowReader {
@@ -140,13 +140,14 @@ function parseColumnOptions(flags: Flags): ColumnOptions {
 
 function parseModelOptions(
   flags: Flags,
-): Pick<ModelOptions, 'timeZone' | 'dst' | 'nullTexts' | 'listSeparator'> {
+): Pick<ModelOptions, 'timeZone' | 'dst' | 'nullTexts' | 'listSeparator' | 'listQuotes'> {
   const zone = stringFlag(flags, 'time-zone');
   return {
     timeZone: zone === undefined ? undefined : new TimeZone(zone),
     dst: choiceFlag(flags, 'dst', ['earlier', 'later']),
     nullTexts: repeatedFlag(flags, 'null'),
     listSeparator: stringFlag(flags, 'list-separator'),
+    listQuotes: choiceFlag(flags, 'list-quotes', ['single', 'double']),
   };
 }
 

@@ -139,3 +139,29 @@ test.each(tables.map((table, index) => ({ ...table, index })))(
     }
   },
 );
+
+test('Postgres loads an exact export with all its text unchanged, and so does import', async () => {
+  const texts = ['+49 30 1234', "'=1", ' ＝1', 'a;@b\n-c', '"a\\n"', '\\N', '', null];
+  const sdl = 'type Contact @model { id: ID! text: String }';
+  const { out: stored } = await runAt(edge, ['schema']);
+  await send(edge, `mutation { pushSchema(sdl: ${JSON.stringify(stored + sdl)}) { version } }`);
+  const records = texts.map((text, index) => ({ id: `-${index}`, text }));
+  await runAt(edge, ['import', 'Contact'], { input: JSON.stringify(records) });
+  const exact = ['export', 'Contact', '--format', 'csv', '--exact'];
+  await expect(runAt(edge, exact)).rejects.toThrow('only to CSV with --columns');
+  const { out: input } = await runAt(edge, [...exact, '--columns']);
+
+  await client.query('CREATE TEMP TABLE contacts (id text, text text, expiry timestamptz)');
+  await new Promise((resolve, reject) => {
+    const copy = new pg.Query('COPY contacts FROM STDIN (FORMAT csv, HEADER)');
+    copy.handleCopyInResponse = (connection) => {
+      connection.sendCopyFromChunk(Buffer.from(input));
+      connection.endCopyFrom();
+    };
+    client.query(copy.on('end', resolve).on('error', reject));
+  });
+  const { rows } = await client.query('SELECT id, text FROM contacts ORDER BY id');
+  expect(rows).toEqual(records);
+  const { out } = await runAt(edge, ['import', 'Contact'], { input });
+  expect(JSON.parse(out)).toMatchObject({ written: 0, kept: texts.length });
+});

@@ -1,6 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
+import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
-import { csvColumnsFormat, jsonColumnsFormat } from '../../../src/cli/transfer/export/columns.ts';
+import {
+  csvColumnsFormat,
+  exactColumnsFormat,
+  jsonColumnsFormat,
+} from '../../../src/cli/transfer/export/columns.ts';
 import { csvFormat, jsonFormat } from '../../../src/cli/transfer/export/formats.ts';
 import { DuplicateFinder } from '../../../src/cli/transfer/import/duplicates.ts';
 import { Spool } from '../../../src/cli/transfer/import/spool.ts';
@@ -130,6 +136,7 @@ describe("the field's type decides how a value is read", () => {
     ['amounts', '"{1.230,2}"', ['1.230', '2'], { decimal: 'comma' }],
     ['json', '"{""a"": [1]}"', { a: [1] }],
     ['json', '{a', /valid JSON/],
+    ['json', ' a\u00a0', ' a\u00a0'],
     ['place', '"{""City"":""Ulm"",""zip_code"":89073}"', { city: 'Ulm', zipCode: '89073' }],
     ['place', '"{""town"":""Ulm""}"', /"town" does not match/],
   ])('CSV: %s from %s', async (field, cell, expected, flags = {}) => {
@@ -179,6 +186,89 @@ describe("the field's type decides how a value is read", () => {
     expect(await read(order, 'id,buyerName,plan,rank\na,Ada,,\n')).toEqual({
       a: { buyerName: 'Ada', plan: 'free', rank: null },
     });
+  });
+});
+
+describe('a list', () => {
+  const csvOf = (...cells) =>
+    `id,tags\n${cells.map((cell, at) => `${at},"${cell.replaceAll('"', '""')}"\n`).join('')}`;
+  const commas = { 'list-separator': ',' };
+
+  test.each([
+    ["{'new', 'old'}", ['new', 'old']],
+    [
+      "['a, b', 'it''s', \"it's\", 'C:\\\\x', 7, None]",
+      ['a, b', "it's", "it's", 'C:\\x', '7', null],
+    ],
+    ["{'big cat'}", ['big cat']],
+    ["{'new'}", /--list-quotes single/],
+    ["{'new'}", ['new'], { 'list-quotes': 'single' }],
+    ["{'new'}", ["'new'"], { 'list-quotes': 'double' }],
+    ["{'tis,O'Brien,\"'a b'\"}", ["'tis", "O'Brien", "'a b'"]],
+    ['{\u00a0a\u00a0, b ,\u3000}', ['\u00a0a\u00a0', 'b', '\u3000']],
+    ['{a:1,b=2}', ['a:1', 'b=2']],
+    ...["{'a': 1}", '{"a": 1}', '{"a":1}', '{a: 1}', "{1: 'a'}", '{a=1, b=2}', '{a -> 1}'].map(
+      (map) => [map, /expected a list/],
+    ),
+    ...["{'a', b}", "{'a', 'b}", "['a'}", "['\\x41']", '[big, slow]', '{a}b', "{'a' 'b'}"].map(
+      (cell) => [cell, /expected a list/],
+    ),
+    ['new,"big, slow",local', ['new', 'big, slow', 'local'], commas],
+    ['\'a,b\' , " ""c""",24" screen,\'tis,', ['a,b', ' "c"', '24" screen', "'tis", ''], commas],
+    ['\u00a0a,b\u00a0', ['\u00a0a', 'b\u00a0'], commas],
+    ['a "b c"  d', ['a', 'b c', '', 'd'], { 'list-separator': ' ' }],
+    ['a,"b,c', /item 2 .* quotation mark/, commas],
+    ['"a"b,c', /item 1 .* quotation mark/, commas],
+  ])('%s', async (cell, expected, flags = {}) => {
+    expect(await read(thing, csvOf(cell), flags)).toEqual(
+      orMessage(expected, (tags) => ({ 0: { tags } })),
+    );
+  });
+
+  test("an earlier row, or the format of Postgres, decides what {'a'} means", async () => {
+    expect((await read(thing, csvOf("{'a', 'b'}", "{'a'}")))[1]).toEqual({ tags: ['a'] });
+    expect(await read(thing, "id\ttags\n0\t{'a'}\n", { format: 'copy' })).toEqual({
+      0: { tags: ["'a'"] },
+    });
+  });
+
+  const doubled = (mark) => (item) => mark + item.replaceAll(mark, mark + mark) + mark;
+  const asPostgres = (item) =>
+    /^$|[ ",\\{}]/.test(item) ? `"${item.replace(/["\\]/g, '\\$&')}"` : item;
+  const asCassandra = (item) => doubled("'")(item.replaceAll('\\', '\\\\'));
+
+  test.each([
+    ['Postgres', (items) => `{${items.map(asPostgres).join()}}`],
+    ['Cassandra', (items) => `{${items.map(asCassandra).join(', ')}}`],
+    ['a CSV writer', (items) => items.map(doubled('"')).join()],
+  ])('from %s keeps its items, or a message names --list-quotes', (_name, write) => {
+    const item = fc.string({ unit: fc.constantFrom(..."''\",\\{}[:= a\u00a0"), maxLength: 4 });
+    const property = fc.asyncProperty(
+      fc.array(item, { minLength: 1, maxLength: 3 }),
+      async (tags) => {
+        const result = await read(thing, csvOf(write(tags)), commas);
+        if (typeof result === 'string') expect(result).toMatch(/--list-quotes/);
+        else expect(result).toEqual({ 0: { tags } });
+      },
+    );
+    return fc.assert(property, { seed: runSeed, numRuns: 300 });
+  });
+});
+
+describe('text is neither trimmed nor unescaped without a reason', () => {
+  const copy = { format: 'copy' };
+  test.each([
+    ['id\ttext\na\t\\x41\\101\\xc3\\251\\0\\xz\\\\x41\n', 'AAé\0xz\\x41', copy],
+    [`{"id":"a","text":"${'\\xf0\\x9f\\230\\200.'.repeat(5_000)}"}`, '😀.'.repeat(5_000), copy],
+    ['id\ttext\na\t\\xe9\n', /^Line 2: .*not valid UTF-8/, copy],
+    ["id\ttext\na\t'=1\n", "'=1", copy],
+    ["id,text\na,'-a;'@b\n", "'-a;'@b"],
+    ['id, text\na,  \u00a0b\n', '\u00a0b'],
+  ])('%#', async (content, expected, flags = {}) => {
+    for (const shape of [thing, undefined])
+      expect(await read(shape, content, { key: 'id', ...flags })).toEqual(
+        orMessage(expected, (text) => ({ a: expect.objectContaining({ text }) })),
+      );
   });
 });
 
@@ -311,6 +401,8 @@ describe('an export imports again unchanged', () => {
     '\ufeff',
     '{',
     '[',
+    '＝',
+    '\u200b',
   ];
   const text = fc.array(fc.constantFrom(...pieces), { maxLength: 4 }).map((all) => all.join(''));
   const big = fc.bigInt().map(String);
@@ -339,11 +431,15 @@ describe('an export imports again unchanged', () => {
   const key = text.filter((one) => one !== '' && one.isWellFormed() && !one.includes('\0'));
   const recordsByKey = fc.dictionary(key, record, { minKeys: 1, maxKeys: 4 });
 
+  function fileOf(format, records, expiresAt = undefined) {
+    const rows = Object.entries(records).map(([key, record]) => {
+      const value = new RawJson(JSON.stringify(record));
+      return format.row({ key, current: { value, expiresAt, siblings: [] } });
+    });
+    return format.header + rows.join('');
+  }
   async function roundTrip(format, records) {
-    const rows = Object.entries(records).map(([id, value]) =>
-      format.row({ key: id, current: { value: new RawJson(JSON.stringify(value)), siblings: [] } }),
-    );
-    expect(await read(thing, format.header + rows.join(''))).toEqual(records);
+    expect(await read(thing, fileOf(format, records))).toEqual(records);
   }
   const check = (format) =>
     fc.assert(
@@ -360,6 +456,61 @@ describe('an export imports again unchanged', () => {
       csvColumnsFormat(thing, sign),
     ]),
   ])('%s', (_name, format) => check(format));
+
+  test.each([',', ';', '\t'])('with %j, no cell is a formula, however it is split', (delimiter) => {
+    const unit = fc.constantFrom(...' \u00a0\u0001\u200b\t\n,;|\'"=-@＝＋－＠a');
+    const text = fc.string({ unit, minLength: 1, maxLength: 6 });
+    const expiry = fc.constantFrom(undefined, '2035-01-01T00:00:00.000Z');
+    const formats = fc.constantFrom(csvFormat(delimiter), csvColumnsFormat(thing, delimiter));
+    const others = new RegExp(`[${',;|\t\n'.replace(delimiter, '')}]`);
+    const property = fc.asyncProperty(
+      text,
+      text,
+      expiry,
+      formats,
+      async (id, text, expiresAt, format) => {
+        const file = fileOf(format, { [`${id}a`]: { text } }, expiresAt);
+        const parts = parse(file, { delimiter, bom: true })
+          .flat()
+          .flatMap((cell) => [cell, ...cell.split(others)]);
+        const isFormula = (part) => /^[\s\p{C}]*[=+@-]/u.test(part.normalize('NFKC'));
+        expect(parts.filter(isFormula)).toEqual([]);
+        const [row] = await Array.fromAsync(createRowReader({})(chunksOf(file), undefined, thing));
+        expect(row).toMatchObject({
+          key: `${id}a`,
+          versions: [JSON.stringify({ text })],
+          expiresAt,
+        });
+      },
+    );
+    return fc.assert(property, { seed: runSeed, numRuns: 300 });
+  });
+
+  test.each([',', ';', '\t'])(
+    'with --exact and %j, another program reads the same text',
+    (delimiter) => {
+      const format = exactColumnsFormat(thing, delimiter);
+      const fits = (one = '') => one.isWellFormed() && !one.includes('\0');
+      const property = fc.asyncProperty(key, record, async (id, value) => {
+        const write = () => fileOf(format, { [id]: value });
+        if (!fits(value.text) || !fits(value.ref))
+          return expect(write).toThrow(/field "(text|ref)".*--exact/);
+        const [row] = parse(write(), { delimiter, columns: true });
+        expect(row).toMatchObject({ id, text: value.text ?? '', price: value.price ?? '' });
+        await roundTrip(format, { [id]: value });
+      });
+      return fc.assert(property, { seed: runSeed, numRuns: 150 });
+    },
+  );
+
+  test('also if afb2d206 wrote it', async () => {
+    const fixture = new URL('../../fixtures/exports-of-afb2d206/exports.json', import.meta.url);
+    const { texts, files } = JSON.parse(readFileSync(fixture, 'utf8'));
+    const records = Object.fromEntries(texts.map((text) => [text, { text }]));
+    expect(await Promise.all(files.map((file) => read(thing, file)))).toEqual(
+      Array(6).fill(records),
+    );
+  });
 
   test('control: a format that writes an empty string like null is noticed', async () => {
     const format = csvColumnsFormat(thing, ',');

@@ -13,6 +13,8 @@ export interface CellFormat extends DateOptions {
   readonly decimal?: 'comma' | 'point' | undefined;
   /** Spreadsheets use semicolons as the delimiter in locales with a decimal comma. */
   readonly hasSemicolons?: boolean;
+  /** True if an apostrophe before a formula is an escape, as in an export. */
+  readonly isEscaped?: boolean;
 }
 
 /** A spreadsheet evaluates a cell that starts with one of these characters as a formula. */
@@ -30,8 +32,11 @@ export function unescapeFormula(cell: string): string {
 
 /** Converts text to a cell of `export --columns`. Text that CSV would not preserve is written as a JSON string. */
 export function toTextCell(text: string): string {
-  const needsJson = !text.isWellFormed() || text.includes('\0') || isEscapedString(text);
-  return needsJson ? JSON.stringify(text) : escapeFormula(text);
+  return fitsCsv(text) && !isEscapedString(text) ? escapeFormula(text) : JSON.stringify(text);
+}
+
+export function fitsCsv(text: string): boolean {
+  return text.isWellFormed() && !text.includes('\0');
 }
 
 export function fromTextCell(cell: string): string {
@@ -55,7 +60,8 @@ export function jsonToCell(json: string, { hasSemicolons = false }: CellFormat):
   const cell = escapeFormula(text);
   try {
     const isSame = [false, true].every(
-      (usesSemicolons) => cellToJson(cell, { hasSemicolons: usesSemicolons }) === json,
+      (usesSemicolons) =>
+        cellToJson(cell, { hasSemicolons: usesSemicolons, isEscaped: true }) === json,
     );
     return isSame ? cell : json;
   } catch {
@@ -67,7 +73,7 @@ export function jsonToCell(json: string, { hasSemicolons = false }: CellFormat):
 export function cellToJson(cell: string, format: CellFormat): string | undefined {
   const text = cell.trim();
   if (text === '') return undefined;
-  if (escapedFormulaStart.test(cell)) return JSON.stringify(cell.slice(1));
+  if (format.isEscaped && escapedFormulaStart.test(cell)) return JSON.stringify(cell.slice(1));
   if (/^(true|false)$/i.test(text)) return text.toLowerCase(); // Spreadsheets write TRUE and FALSE.
   return (
     parseNumber(text, format) ??

@@ -4,6 +4,7 @@
  *
  * Source: the PostgreSQL manual, "COPY", section "Text Format".
  */
+import { isUtf8 } from 'node:buffer';
 import { FileError, countLineBreaks } from '../decode.ts';
 import { excerpt } from '../row.ts';
 import type { TableChoice } from '../tables.ts';
@@ -16,6 +17,9 @@ interface Line {
 
 const endOfData = '\\.';
 const copyStatement = /^COPY (.+?) \((.*)\) FROM stdin;$/;
+const maxEscapeChars = 4;
+const byteEscape = /\\(?:[0-7]{1,3}|x[\da-fA-F]{1,2})/g;
+const anyEscape = new RegExp(String.raw`(?:${byteEscape.source})+|\\(.)`, 'gs');
 const escapes: Readonly<Record<string, string>> = {
   b: '\b',
   f: '\f',
@@ -46,7 +50,9 @@ export async function* checkedForCopy(
   try {
     for await (const record of records) {
       const { line, cells, quoted } = record;
-      const at = cells.findIndex((cell, index) => quoted[index] || /\\[\\bfnrtv]/.test(cell));
+      const at = cells.findIndex(
+        (cell, index) => quoted[index] || /\\(?:[\\bfnrtv0-7]|x[\da-fA-F])/.test(cell),
+      );
       if (at >= 0 && !isReported) {
         isReported = true;
         const sign = quoted[at] ? 'quotation marks' : 'a backslash';
@@ -100,12 +106,25 @@ export async function* dumpRecords(
 export async function* unescapeChunks(
   chunks: AsyncIterable<string>,
 ): AsyncGenerator<string, void, void> {
-  let rest = '';
+  let [line, rest] = [1, ''];
   for await (const chunk of chunks) {
     const text = rest + chunk;
-    rest = endsInEscape(text) ? '\\' : '';
-    yield unescapeCell(text.slice(0, text.length - rest.length));
+    const complete = text.slice(0, startOfLastEscapes(text));
+    rest = text.slice(complete.length);
+    if (rest.length > maxRowChars)
+      throw new FileError(line, `more than ${maxRowChars} characters in a row are escapes`);
+    yield unescapeText(complete, line);
+    line += countLineBreaks(complete);
   }
+  yield unescapeText(rest, line);
+}
+
+/** Returns where the escapes start that the next chunk may continue. One character can take several. */
+function startOfLastEscapes(text: string): number {
+  let start = text.length;
+  for (let at = start - 1; at >= 0 && start - at <= maxEscapeChars; at--)
+    if (text[at] === '\\') start = at;
+  return start;
 }
 
 async function* linesOf(
@@ -142,7 +161,7 @@ function toRecord({ line, text }: Line, delimiter: string): CsvRecord {
   if (open !== '') throw new FileError(line, 'the row ends in a backslash. The file is truncated');
   return {
     line,
-    cells: parts.map((part) => (part === '\\N' ? '' : unescapeCell(part))),
+    cells: parts.map((part) => (part === '\\N' ? '' : unescapeText(part, line))),
     quoted: parts.map((part) => part !== '\\N'),
   };
 }
@@ -153,10 +172,20 @@ function endsInEscape(text: string): boolean {
   return (text.length - start) % 2 === 1;
 }
 
-/** Octal and hexadecimal escapes stand for bytes. `COPY TO` never writes them, and MySQL only `\0`. */
-function unescapeCell(text: string): string {
+/** Octal and hexadecimal escapes stand for the bytes of UTF-8. */
+function unescapeText(text: string, line: number): string {
   if (!text.includes('\\')) return text;
-  return text.replace(/\\(.)/gs, (_, char: string) =>
-    char === '0' ? '\0' : (escapes[char] ?? char),
-  );
+  return text.replace(anyEscape, (escape, char: string | undefined, offset: number) => {
+    if (char !== undefined) return escapes[char] ?? char;
+    const bytes = Buffer.from(
+      Array.from(escape.matchAll(byteEscape), ([one]) =>
+        one[1] === 'x' ? parseInt(one.slice(2), 16) : parseInt(one.slice(1), 8),
+      ),
+    );
+    if (isUtf8(bytes)) return bytes.toString();
+    throw new FileError(
+      line + countLineBreaks(text.slice(0, offset)),
+      `the escapes ${excerpt(escape)} are not valid UTF-8. Double each backslash that is text`,
+    );
+  });
 }

@@ -5,8 +5,8 @@
  */
 
 /** Negative numbers are common in JSON and are not formulas. */
-const number = String.raw`\d+(?:\.\d+)?(?:[eE][+-]?\d+)?(?:[\s,;|\]}]|$)`;
-const formula = String.raw`'*"*(?:[=+@]|-(?!${number}))`;
+export const negativeNumber = String.raw`-\d+(?:\.\d+)?(?:[eE][+-]?\d+)?(?:[\s,;|\]}]|$)`;
+const formula = String.raw`'*"*(?:[=+@]|(?!${negativeNumber})-)`;
 const innerFormula = new RegExp(String.raw`([,;|\t\r\n])(?=${formula})`, 'g');
 const escapedInnerFormula = new RegExp(String.raw`([,;|\t\r\n])'(?=${formula})`, 'g');
 

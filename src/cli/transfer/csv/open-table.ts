@@ -1,9 +1,9 @@
 import { UsageError } from '../../args.ts';
-import { exportedExpiry, isNamed, looseName } from '../columns.ts';
+import { exactExpiry, exportedExpiry, isNamed, looseName } from '../columns.ts';
 import { FileError, prepend, type PeekedText } from '../decode.ts';
 import type { Notify } from '../notices.ts';
 import { TableChoice } from '../tables.ts';
-import { isModelTable, type Syntax } from '../typed/csv-rows.ts';
+import { isModelTable } from '../typed/csv-rows.ts';
 import { findKeyColumns, type ModelOptions } from '../typed/model-table.ts';
 import { checkedForCopy, copyRecords, dumpRecords, isDump, looksLikeCopy } from './copy.ts';
 import { findDialect, findHeader } from './header.ts';
@@ -18,6 +18,9 @@ export interface LayoutOptions {
   readonly keyColumn: string | undefined;
   readonly notify: Notify;
 }
+
+/** How cells are escaped. */
+export type Syntax = 'csv' | 'copy';
 
 export interface OpenTable {
   /** The header, and then all rows below it. */
@@ -106,7 +109,7 @@ function guessSyntax(
   const [first] = firstRecords(text, dialect, 1);
   const names = header ?? first?.cells ?? [];
   const isQuoted = !header && first?.quoted.includes(true);
-  if (isQuoted || names.includes(exportedExpiry)) return 'csv';
+  if (isQuoted || names.includes(exportedExpiry) || names.includes(exactExpiry)) return 'csv';
   if (!model || !isModelTable(names, model)) return 'csv by default';
   return looksLikeCopy(text) ? 'copy' : 'csv or copy';
 }

@@ -26,6 +26,13 @@ interface Parsed {
   readonly raw: string;
 }
 
+interface ParserState {
+  /** The complete cells of the unfinished row. */
+  readonly record: readonly string[];
+  /** The characters that `ltrim` removes. */
+  timchars: readonly Buffer[];
+}
+
 /** Splits text into records. `firstLine` is the line number at which the text begins. */
 export async function* csvRecords(
   chunks: AsyncIterable<string>,
@@ -37,7 +44,9 @@ export async function* csvRecords(
   const parser = parse(parserOptions(dialect, (record) => parsed.push(record)));
   parser.on('error', () => undefined); // The callbacks below receive the same error.
   // The parser limits neither the number of cells nor a run of empty lines, so its unfinished row is checked here.
-  const { state } = parser as unknown as { readonly state: { readonly record: readonly string[] } };
+  const { state } = parser as unknown as { readonly state: ParserState };
+  // The parser would also trim spaces such as U+00A0, which are text.
+  state.timchars = state.timchars.filter((bytes) => bytes.length === 1);
   let pendingChars = 0;
   for await (const chunk of chunks) {
     const error = await new Promise((resolve) => parser.write(chunk, resolve));
@@ -146,7 +155,7 @@ class RecordLocator {
 
   #skipSpaces(text: string, from: number): number {
     let offset = from;
-    while (text[offset] !== this.#dialect.delimiter && /[^\S\r\n]/.test(text.charAt(offset)))
+    while (text[offset] !== this.#dialect.delimiter && /[ \t\v\f]/.test(text.charAt(offset)))
       offset++;
     return offset;
   }

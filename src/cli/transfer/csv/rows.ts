@@ -5,6 +5,7 @@ import {
   keyColumns,
   targetNames,
   warnAboutKey,
+  exactExpiry,
   exportedExpiry,
   type ColumnOptions,
 } from '../columns.ts';
@@ -19,8 +20,8 @@ import { estimateNumber } from '../typed/numbers.ts';
 import { cellToJson, unescapeFormula, type CellFormat } from './cells.ts';
 import { createTypeCheck } from './column-types.ts';
 import { CellError, type DateOrder } from './dates.ts';
-import { unescapeInnerFormulas } from './inner-formulas.ts';
 import { openTable, type LayoutOptions, type OpenTable } from './open-table.ts';
+import { createUnescaper, isKeyValueExport, originOf } from './origin.ts';
 import type { CsvRecord } from './records.ts';
 import { RowFilter, type FilterOptions } from './row-filter.ts';
 
@@ -67,8 +68,9 @@ function createRecordReader(
 ): (record: CsvRecord) => Row | undefined {
   const names = header.cells.map((cell) => cell.trim());
   checkNames(names, header.line, options);
-  const isKeyValue = options.keyColumn === undefined && names.join() === 'key,value,expiresAt';
-  const isColumnExport = names.includes(exportedExpiry);
+  const isKeyValue = options.keyColumn === undefined && isKeyValueExport(names);
+  const origin = originOf(names, syntax);
+  const isColumnExport = names.includes(exportedExpiry) || names.includes(exactExpiry);
   const filter = new RowFilter({
     names,
     // Exports and dumps have no totals.
@@ -85,8 +87,13 @@ function createRecordReader(
       : undefined;
   const toRow =
     model && isModelTable(names, model)
-      ? createModelRowReader(header, syntax, { ...model, widthAdvice })
-      : createUntypedReader(header, { ...options, isExport: isKeyValue }, model);
+      ? createModelRowReader(header, origin, { ...model, widthAdvice })
+      : createUntypedReader(
+          header,
+          { ...options, isExport: isKeyValue, isEscaped: origin === 'export' },
+          model,
+        );
+  const unescape = createUnescaper(names, origin, options.notify);
   return (record) => {
     const { line, cells, quoted } = record;
     // The key of an exported row can consist of spaces.
@@ -98,7 +105,7 @@ function createRecordReader(
         `the row has ${cells.length} of the header's ${minCells} cells, so the file may be truncated${widthAdvice ? ` or the header too long. ${widthAdvice}` : ' or a line break may be unquoted'}. Pass --short-rows if rows omit their empty last cells`,
       );
     // Postgres quotes "" and "null" to distinguish them from NULL. Quotes carry no meaning if every cell is quoted.
-    return toRow(record, !isHeaderQuoted || !quoted.every(Boolean));
+    return toRow(unescape(record), !isHeaderQuoted || !quoted.every(Boolean));
   };
 }
 
@@ -163,11 +170,10 @@ class Table {
     );
   }
 
-  toRow(rawRecord: CsvRecord, hasLiterals: boolean): Row {
-    const record = { ...rawRecord, cells: rawRecord.cells.map(unescapeInnerFormulas) };
+  toRow(record: CsvRecord, hasLiterals: boolean): Row {
     const { line, cells } = record;
     const parts = this.#keyIndexes.map((index) => {
-      const part = unescapeFormula(cells[index] ?? '');
+      const part = textOf(cells[index] ?? '', this.#options);
       if (part === '') throw new FileError(line, `the key column "${this.#names[index]}" is empty`);
       if (!record.quoted[index]) warnAboutKey(part, line, this.#options.notify);
       return part;
@@ -272,7 +278,7 @@ function checkExist(
 
 function createCellReader(name: string, isValueColumn: boolean, options: CsvOptions): CellReader {
   if (options.textColumns.some((column) => isNamed(name, column)))
-    return (cell) => (cell === '' ? undefined : JSON.stringify(unescapeFormula(cell)));
+    return (cell) => (cell === '' ? undefined : JSON.stringify(textOf(cell, options)));
   const [, ownOrder] = [...options.dateColumns].find(([column]) => isNamed(name, column)) ?? [];
   const format = { ...options, dates: ownOrder ?? options.dates };
   const check = createTypeCheck(name, isValueColumn, options.notify);
@@ -281,6 +287,10 @@ function createCellReader(name: string, isValueColumn: boolean, options: CsvOpti
     if (json !== undefined) check({ line, cell, json });
     return json;
   };
+}
+
+function textOf(cell: string, { isEscaped }: CellFormat): string {
+  return isEscaped ? unescapeFormula(cell) : cell;
 }
 
 function parseNumber(cell: string, format: CellFormat): number | undefined {

@@ -2,7 +2,7 @@ import { extname } from 'node:path';
 import type { RecordShape } from '../../../models/model.ts';
 import { UsageError, stringFlag, type Flags } from '../../args.ts';
 import { choiceFlag } from '../row-reader.ts';
-import { csvColumnsFormat, jsonColumnsFormat } from './columns.ts';
+import { csvColumnsFormat, exactColumnsFormat, jsonColumnsFormat } from './columns.ts';
 import { csvFormat, jsonFormat, type Format } from './formats.ts';
 
 export interface ExportFormat {
@@ -33,11 +33,15 @@ export function chooseFormat(flags: Flags, file = ''): ExportFormat {
     );
   const delimiter = delimiterByExtension.get(extension);
   const name = chosen ?? (delimiter === undefined ? 'json' : 'csv');
+  const isExact = flags['exact'] === true;
+  if (isExact && (name === 'json' || flags['columns'] !== true))
+    throw new UsageError('--exact applies only to CSV with --columns. JSON is always exact.');
   if (name === 'json')
     return { name, isGzip, formatFor: (shape) => (shape ? jsonColumnsFormat(shape) : jsonFormat) };
   const separator = parseDelimiter(flags, delimiter ?? ',');
+  const columnsFormat = isExact ? exactColumnsFormat : csvColumnsFormat;
   const formatFor = (shape: RecordShape | undefined): Format =>
-    shape ? csvColumnsFormat(shape, separator) : csvFormat(separator);
+    shape ? columnsFormat(shape, separator) : csvFormat(separator);
   return { name, isGzip, formatFor };
 }
 

@@ -2,11 +2,12 @@
 import { memberTexts } from '../../../json/source.ts';
 import { objectText } from '../../../json/tree.ts';
 import type { Field, RecordShape } from '../../../models/model.ts';
-import { exportedExpiry } from '../columns.ts';
-import { toTextCell } from '../csv/cells.ts';
+import { exactExpiry, exportedExpiry } from '../columns.ts';
+import { fitsCsv, toTextCell } from '../csv/cells.ts';
 import { oneLine } from '../json/one-line.ts';
+import { excerpt } from '../row.ts';
 import type { StoredVersion } from '../stored-keys.ts';
-import { csvHeader, csvLine, newestVersion, type Format } from './formats.ts';
+import { csvLine, newestVersion, spreadsheetLines, type Format } from './formats.ts';
 import { memberName } from '../../../models/aliases.ts';
 import { currentName, valueWithCurrentNames } from '../../../models/current-names.ts';
 
@@ -30,13 +31,35 @@ export function jsonColumnsFormat(shape: RecordShape): Format {
 
 export function csvColumnsFormat(shape: RecordShape, delimiter: string): Format {
   const { fields } = shape;
+  const names = ['id', ...fields.map(currentName), exportedExpiry];
+  const { header, line } = spreadsheetLines(names, delimiter);
   return {
-    header: csvHeader(['id', ...fields.map(currentName), exportedExpiry], delimiter),
+    header,
     row({ key, current }) {
       const version = newestVersion(current);
       const valueOf = readFields(shape, version);
       const cells = fields.map((field) => toCell(field, valueOf(field), delimiter));
-      return csvLine([toTextCell(key), ...cells, version.expiresAt ?? undefined], delimiter);
+      return line([toTextCell(key), ...cells, version.expiresAt ?? undefined]);
+    },
+    losesConflicts: true,
+  };
+}
+
+/** For databases: no escapes, no byte-order mark and no decimal comma. A row throws for text that CSV cannot hold. */
+export function exactColumnsFormat(shape: RecordShape, delimiter: string): Format {
+  const { fields } = shape;
+  const names = ['id', ...fields.map(currentName), exactExpiry];
+  return {
+    header: csvLine(names, delimiter),
+    row({ key, current }) {
+      const version = newestVersion(current);
+      const valueOf = readFields(shape, version);
+      const cells = [key, ...fields.map((field) => toText(field, valueOf(field)))];
+      const index = cells.findIndex((cell = '') => !fitsCsv(cell));
+      if (index < 0) return csvLine([...cells, version.expiresAt ?? undefined], delimiter);
+      throw new Error(
+        `Cannot write field "${names[index]}" of ${excerpt(key)} as exact CSV: it has a NUL character or a lone surrogate. Omit --exact, or pass --format json.`,
+      );
     },
     losesConflicts: true,
   };
@@ -53,10 +76,16 @@ function readFields(shape: RecordShape, { value }: StoredVersion): (field: Field
     );
 }
 
-function toCell({ type }: Field, json: string, delimiter: string): string | undefined {
+function toText({ type }: Field, json: string): string | undefined {
   if (json === 'null') return undefined;
-  const scalar = type.kind === 'scalar' ? type.name : '';
-  const text = json.startsWith('"') && scalar !== 'JSON' ? (JSON.parse(json) as string) : json;
-  if (!numberTypes.includes(scalar) || !/^-?\d[\d.e+-]*$/i.test(text)) return toTextCell(text);
+  const isJsonField = type.kind === 'scalar' && type.name === 'JSON';
+  return json.startsWith('"') && !isJsonField ? (JSON.parse(json) as string) : json;
+}
+
+function toCell(field: Field, json: string, delimiter: string): string | undefined {
+  const text = toText(field, json);
+  if (text === undefined) return undefined;
+  const isNumber = field.type.kind === 'scalar' && numberTypes.includes(field.type.name);
+  if (!isNumber || !/^-?\d[\d.e+-]*$/i.test(text)) return toTextCell(text);
   return delimiter === ';' ? text.replace('.', ',') : text;
 }

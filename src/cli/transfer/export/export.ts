@@ -43,6 +43,7 @@ export async function exportCommand(
     ...parseBounds(flags),
     name,
     delimiter: flags['delimiter'],
+    exact: flags['exact'],
     ...(isGzip && { isGzip }),
     ...(shape && { columns: shape.fields.map(currentName) }),
   });

@@ -1,5 +1,6 @@
 import { RawJson, stringifyResult } from '../../../json/raw.ts';
 import { jsonToCell, escapeFormula } from '../csv/cells.ts';
+import { createRowEscaper } from '../csv/disguised-formulas.ts';
 import { escapeInnerFormulas } from '../csv/inner-formulas.ts';
 import { oneLine } from '../json/one-line.ts';
 import type { StoredKey, StoredState, StoredVersion } from '../stored-keys.ts';
@@ -33,12 +34,13 @@ const lineEnd = '\r\n';
 /** Returns an RFC 4180 CSV format. */
 export function csvFormat(delimiter: string): Format {
   const cellFormat = { hasSemicolons: delimiter === ';' };
+  const { header, line } = spreadsheetLines(['key', 'value', 'expiresAt'], delimiter);
   return {
-    header: csvHeader(['key', 'value', 'expiresAt'], delimiter),
+    header,
     row({ key, current }) {
       const { value, expiresAt } = newestVersion(current);
       const cells = [escapeFormula(key), jsonToCell(value?.text ?? '', cellFormat)];
-      return csvLine([...cells, expiresAt ?? undefined], delimiter);
+      return line([...cells, expiresAt ?? undefined]);
     },
     losesConflicts: true,
   };
@@ -48,17 +50,26 @@ export function newestVersion(current: StoredState): StoredVersion {
   return [current, ...current.siblings].find((version) => version.value !== null) ?? current;
 }
 
-/** The byte-order mark makes spreadsheets read the file as UTF-8. */
-export function csvHeader(names: readonly string[], delimiter: string): string {
-  return `\ufeff${csvLine(names, delimiter)}`;
+type Cells = readonly (string | undefined)[];
+
+/** Returns the header and a writer for the rows of a table that a spreadsheet may open. Its last column is the expiry. */
+export function spreadsheetLines(
+  names: readonly string[],
+  delimiter: string,
+): { readonly header: string; readonly line: (cells: Cells) => string } {
+  const escapeRow = createRowEscaper(delimiter);
+  const line = (cells: Cells): string =>
+    csvLine(
+      escapeRow(cells.map((cell) => cell && escapeInnerFormulas(cell, delimiter))),
+      delimiter,
+    );
+  // The byte-order mark makes spreadsheets read the file as UTF-8.
+  return { header: `\ufeff${line(names.map(escapeFormula))}`, line };
 }
 
 /** As in Postgres, a missing value is an empty cell, and an empty string is quoted. */
-export function csvLine(cells: readonly (string | undefined)[], delimiter: string): string {
-  const texts = cells.map((cell) =>
-    cell === undefined ? '' : quoteCell(escapeInnerFormulas(cell, delimiter)),
-  );
-  return texts.join(delimiter) + lineEnd;
+export function csvLine(cells: Cells, delimiter: string): string {
+  return cells.map((cell) => (cell === undefined ? '' : quoteCell(cell))).join(delimiter) + lineEnd;
 }
 
 function quoteCell(cell: string): string {

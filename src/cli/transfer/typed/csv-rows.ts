@@ -1,13 +1,10 @@
-import { exportedExpiry, indexOfColumn } from '../columns.ts';
+import { exactExpiry, exportedExpiry, indexOfColumn } from '../columns.ts';
 import { fromTextCell } from '../csv/cells.ts';
-import { unescapeInnerFormulas } from '../csv/inner-formulas.ts';
+import type { Origin } from '../csv/origin.ts';
 import type { CsvRecord } from '../csv/records.ts';
 import { FileError } from '../decode.ts';
 import { excerpt, shellQuote, type Row } from '../row.ts';
 import { ModelTable, findKeyColumns, type Input, type ModelOptions } from './model-table.ts';
-
-/** How cells are escaped. */
-export type Syntax = 'csv' | 'copy';
 
 /** Returns true if the columns are those of a model's table, and not the `key` and `value` of an export. */
 export function isModelTable(names: readonly string[], options: ModelOptions): boolean {
@@ -25,19 +22,22 @@ function idColumn(names: readonly string[], options: ModelOptions): number {
 /** Returns a converter for the records below a header. Throws if the header does not fit the model. */
 export function createModelRowReader(
   header: CsvRecord,
-  syntax: Syntax,
+  origin: Origin,
   modelOptions: ModelOptions & { readonly widthAdvice: string | undefined },
 ): (record: CsvRecord, hasLiterals: boolean) => Row {
   // An unnamed column goes by its position, so that options can refer to it.
-  const names = header.cells.map((cell, index) => cell.trim() || `#${index + 1}`);
-  const isExport = names.includes(exportedExpiry);
-  const ownDecimal = modelOptions.hasSemicolons ? 'comma' : 'point';
-  const options: ModelOptions = isExport
-    ? { ...modelOptions, decimal: modelOptions.decimal ?? ownDecimal }
-    : modelOptions;
+  const names = header.cells
+    .map((cell, index) => cell.trim() || `#${index + 1}`)
+    .map((name) => (name === exactExpiry ? exportedExpiry : name));
+  const isExport = origin === 'export' || origin === 'exact export';
+  const ownDecimal = origin === 'export' && modelOptions.hasSemicolons ? 'comma' : 'point';
+  const options: ModelOptions = {
+    ...modelOptions,
+    ...(isExport && { decimal: modelOptions.decimal ?? ownDecimal }),
+    ...(origin === 'copy' && { listQuotes: modelOptions.listQuotes ?? 'double' }),
+  };
   const table = new ModelTable(names, keyIndexesOf(names, header.line, options), options);
   checkStrays(table, header);
-  const checkCell = createCellCheck(names, options);
   return ({ line, cells, quoted }, hasLiterals) => {
     const extra = cells.findLastIndex((cell, index) => index >= names.length && cell.trim() !== '');
     if (extra >= 0)
@@ -47,15 +47,10 @@ export function createModelRowReader(
       );
     const inputs = cells.map((cell, index): Input => {
       const isQuoted = quoted[index] === true;
-      if (syntax === 'copy')
+      if (origin === 'copy')
         return isQuoted ? { text: cell, isLiteral: options.nullTexts.length === 0 } : undefined;
-      const isLiteral = isQuoted && hasLiterals;
-      if (!isExport) {
-        checkCell({ line, index, cell });
-        return { text: cell, isLiteral };
-      }
-      const text = fromTextCell(unescapeInnerFormulas(cell));
-      return { text, isLiteral: isLiteral || cell !== '' };
+      const isLiteral = (isQuoted && hasLiterals) || (isExport && cell !== '');
+      return { text: origin === 'export' ? fromTextCell(cell) : cell, isLiteral };
     });
     return table.toRow(inputs, line);
   };
@@ -82,21 +77,4 @@ function checkStrays({ strays }: ModelTable, { line, cells }: CsvRecord): void {
   const more =
     others.length > 0 ? `. To leave out all columns that do not fit, pass --ignore ${all}` : '';
   throw new FileError(line, first.problem + more);
-}
-
-/** Returns a check for cells that another program may have escaped in a way that CSV does not define. */
-function createCellCheck(
-  names: readonly string[],
-  { notify }: ModelOptions,
-): (cell: { line: number; index: number; cell: string }) => void {
-  let hasWarned = false;
-  return ({ line, index, cell }) => {
-    if (hasWarned || !/^'[=+\-@]/.test(cell)) return;
-    hasWarned = true;
-    notify(
-      'unusual values',
-      line,
-      `in column "${names[index]}", ${excerpt(cell)} keeps its apostrophe. Remove it if it only escapes a formula.`,
-    );
-  };
 }

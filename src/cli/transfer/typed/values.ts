@@ -11,17 +11,12 @@ import { CellError } from '../csv/dates.ts';
 import { oneLine } from '../json/one-line.ts';
 import { excerpt, maxDepth } from '../row.ts';
 import { matchFields, matchName } from './field-names.ts';
+import { ListReader, type ListFormat, type ListItem } from './lists.ts';
 import { NumberReader, type NumberFormat } from './numbers.ts';
-import { parsePostgresArray, type ArrayElement } from './postgres-array.ts';
 import { readDate, readDateTime, type TimeFormat } from './times.ts';
 import { memberName } from '../../../models/aliases.ts';
 
-export interface ValueFormat extends NumberFormat, TimeFormat {
-  /** From `--list-separator`, for lists that have no brackets. */
-  readonly listSeparator: string | undefined;
-}
-
-type ListType = Extract<FieldType, { kind: 'list' }>;
+export type ValueFormat = NumberFormat & TimeFormat & ListFormat;
 
 const expectations: Readonly<Record<ScalarName, string>> = {
   ID: 'a string or a number',
@@ -53,12 +48,14 @@ export class ValueReader {
   readonly #shape: RecordShape;
   readonly #format: ValueFormat;
   readonly #numbers: NumberReader;
+  readonly #lists: ListReader;
   readonly #warn: (message: string) => void;
 
   constructor(shape: RecordShape, format: ValueFormat, warn: (message: string) => void) {
     this.#shape = shape;
     this.#format = format;
     this.#numbers = new NumberReader(format);
+    this.#lists = new ListReader(format);
     this.#warn = warn;
   }
 
@@ -74,7 +71,7 @@ export class ValueReader {
     const json = type.kind === 'enum' ? this.#readEnum(type.name, text) : undefined;
     if (json !== undefined) return json;
     if (nullWord.test(text)) return 'null';
-    return this.#read(type, text, isNested) ?? this.#fail(type, excerpt(text));
+    return this.#read(type, cell, isNested) ?? this.#fail(type, excerpt(text));
   }
 
   /** Reads valid JSON. Exports often hold numbers, lists and objects as strings, and IDs as numbers. */
@@ -105,17 +102,21 @@ export class ValueReader {
     return JSON.stringify(type.name === 'ID' ? idOfNumber(json) : json);
   }
 
-  #read(type: FieldType, text: string, isNested: boolean): string | undefined {
-    if (type.kind === 'scalar') return this.#readScalar(type.name, text, isNested);
+  #read(type: FieldType, cell: string, isNested: boolean): string | undefined {
+    const text = cell.trim();
+    if (type.kind === 'scalar') return this.#readScalar(type.name, cell, isNested);
     if (type.kind === 'enum') return undefined;
     if (text.startsWith(type.kind === 'list' ? '[' : '{') && isJson(text))
       return nestingDepth(text, rootSource(text).span) > maxDepth
         ? undefined
         : this.fromJson(type, oneLine(text), true);
-    return type.kind === 'list' ? this.#readList(type, text) : undefined;
+    const items = type.kind === 'list' ? this.#lists.read(cell) : undefined;
+    // Items in brackets are written by a program, and separated ones often by hand.
+    return items && this.#readItem(type, items, /^[[{]/.test(text));
   }
 
-  #readScalar(name: ScalarName, text: string, isNested: boolean): string | undefined {
+  #readScalar(name: ScalarName, cell: string, isNested: boolean): string | undefined {
+    const text = cell.trim();
     if (name === 'Boolean')
       return trueWord.test(text) ? 'true' : falseWord.test(text) ? 'false' : undefined;
     if (name === 'Date') return quote(readDate(text, this.#format));
@@ -126,7 +127,7 @@ export class ValueReader {
     }
     if (name === 'JSON') {
       if (isJson(text)) return oneLine(text);
-      return /^[[{]/.test(text) ? undefined : JSON.stringify(text);
+      return /^[[{]/.test(text) ? undefined : JSON.stringify(cell);
     }
     return this.#readNumber(name, text, isNested);
   }
@@ -150,19 +151,11 @@ export class ValueReader {
     throw new CellError(`${excerpt(text)} may be ${value} or ${other}`);
   }
 
-  #readList(type: ListType, text: string): string | undefined {
-    const { listSeparator } = this.#format;
-    const elements = parsePostgresArray(text);
-    if (elements) return this.#readElement(type, elements);
-    if (listSeparator === undefined || /^[[{]/.test(text)) return undefined;
-    return listText(text.split(listSeparator).map((item) => this.fromText(type.item, item.trim())));
-  }
-
-  #readElement(type: FieldType, element: ArrayElement): string {
-    if (element === null) return 'null';
-    if (typeof element === 'string') return this.fromText(type, element, true);
+  #readItem(type: FieldType, item: ListItem, isNested: boolean): string {
+    if (item === null) return 'null';
+    if (typeof item === 'string') return this.fromText(type, item, isNested);
     if (type.kind !== 'list') return this.#fail(type, 'a list');
-    return listText(element.map((item) => this.#readElement(type.item, item)));
+    return listText(item.map((inner) => this.#readItem(type.item, inner, isNested)));
   }
 
   #readObject(typeName: string, json: string): string {
