@@ -1,8 +1,18 @@
+import type { Dot } from './dot.ts';
+
+/** Tells a model's record from the others that have had its ID. See merging/generations. */
+export interface Generation {
+  /** The fields that no write to the record could change. */
+  readonly fixed?: readonly string[];
+  /** The write that created the record, if its ID may have been used before. */
+  readonly created?: Dot;
+}
+
 /**
  * CRDT metadata that attributes each part of a MERGE document to a write (see src/merging). It is stored beside the
  * plain JSON value, and omitted if the whole value comes from the version's own write.
  */
-export interface StoredParts {
+export interface StoredParts extends Generation {
   /** The dots of the contributing writes. */
   readonly dots: readonly (readonly [actor: string, counter: number])[];
   /**

@@ -3,6 +3,7 @@ import { compareDots, type Dot } from '../causality/dot.ts';
 import type { MergingDocument } from './document.ts';
 import { joinAttempts } from './duplicates.ts';
 import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
+import { withoutFormerRecords } from './generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { inOrderOf } from './member-order.ts';
 import { decodeDocument, hasInexactLists } from './stored-document.ts';
@@ -10,13 +11,15 @@ import { textOf, viewOf, type Node } from './view.ts';
 
 /**
  * Returns the concurrent versions of a key, newest first. Both attempts of a duplicated write are included, because
- * each contains its own replica's state.
+ * each contains its own replica's state. Those of a former record under the same ID are not.
  */
 export function versionsOf(cell: Cell): readonly Sibling[] {
   const versions = unreplacedVersions(cell);
   return versions.length === 1
     ? versions
-    : versions.toSorted((a, b) => b.writtenAtUs - a.writtenAtUs || compareDots(b.dot, a.dot));
+    : withoutFormerRecords(versions).toSorted(
+        (a, b) => b.writtenAtUs - a.writtenAtUs || compareDots(b.dot, a.dot),
+      );
 }
 
 export function documentOf(

@@ -38,6 +38,8 @@ export interface BucketRequest extends DigestScope {
 export interface KeyRequest extends DigestScope {
   /** Must be sorted and must not overlap. */
   readonly tokens: readonly TokenRange[];
+  /** Lists only the cells whose consensus version is not marked as chosen. */
+  readonly onlyUnmarked?: true;
   /** The last key of the previous page. */
   readonly after?: string | undefined;
   readonly limit: number;

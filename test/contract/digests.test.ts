@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import { digestOf } from '../../src/causality/cell-codec.ts';
 import { emptyCell, seenOf, write, type Cell } from '../../src/causality/cell.ts';
 import { createLwwCell } from '../../src/causality/convergence.ts';
+import { PI } from '../../src/causality/dot.ts';
 import { tokenOf } from '../../src/placement/token.ts';
 import {
   bucketOf,
@@ -175,6 +176,21 @@ describe.each([
     }
     expect(wanted.length).toBeGreaterThan(8);
     expect(found).toEqual(wanted);
+  });
+
+  test('can list only the consensus versions that are not marked as chosen', async () => {
+    const dot = { actor: PI, counter: 4_097 };
+    const version = { dot, writeId: 'w', writtenAtUs: 1, value: '{"a":1,"chosen":true,"b":2}' };
+    const marks = {
+      unmarked: {},
+      marked: { isChosen: true },
+      deleted: { isChosen: true, value: null },
+    };
+    await put('ordinary', next(emptyCell));
+    for (const [key, mark] of Object.entries(marks))
+      await put(key, { siblings: [{ ...version, ...mark }], context: new Map([[PI, 4_097]]) });
+    const request = { ...scope(), tokens: [fullRing], limit: 10, onlyUnmarked: true };
+    expect((await replica.keyDigests(request, inTime())).keys).toMatchObject([{ key: 'unmarked' }]);
   });
 
   test('include rows of an earlier version once their tokens are backfilled', async () => {

@@ -73,7 +73,7 @@ const variants = {
   scanCells: scans,
   digestCells: scans,
   bucketDigests: buckets,
-  keyDigests: scopedCursors,
+  keyDigests: [...scopedCursors, [{ ...scope, onlyUnmarked: true }, true]],
   exportRows: scopedCursors,
   listIntents: cursors,
   listDeadCells: cursors,

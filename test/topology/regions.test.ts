@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { satisfiesGroups } from '../../src/coordinator/region-quorum.ts';
+import { targetFor } from '../../src/service/schemas/model-state.ts';
 import { recoveryAdvice } from '../../src/topology/no-majority.ts';
+import { compile } from '../graphql/models/support.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { keys, openWorld, regionsOf } from './region-world.ts';
 
@@ -55,6 +57,26 @@ describe('changing the copies per region', () => {
       expect(await world.valuesAt('eu', 'QUORUM')).toEqual(['1']);
     }
   }, 60_000);
+
+  test('lets each region edit the records that consensus wrote before there were regions', async () => {
+    const world = await openWorld({ eu: 3, us: 3 });
+    const [model] = compile('type Cart @model { id: ID! @generated size: Int! }').models;
+    const { regions: _, ...settings } = targetFor(model, undefined, 3).settings;
+    await world.create('carts', { ...settings, replicationFactor: 3 });
+    const forEachKey = (request) =>
+      world.run(Promise.all(keys.map((key) => request({ keyspace: 'carts', key }))));
+    await forEachKey((at) => world.store.put(me, { ...at, value: '{"size":1}' }, {}));
+    await world.clock.advance(2_000);
+    await world.setCopies({ regions: regionsOf({ eu: 3, us: 3 }) });
+    await world.finish();
+    const changes = [{ kind: 'set', path: '/size', value: '2' }];
+    await world.without(['eu-1', 'eu-2', 'eu-3'], () =>
+      forEachKey((at) =>
+        world.gateways[1].store.update(me, { ...at, changes }, { level: 'LOCAL_QUORUM' }),
+      ),
+    );
+    expect(await world.valuesAt('us', 'LOCAL_QUORUM')).toEqual(['{"size":2}']);
+  });
 
   test('brings QUORUM writes to a majority of each region, even if no replica changes', async () => {
     const world = await openWorld({ eu: 3, us: 3 });

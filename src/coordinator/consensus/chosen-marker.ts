@@ -1,5 +1,5 @@
 import { registerOf, unreplacedVersions, type Cell, type Sibling } from '../../causality/cell.ts';
-import { isSameVersion, type Operation } from '../../paxos/proposer.ts';
+import { isSameVersion, noOperation, type Operation } from '../../paxos/proposer.ts';
 import { majority } from '../../placement/quorum.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { Deps } from '../deps.ts';
@@ -27,15 +27,32 @@ export async function markChosen(
 ): Promise<void> {
   const operation: Operation<undefined> = {
     decide(state) {
-      const version = unmarkedVersion(state);
-      const isDue = version !== undefined && !version.intent && isSameVersion(version, chosen);
+      const version = registerOf(state);
+      const isDue =
+        version && !version.isChosen && !version.intent && isSameVersion(version, chosen);
       return { kind: isDue ? 'chosen' : 'answer', result: undefined };
     },
   };
   await consensus.run(key, { plan, operation });
 }
 
-/** Marks versions in the background. If that fails, the next ordinary write reads a majority, and ends the need. */
+/** Marks the version of a write whose gateway did not. A first round shows which one is chosen. Rejects like `Consensus.run`. */
+export async function markLate(
+  deps: Pick<Deps, 'clock' | 'consensus'>,
+  key: PlacedKey,
+): Promise<void> {
+  const plan = planOf(deps, key);
+  const chosen = registerOf((await deps.consensus.run(key, { plan, operation: noOperation })).cell);
+  if (chosen) await markChosen(deps, key, { chosen, plan });
+}
+
+function planOf({ clock }: Pick<Deps, 'clock'>, key: PlacedKey): Plan {
+  const startMs = clock.monotonicMs();
+  const need = majority(key.replicationFactor);
+  return { need, writeBack: true, startMs, deadlineMs: startMs + timeoutMs };
+}
+
+/** Marks versions in the background. If that fails, anti-entropy does it; see repair/anti-entropy/unmarked-versions. */
 export class ChosenMarker {
   readonly #deps: Pick<Deps, 'clock' | 'consensus' | 'log'>;
   /** Cancels each key's pending mark. */
@@ -53,11 +70,9 @@ export class ChosenMarker {
     const name = refName(key.ref);
     const mark = (): void => {
       this.#pending.delete(name);
-      const startMs = clock.monotonicMs();
-      const need = majority(key.replicationFactor);
-      const plan = { need, writeBack: true, startMs, deadlineMs: startMs + timeoutMs };
-      markChosen(this.#deps, key, { chosen, plan }).catch((error: unknown) =>
-        log.debug({ err: error, keyspace: key.keyspace }, 'left a chosen version unmarked'),
+      markChosen(this.#deps, key, { chosen, plan: planOf(this.#deps, key) }).catch(
+        (error: unknown) =>
+          log.debug({ err: error, keyspace: key.keyspace }, 'left a chosen version unmarked'),
       );
     };
     this.#pending.get(name)?.();

@@ -20,6 +20,7 @@ import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
 import { applyEdits, type Edit } from '../../merging/edit.ts';
+import { nextGeneration } from '../../merging/generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
 import { documentOf, hasRoot, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
@@ -146,7 +147,11 @@ export function documentVersion(
   const after = schema
     ? applyToRecord(before, step, { schema, previous })
     : applyChange(before, step);
-  const next = encodeDocument(after, mint.dot);
+  const isReuse = isEmpty && value !== null && (versions.length > 0 || merging.mayBeUsed === true);
+  const created = isReuse ? mint.dot : undefined;
+  const generation =
+    schema && nextGeneration(versions, { fixedFields: schema.fixedFields ?? [], created });
+  const next = encodeDocument(after, mint.dot, generation);
   checkDocument(merging, { ...after, previous, value: next.value });
   const text = next.value && inWrittenOrder(next.value, { previous, edits, value });
   const version = {

@@ -27,6 +27,7 @@ import { maxConcurrentKeys, maxConcurrentPartitions, RepairLimits } from './repa
 import { MisplacedRows } from './misplaced-rows.ts';
 import { ringSegments } from './ring-segment.ts';
 import { RepairTally, type RepairSummary } from './repair-summary.ts';
+import { markVersions } from './unmarked-versions.ts';
 
 export interface AntiEntropyDeps {
   readonly clock: Clock;
@@ -220,6 +221,8 @@ export class AntiEntropy {
       differing.push({ slice: partitionSlice(keyspace, partition, tokens), replicaDigests });
     }
     await this.#repairAll(keyspace, differing, options);
+    if (!options.forRepair)
+      await markVersions(this.#deps, keyspace, { holders: digests.keys(), tokens, callOptions });
     if (digests.size === 0) return undefined;
     return Math.max(
       ...[...digests.values()].map((buckets) =>

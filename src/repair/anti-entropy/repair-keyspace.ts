@@ -26,6 +26,8 @@ export interface RepairKeyspace {
   readonly epoch: number;
   /** Restricts repair to a key range. Default: all keys. */
   readonly within?: DigestScope['keys'];
+  /** How much longer than the grace period its tombstones are kept, in ms. */
+  readonly extraGraceMs?: number;
   primariesOf(partition: number): readonly Replica[];
   /** Returns the primaries that the partition is moving to; empty if it is not moving. */
   joiningReplicasOf(partition: number): readonly Replica[];
@@ -33,6 +35,8 @@ export interface RepairKeyspace {
   partitionOf(key: string): number;
   /** Runs a consensus round on the key with a ballot greater than `above`; see `AbandonedPromises`. */
   settle?(key: string, above: number): Promise<unknown>;
+  /** Marks the key's consensus version as chosen. Set if a region may have to build on one while it is cut off. */
+  readonly markChosen?: (key: string) => Promise<void>;
 }
 
 export function refIn({ tenant, storageName, epoch }: RepairKeyspace, key: string): CellRef {

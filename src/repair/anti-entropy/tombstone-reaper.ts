@@ -71,10 +71,10 @@ export class TombstoneReaper {
   }
 
   async *#listTombstones(
-    { tenant, storageName }: RepairKeyspace,
+    { tenant, storageName, extraGraceMs = 0 }: RepairKeyspace,
     replica: Replica,
   ): AsyncGenerator<readonly Tombstone[]> {
-    const beforeMs = this.#deps.clock.nowMs() - this.#deps.graceMs;
+    const beforeMs = this.#deps.clock.nowMs() - this.#deps.graceMs - extraGraceMs;
     const request = { tenant, storageName, beforeMs, limit: pageKeys };
     for (let after: Tombstone | undefined; ;) {
       const page = await replica.listTombstones({ ...request, after }, this.#callOptions());
@@ -94,7 +94,7 @@ export class TombstoneReaper {
       const states = await Promise.all(primaries.map((replica) => replica.read(ref, options)));
       const [first] = states;
       if (!first || states.some(({ digest }) => digest !== first.digest)) return false;
-      if (!states.every(({ cell }) => this.#canPurge(cell))) return false;
+      if (!states.every(({ cell }) => this.#canPurge(keyspace, cell))) return false;
       if ((await this.#deps.isNeeded?.(ref)) || (await this.#deps.hasHint(ref))) return false;
       const collected = await Promise.all(
         primaries.map((replica) => replica.collect(ref, first.digest, options)),
@@ -106,10 +106,10 @@ export class TombstoneReaper {
     }
   }
 
-  #canPurge(cell: Cell): boolean {
+  #canPurge({ extraGraceMs = 0 }: RepairKeyspace, cell: Cell): boolean {
     const nowMs = this.#deps.clock.nowMs();
     const atMs = deletedAtMs(cell);
-    if (atMs === undefined || atMs > nowMs - this.#deps.graceMs) return false;
+    if (atMs === undefined || atMs > nowMs - this.#deps.graceMs - extraGraceMs) return false;
     const outcomes = [...(cell.outcomes?.values() ?? [])];
     // A fenced write can arrive at any time, so its key is never purged.
     return outcomes.every(

@@ -26,6 +26,8 @@ export interface RecordWrite {
   readonly shape: RecordShape;
   /** True if the gateway generated the key, so that no other writer can be creating it. */
   readonly isKeyGenerated?: boolean;
+  /** The time in a creation's idempotency key, if it has one, in Unix ms. */
+  readonly keyTimeMs?: number | undefined;
   /** Ends the ID of a write without an idempotency key, so that a cascade can recognize its deletions. */
   readonly writeIdSuffix?: string;
 }

@@ -6,7 +6,7 @@ import { policies } from '../policies.ts';
 
 /**
  * Returns the fields that these settings keep equal in all versions of a record, or undefined if no write could rely on
- * that. A keyspace that accepts only consensus writes gives a used ID to a new record without asking every replica.
+ * that.
  */
 export function fixableFields(settings: KeyspaceSettings): readonly string[] | undefined {
   const { model, conflicts, minimumWriteLevel } = settings;

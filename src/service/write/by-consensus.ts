@@ -1,12 +1,5 @@
-import {
-  emptyCell,
-  ordinaryPart,
-  pastOf,
-  visibleVersions,
-  type Cell,
-} from '../../causality/cell.ts';
+import { ordinaryPart, visibleVersions, type Cell } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
-import { includes } from '../../causality/version-vector.ts';
 import type { ChosenMarker } from '../../coordinator/consensus/chosen-marker.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { checkEnoughReplicas } from '../../coordinator/errors.ts';
@@ -96,12 +89,11 @@ function isWrittenLocally({ keyspace, key, change }: PreparedWrite): boolean {
 /** Runs rounds until one of them settles the write. Most writes take one. */
 async function runRounds(
   deps: WriterDeps,
-  prepared: PreparedWrite,
+  write: PreparedWrite,
   plan: Plan,
 ): Promise<AppliedWrite | Extract<Step, { kind: 'sibling' }>> {
-  const { key, change, retryable } = prepared;
+  const { key, change, retryable } = write;
   const { intents } = deps.unique;
-  let write = prepared;
   // An earlier attempt may be accepted by a minority. Only a round that a majority accepts rules it out.
   let alwaysAccepts = false;
   for (;;) {
@@ -122,9 +114,6 @@ async function runRounds(
         return complete(write, { ...round, result: outcome.result });
       case 'wait':
         await waitForLock(intents, key, { ...outcome, plan });
-        break;
-      case 'everywhere':
-        write = { ...withoutContext(write), onAllReplicas: await readEverywhere(deps, write) };
         break;
       case 'claims': {
         const written = await writeWithClaims(deps, write, plan);
@@ -152,21 +141,12 @@ async function retryRefused(
   return true;
 }
 
-/** The absent key has met the write's conditions. A context would not cover the deletion that the write has stored. */
-function withoutContext(write: PreparedWrite): PreparedWrite {
-  return { ...write, hasContext: false, expect: write.expect && { absent: true } };
-}
-
 /** A round stores only a draft, and the idempotency record of an `answer`. A refused writer leaves no trace. */
 function operationOf(deps: WriterDeps, write: PreparedWrite): Operation<Outcome> {
   const catalog = new KnownCatalog(write.keyspace, write.key);
-  const { targets } = write.key;
   return {
     decide(state, ballot) {
       const step = findLock(state, ballot) ?? evaluateNow(deps, write, state);
-      // If a replica is known to be down, the write is about to fail, and should leave no deletion.
-      if (step.kind === 'everywhere' && step.draft && targets.every(({ replica }) => replica.votes))
-        return { kind: 'write', draft: step.draft, result: step };
       if (step.kind !== 'write') return { kind: 'answer', result: step };
       const { draft } = step;
       const decision = catalog.mark<Outcome>({ kind: 'write', draft, result: step });
@@ -220,23 +200,6 @@ function complete(
   if (isDisputed(cell, write.change)) throw idempotencyMismatchError('UNKNOWN');
   const { applied, overwritten, isRepeated } = result;
   return { cell, receipt, applied, overwritten, isRepeated };
-}
-
-/** Returns a state that every replica held before the last read began, so that none can still build on an older one. */
-async function readEverywhere(deps: Deps, { keyspace, key, plan }: PreparedWrite): Promise<Cell> {
-  const { startMs, deadlineMs } = plan;
-  const everyReplica = { startMs, deadlineMs, need: key.replicationFactor, writeBack: true };
-  try {
-    for (let known = emptyCell; ;) {
-      const { cell } = await read(deps, key, everyReplica);
-      if (includes(pastOf(known), pastOf(cell))) return cell;
-      known = cell;
-    }
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    const advice = `A new ${keyspace.name} whose ID was @generated or used before needs every replica. Retry when all are reachable, or omit the ID.`;
-    throw new StoreError(error.code, `${error.message} ${advice}`, error.details);
-  }
 }
 
 /** Brings the ordinary writes that the level must see to a global majority, where the round finds them. */

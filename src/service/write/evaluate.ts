@@ -6,7 +6,6 @@ import {
   isTombstone,
   pastOf,
   registerOf,
-  seenNothing,
   seenOf,
   visibleVersions,
   type Cell,
@@ -47,7 +46,7 @@ import {
   type RecordRef,
 } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
-import { findEarlierCreation, reuseMarkerId, stepBeforeReuse } from './generated-ids.ts';
+import { findEarlierCreation } from './generated-ids.ts';
 import { firstOutcome } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
 import { isProtectedPut } from './route.ts';
@@ -61,9 +60,7 @@ export type Step =
    * The write is allowed, but must be stored as an ordinary version. A consensus version would replace versions of
    * `state` that its writer has not seen.
    */
-  | { readonly kind: 'sibling'; readonly state: Cell }
-  /** The write would reuse an ID. It must first store the deletion `draft`, if any, and read every replica. */
-  | { readonly kind: 'everywhere'; readonly draft?: Draft };
+  | { readonly kind: 'sibling'; readonly state: Cell };
 
 export interface Refusal {
   readonly kind: 'refuse';
@@ -188,8 +185,7 @@ function findObstacle(encounter: Encounter): Step | undefined {
     checkProtectedPut(encounter) ??
     checkContext(encounter) ??
     keepUnseen(encounter) ??
-    checkVersions(encounter) ??
-    checkReusedId(encounter)
+    checkVersions(encounter)
   );
 }
 
@@ -276,24 +272,6 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
   if (error) return refuse(error);
   checkRecord(shape, declaredRecord(shape, change.value), key);
   return undefined;
-}
-
-function checkReusedId({ write, change, before, time }: Encounter): Step | undefined {
-  const step = change.value === null ? undefined : stepBeforeReuse(write, before);
-  if (step !== 'delete') return step && { kind: 'everywhere' };
-  const { merging, maxSiblings } = change;
-  const deletion = {
-    writeId: reuseMarkerId(change.writeId, time.stamp()),
-    value: null,
-    seen: seenNothing,
-    maxSiblings,
-  };
-  if (!merging)
-    return { kind: 'everywhere', draft: { version: contentOf(deletion, time.stamp()) } };
-  const { keyspace, maxValueBytes } = merging;
-  const whole = { edits: 'PUT', basis: undefined, keyspace, maxValueBytes } as const;
-  const request = { change: { ...deletion, merging: whole }, isWhole: true };
-  return { kind: 'everywhere', draft: createDocumentDraft(before.cell, request, time) };
 }
 
 /** Returns whether the write must not replace versions that its context has not seen. */
@@ -395,7 +373,7 @@ function createDraft({ write, change: requested, before, time }: Encounter): Dra
  * otherwise it changes only what differs from what its writer read. Throws BAD_USER_INPUT if an edit does not fit the
  * document.
  */
-export function createDocumentDraft(
+function createDocumentDraft(
   state: Cell,
   { change, isWhole }: { change: DocumentChange; isWhole: boolean },
   { nowMs, stamp }: Time,

@@ -121,11 +121,7 @@ export async function writeIfExpected(
   const value = args.value === undefined ? null : checkValue(keyspace, args.value);
   const prepared = prepareWrite(deps, scope, { args, value, fingerprintExtras: [args.expect] });
   const expect = verifyExpectation(deps.signer, keyspace, args);
-  const writing = writeVersion(deps.coordinator, {
-    ...prepared,
-    expect,
-    isSameRecord: args.isSameRecord,
-  });
+  const writing = writeVersion(deps.coordinator, { ...prepared, expect });
   const written = await deps.cache.invalidateAfter(writing, caller, [args]);
   const { cell, receipt, applied = true } = written;
   deps.confirmer.confirmIfDue(prepared.key, cell);

@@ -9,7 +9,7 @@ import type { Receipt } from '../../coordinator/receipt.ts';
 import { editIdentity, type Edit } from '../../merging/edit.ts';
 import type { DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { StoreError } from '../../errors.ts';
-import { isProtected } from '../../models/protected-fields.ts';
+import { hasGeneratedForm, isProtected } from '../../models/protected-fields.ts';
 import { checkKey, expiryOf } from '../request/validation.ts';
 import type { RequestScope } from '../request/request-scope.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -61,15 +61,11 @@ export interface PreparedWrite {
   readonly guard: WriteGuard | undefined;
   /** Set for a conditional write, which is always LINEARIZABLE. */
   readonly expect?: VerifiedExpectation | undefined;
-  /** See `CompareAndSetArguments.isSameRecord`. */
-  readonly isSameRecord?: boolean | undefined;
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   readonly protection: Protection | undefined;
   /** Set once the record's fixed fields have turned out not to decide the guard. */
   readonly isUndecided?: true;
-  /** A state of the key that every replica is known to have reached. */
-  readonly onAllReplicas?: Cell;
   /** True if the write must reflect a version that its session has seen, and that a majority may lack. */
   readonly followsSession: boolean;
   /** Reads the key at the write's level, with its session's guarantees. */
@@ -269,6 +265,8 @@ function mergingChangeOf(
     ...(shape && { schema: recordSchema({ ref, shape, action, edits }) }),
     edits: edits ?? 'PUT',
     isOnlyCreation: createsGenerated(args.record) && args.idempotencyKey !== undefined,
+    // Any other ID was created by consensus, so a majority knows of its record.
+    mayBeUsed: shape !== undefined && !createsGenerated(args.record) && hasGeneratedForm(args.key),
     basis: fingerprints && { seen: context, ...fingerprints },
     maxValueBytes: sizeLimitOf(keyspace, args),
     keyspace: keyspace.name,

@@ -93,24 +93,79 @@ describe.each(['LOCAL_QUORUM', 'ONE', 'LINEARIZABLE'])(
   },
 );
 
+describe('a new record under the ID of one that a cut-off region still edits', () => {
+  const addTag = { kind: 'add', path: '/tags', value: '"late"' };
+  const fields = shape.fields.map(({ isImmutable: _, setTo: __, ...field }) => field);
+  const shapes = {
+    'the same model': shape,
+    'a model without @generated': { ...shape, isGenerated: undefined },
+    'a model without immutable fields': { ...shape, isGenerated: undefined, fields },
+  };
+  const ends = {
+    deleted: async ({ bench, send }) => {
+      await send('eu', creation, 'ALL');
+      bench.isolated.add('us');
+      await send('eu', deletion, 'QUORUM');
+    },
+    expired: async ({ bench, send }) => {
+      await send('eu', { ...creation, ttlSeconds: 1 }, 'ALL');
+      bench.isolated.add('us');
+      await send('us', { kind: 'update', changes: [retitle], ttlSeconds: 900 }, 'LOCAL_QUORUM');
+      await bench.clock.advance(1_100);
+    },
+    'unknown to the majority': async ({ bench, send }) => {
+      bench.isolated.add('us');
+      await send('us', creation, 'LOCAL_QUORUM');
+    },
+  };
+
+  async function reuse(end, owner, newShape = shape) {
+    const site = await open();
+    await ends[end](site);
+    const createdAt = new Date(0);
+    const value = JSON.stringify({ ...JSON.parse(valueOf(owner)), createdAt });
+    const record = { action: 'create', shape: newShape };
+    await site.send('eu', { kind: 'put', value, record }, 'QUORUM');
+    await site.bench.clock.advance(1_000);
+    await site.send('us', edit(retitle, addTag), 'LOCAL_QUORUM');
+    return { ...site, created: JSON.parse(value) };
+  }
+
+  test.each(Object.keys(ends).flatMap((end) => Object.keys(shapes).map((name) => [end, name])))(
+    'gets no edit of another owner, if that record was %s, in %s',
+    async (end, name) => {
+      const { send, heal, read, created } = await reuse(end, 'bob', shapes[name]);
+      await send('eu', takeSeat, 'QUORUM');
+      await heal();
+      expect(await read()).toEqual({ ...created, seats: 1 });
+      await send('us', edit(retitle), 'QUORUM');
+      expect(await read()).toEqual({ ...created, seats: 1, title: 'second' });
+    },
+  );
+
+  test.each(Object.keys(ends))('gets the edits of the same record that was %s', async (end) => {
+    const { heal, read } = await reuse(end, 'ada');
+    await heal();
+    expect(await read()).toMatchObject({ owner: 'ada', title: 'second', tags: ['old', 'late'] });
+  });
+
+  test.each(Object.keys(ends))('is not followed by the record that was %s', async (end) => {
+    const { send, heal, read } = await reuse(end, 'bob');
+    await send('eu', deletion, 'QUORUM');
+    await heal();
+    expect(await read()).toBeUndefined();
+  });
+});
+
 describe('an import of a generated ID', () => {
-  test.each([
-    ['unused', () => undefined],
-    ['expired', (send) => send('eu', { ...creation, ttlSeconds: 1 }, 'ALL')],
-  ])('that is %s stores nothing before every replica has a deletion', async (_name, prepare) => {
-    const { bench, send, cellAt, read } = await open();
-    await prepare(send);
-    await bench.clock.advance(2_000);
-    const states = new Set();
-    const stateAt = ({ id }) => registerOf(cellAt(id) ?? { siblings: [] })?.value;
-    const observe = () => {
-      const values = bench.replicas.map(stateAt);
-      if (values.some((value) => value?.includes('bob'))) states.add(values.includes(undefined));
-    };
-    for (const replica of bench.replicas) replica.fate = observe;
+  test("stores no deletion, which a failure would leave in the way of the ID's creation", async () => {
+    const { bench, send, cellAt } = await open();
+    const values = new Set();
+    for (const replica of bench.replicas)
+      replica.fate = () => void values.add(registerOf(cellAt('eu-1') ?? { siblings: [] })?.value);
     await send('eu', importing, 'QUORUM');
-    expect(await read()).toMatchObject({ owner: 'bob' });
-    expect([...states]).toEqual([false]);
+    await bench.clock.advance(1_000);
+    expect([...values]).toEqual([undefined, expect.stringContaining('bob')]);
   });
 
   test('may expect the context of the absent key', async () => {
@@ -134,6 +189,66 @@ describe('an import of a generated ID', () => {
       expect((await send('us', creation, level).catch((error) => error)).code).toBe(code);
     expect(await read()).toMatchObject({ owner, title: 'second' });
   });
+});
+
+describe('a creation that is sent much later', () => {
+  const dayMs = 86_400_000;
+
+  /** `skip` moves the gateways' clocks. */
+  async function openLate() {
+    const site = await open();
+    const { bench } = site;
+    const nowMs = bench.clock.nowMs.bind(bench.clock);
+    const keyTimeMs = nowMs();
+    const skip = (days) => (bench.clock.nowMs = () => nowMs() + days * dayMs);
+    const late = { ...creation, record: { ...creation.record, keyTimeMs } };
+    return { ...site, skip, create: (level) => site.send('eu', late, level) };
+  }
+
+  test('is applied if it has waited for weeks, and changes nothing from then on', async () => {
+    const { send, skip, create, read } = await openLate();
+    skip(29);
+    await create('ONE');
+    await send('eu', edit(retitle), 'ALL');
+    skip(400);
+    await create('ONE');
+    expect(await read()).toMatchObject({ title: 'second' });
+  });
+
+  test.each(['ONE', 'LOCAL_QUORUM', 'QUORUM', 'LINEARIZABLE'])(
+    'at %s never brings a deleted record back',
+    async (level) => {
+      const { bench, send, skip, create, read } = await openLate();
+      const { repair } = bench.gateways.get('eu');
+      const view = (await bench.run(repair.keyspaces())).find(({ name }) => name === 'Post');
+      await create(level);
+      await send('eu', deletion, 'ALL');
+      await bench.clock.advance(1_000);
+      const outcomes = [];
+      for (const days of [2, 29.9, 30.5, 32]) {
+        skip(days);
+        await read();
+        const { collected } = await bench.run(repair.reaper.reap(view));
+        const { details } = await create(level).catch((error) => error);
+        outcomes.push([collected, details?.field, await read()]);
+      }
+      const repeated = [0, undefined, undefined];
+      expect(outcomes).toEqual([repeated, repeated, repeated, [1, 'idempotencyKey', undefined]]);
+    },
+  );
+});
+
+test('anti-entropy marks a version whose gateway could not, so that a cut-off region can edit it', async () => {
+  const { bench, send, heal } = await open();
+  await send('eu', importing, 'ALL');
+  for (const replica of bench.replicas) replica.all('refuse');
+  await bench.clock.advance(6_000);
+  await heal();
+  await bench.run(bench.gateways.get('us').repair.antiEntropy.run({ keyspace: 'Post' }));
+  await bench.clock.advance(1_000);
+  bench.isolated.add('us');
+  const { entry } = await send('us', edit(retitle), 'LOCAL_QUORUM');
+  expect(JSON.parse(entry.live[0].value)).toMatchObject({ owner: 'bob', title: 'second' });
 });
 
 test('a write that needs consensus finds the record that its session has created', async () => {

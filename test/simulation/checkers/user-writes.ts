@@ -144,12 +144,22 @@ function checkCreations(post: Post | undefined, writes: readonly RecordWrite[]):
       isAllowed(write, creates) &&
       attempts.some(({ start }) => start < write.end);
     if (attempts.some(({ expires }) => expires) || writes.some(mayDelete)) return [];
+    if (writes.some((write) => mayReplace(write, creation))) return [];
     const rival = post ?? writes.find((write) => isRival(write, creation))?.creates;
     if (!rival) return [`${nameOf(creation)} is lost`];
     return rival.authorId === creates.authorId
       ? [`the immutable topic of ${nameOf(creation)} changed to ${rival.topic}`]
       : [`the record has two owners, ${creates.authorId} and ${rival.authorId}`];
   });
+}
+
+/** An import asks a majority whether its ID is free, so it can miss a creation that no majority had acknowledged. */
+function mayReplace(write: RecordWrite, creation: RecordWrite): boolean {
+  const isImport = write.user === undefined && write.creates !== undefined && write !== creation;
+  const { receiptLevel, end } = creation;
+  const isOrdered =
+    receiptLevel === 'LINEARIZABLE' || (receiptLevel === 'QUORUM' && end < write.start);
+  return isImport && mayHaveApplied(write) && !isOrdered;
 }
 
 function isRival({ creates, status }: RecordWrite, creation: RecordWrite): boolean {

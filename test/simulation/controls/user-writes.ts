@@ -35,21 +35,13 @@ const checkingBoundOnRead = overriding((store) => ({
   },
 }));
 
-const importingOnMajority = overriding((store) => ({
-  put(caller, args, options) {
-    const isImport = caller.role === 'WRITER';
-    const fields = args.record?.shape.fields.map(({ isImmutable: _, ...field }) => field);
-    return store.put(caller, isImport ? withShape(args, { fields }) : args, options);
-  },
-}));
-
-function markingEveryProposal(): Defects {
-  const mark = (version) => (version.dot.actor === PI ? { ...version, isChosen: true } : version);
-  return {
+/** Changes each version of a post on its way to a replica. */
+function storing(change: (version) => object): () => Defects {
+  return () => ({
     link: (link) =>
       withOverrides(link, {
         swap(ref, request, options) {
-          const next = { ...request.next, siblings: request.next.siblings.map(mark) };
+          const next = { ...request.next, siblings: request.next.siblings.map(change) };
           return link.swap(
             ref,
             ref.storageName === 'Post' ? { ...request, next } : request,
@@ -57,8 +49,16 @@ function markingEveryProposal(): Defects {
           );
         },
       }),
-  };
+  });
 }
+
+const markingEveryProposal = storing((version) =>
+  version.dot.actor === PI ? { ...version, isChosen: true } : version,
+);
+
+const omittingCreation = storing((version) =>
+  version.parts ? { ...version, parts: { ...version.parts, created: undefined } } : version,
+);
 
 const scenario = 'user-writes';
 
@@ -99,10 +99,10 @@ export const userWriteControls: readonly Control[] = [
     defects: markingEveryProposal,
   },
   {
-    name: 'an import reuses an ID without reading every replica',
+    name: 'a record under a reused ID does not name its creation',
     scenario,
     within: 30,
-    violation: /two owners|changed the record of/,
-    defects: importingOnMajority,
+    violation: /changed the record of/,
+    defects: omittingCreation,
   },
 ];

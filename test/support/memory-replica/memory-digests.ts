@@ -1,4 +1,4 @@
-import { ballotOf, emptyCell } from '../../../src/causality/cell.ts';
+import { ballotOf, emptyCell, registerOf } from '../../../src/causality/cell.ts';
 import { digestOf } from '../../../src/causality/cell-codec.ts';
 import { deletedAtMs } from '../../../src/causality/deleted-at.ts';
 import { compareKeys } from '../../../src/placement/key-order.ts';
@@ -42,8 +42,9 @@ export function computeBucketDigests(
 
 /** Implements `DigestSource.keyDigests`. */
 export function listKeyDigests(rows: Iterable<MemoryRow>, request: KeyRequest): KeyDigestPage {
-  const { tokens, after, limit } = request;
+  const { tokens, after, limit, onlyUnmarked } = request;
   const keys = [...rows]
+    .filter(({ cell }) => !onlyUnmarked || (ballotOf(cell) > 0 && !registerOf(cell)?.isChosen))
     .filter((row) => isInScope(row, request) && isInRanges(tokens, row.ref.key))
     .map(({ ref, cell }) => ({ key: ref.key, digest: digestOf(cell) }))
     .filter(({ key }) => after === undefined || compareByToken(key, after) > 0)

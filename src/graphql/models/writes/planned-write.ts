@@ -6,7 +6,7 @@ import { checkKey } from '../../../service/request/validation.ts';
 import type { TransactionWrite } from '../../../service/store.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';
-import { canonicalInput, unexpectedIdError } from './record-id.ts';
+import { canonicalInput, timeOfKey, unexpectedIdError } from './record-id.ts';
 import { toStoredInput } from './renamed-input.ts';
 
 /** A generated root field of `Mutation`. */
@@ -46,7 +46,8 @@ export function planWrite(
     // A client hashes the names that it sends, also if it queued the creation before a rename.
     const hashed = shape.isGenerated ? canonicalInput({ ...given, id: undefined }) : '';
     const key = id === undefined ? generateId(hashed, expectedId) : checkKey(id, 'input.id');
-    const record = { action, shape, isKeyGenerated: id === undefined };
+    const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
+    const record = { action, shape, isKeyGenerated: id === undefined, keyTimeMs };
     return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
   }
   const key = checkKey(args.id ?? '', 'id');

@@ -74,7 +74,7 @@ function computeId(
     const time = Math.floor(clock.nowMs()).toString(16).padStart(12, '0');
     return shape.isGenerated ? `${time}-${random.hex(16)}` : formatUuid(time + random.hex(10), 7);
   }
-  const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
+  const time = timeDigitsOf(idempotencyKey);
   const creation = [userIdOf(principal), shape.name, idempotencyKey, alias];
   if (shape.isGenerated) {
     const digest = hash('sha256', JSON.stringify([...creation, input]));
@@ -82,6 +82,16 @@ function computeId(
   }
   const digest = hash('sha256', JSON.stringify([principal.tenant, ...creation]));
   return time === undefined ? formatUuid(digest, 8) : formatUuid(time + digest, 7);
+}
+
+/** Returns the time in an idempotency key, in Unix ms. Only a UUID of version 7 has one. */
+export function timeOfKey(idempotencyKey: string | undefined): number | undefined {
+  const time = timeDigitsOf(idempotencyKey ?? '');
+  return time === undefined ? undefined : Number.parseInt(time, 16);
+}
+
+function timeDigitsOf(idempotencyKey: string): string | undefined {
+  return uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
 }
 
 function formatUuid(hex: string, version: number): string {

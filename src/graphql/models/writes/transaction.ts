@@ -73,7 +73,11 @@ function planSteps(request: TransactionRequest, idempotencyKey: string | undefin
       const generateId = (input: string, expectedId: string | undefined) =>
         newRecordId(context, { shape, idempotencyKey, alias, input, expectedId });
       const args = argumentsOf(node, info);
-      const write = planWrite(mutation, args, generateId);
+      const write = planWrite(
+        mutation,
+        { ...args, idempotencyKey: idempotencyKey ?? null },
+        generateId,
+      );
       checkWrittenOnce(write, steps);
       const withNames = (error: StoreError) => withInputNames(error, mutation.model, args.input);
       steps.push({ alias, write, withNames });

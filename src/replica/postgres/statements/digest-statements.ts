@@ -1,5 +1,5 @@
 import { leafFactors, fullRing, type Bucketing } from '../../buckets.ts';
-import type { BucketRequest, DigestScope } from '../../digest-source.ts';
+import type { BucketRequest, DigestScope, KeyRequest } from '../../digest-source.ts';
 import { keyColumns, batchInput, matchesCall } from './batch-input.ts';
 import type { Statement } from './statements.ts';
 
@@ -104,24 +104,31 @@ export function bucketDigests(request: BucketRequest, isFullRing: boolean): Stat
   };
 }
 
+/** Matches the end of a version's header, as `encodeSibling` writes it. */
+const isUnmarked = `c.pi > 0 and c.siblings !~ ',"chosen":true,"(chars|deleted)":'`;
+
 /**
  * Builds the statement that lists keys and digests for token ranges, given as two arrays. The inner limit stops
  * Postgres from reordering the join and reading the whole keyspace.
  */
-export function keyDigests(scope: DigestScope, hasCursor: boolean): Statement {
+export function keyDigests(
+  scope: DigestScope & Pick<KeyRequest, 'onlyUnmarked'>,
+  hasCursor: boolean,
+): Statement {
+  const unmarked = scope.onlyUnmarked ? ` and ${isUnmarked}` : '';
   const where = scopeConditions(scope);
   const param = where.next;
   const after = hasCursor
     ? `and (c.token, c.key) > ($${param + 3}::int8, $${param + 4}::text)`
     : '';
   return {
-    name: `quorate_key_digests${where.name}${hasCursor ? '_after' : ''}`,
+    name: `quorate_key_digests${where.name}${unmarked && '_unmarked'}${hasCursor ? '_after' : ''}`,
     text: `
     select found.key, found.digest
     from unnest($${param}::int8[], $${param + 1}::int8[]) as r (low, high)
     cross join lateral (
       select c.token, c.key, c.digest from cells c
-      where ${where.sql} and c.token >= r.low and c.token < r.high ${after}
+      where ${where.sql} and c.token >= r.low and c.token < r.high ${after}${unmarked}
       order by ${keyspaceColumn}, c.token, c.key limit $${param + 2}
     ) as found
     order by found.token, found.key limit $${param + 2}`,

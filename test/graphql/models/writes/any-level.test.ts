@@ -190,7 +190,7 @@ describe('a @generated ID', () => {
     },
   );
 
-  test('is imported only if every replica can be asked, and any other new ID with a majority', async () => {
+  test('is imported while a replica is down, as any other ID is', async () => {
     const { bench, create, eu } = await open();
     const { id } = await create();
     await eu(ada, 'delete', { id });
@@ -200,17 +200,8 @@ describe('a @generated ID', () => {
     await bench.clock.advance(1_000);
     bench.replica('us-3').all('down');
     const unused = `${'0'.repeat(12)}-${'0'.repeat(32)}`;
-    for (const risky of [id, unused, 'used'])
-      expect((await load(risky)).message).toContain('needs every replica');
-    expect((await load('new')).post).toMatchObject({ authorId: 'bob' });
-    bench.replica('us-3').all(undefined);
-    // A probe is due only after a pause.
-    await bench.clock.advance(5_000);
-    for (const { cluster } of bench.gateways.values())
-      for (let probe = 0; probe < 5; probe += 1)
-        await bench.run(Promise.all(cluster.replicas.map((replica) => replica.probe(1_000))));
-    for (const risky of [id, unused, 'used'])
-      expect((await load(risky)).post).toMatchObject({ authorId: 'bob' });
+    for (const chosen of [id, unused, 'used', 'new'])
+      expect((await load(chosen)).post).toMatchObject({ authorId: 'bob' });
   });
 });
 

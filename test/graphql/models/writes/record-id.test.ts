@@ -65,3 +65,19 @@ test.each([undefined, 'second'])('a wrong expectedId writes nothing (alias: %s)'
     expect((await send({ key: 'k', id })).data[alias ?? 'createDoc']).toEqual({ id });
   }),
 );
+
+test.each([undefined, 'second'])(
+  'a creation whose key is older than any tombstone writes nothing (alias: %s)',
+  (alias) =>
+    withModels(sdl, async ({ run }) => {
+      const variables = { input: {}, key: '0190a000-0000-7000-8000-000000000000' };
+      const { errors } = await run(creation(alias), { as: user('ada'), variables });
+      expect(errors).toMatchObject([
+        {
+          message: expect.stringContaining('dates from 2024-07-11'),
+          extensions: { code: 'BAD_USER_INPUT', outcome: 'NONE', field: 'idempotencyKey' },
+        },
+      ]);
+      expect((await run('{ docs { nodes { id } } }')).data.docs.nodes).toEqual([]);
+    }),
+);

@@ -60,6 +60,7 @@ export class Race {
         this.#edit(this.#device(this.#guest, 1), id, 3),
         this.#edit(this.#device(this.#rival), id, 1),
         writer.chance(0.4) && this.#replace(id),
+        this.#markLate(id),
       ]);
     }
     await Promise.all(this.#pending);
@@ -151,6 +152,15 @@ export class Race {
     }
   }
 
+  /** Does what anti-entropy does for a version that its gateway has not marked as chosen. */
+  async #markLate(id: string): Promise<void> {
+    const device = new Device(this.#world, this.#run, undefined);
+    await device.think(1_200);
+    const gateway = device.pick(this.#world.gateways);
+    const { markChosen } = gateway.assembled.repair.viewOf(this.#world.keyspaces[0]!);
+    await gateway.ask(async () => markChosen?.(id)).catch(() => undefined);
+  }
+
   /** Usually deletes the record, and usually tries to give its ID to another user. */
   async #replace(id: string): Promise<void> {
     const writer = this.#writer;
@@ -160,7 +170,7 @@ export class Race {
     if (writer.chance(0.2)) return;
     const load = async () =>
       (await this.#send(writer, importing(writer, id, this.#rival)))?.status === 'ok';
-    // A reused ID needs every replica, so the second try waits for the end of the cut.
+    // An import needs a majority, which a cut can take away, so the second try waits for its end.
     if ((await load()) || (await Promise.all(this.#pending).then(load)))
       await this.#edit(this.#device(this.#rival), id, 1);
   }
