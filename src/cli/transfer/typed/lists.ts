@@ -131,7 +131,7 @@ function parse(text: string, syntax: Syntax): readonly ListItem[] | undefined {
 function split(text: string, separator: string): readonly string[] {
   const quoted = /"[^"]*(?:""[^"]*)*"|'[^']*(?:''[^']*)*'/y;
   const items: string[] = [];
-  for (let start = 0, end = 0; start <= text.length; start = end + separator.length) {
+  for (let start = 0, end: number; start <= text.length; start = end + separator.length) {
     const endFrom = (from: number): number => {
       const index = text.indexOf(separator, from);
       return index < 0 ? text.length : index;
