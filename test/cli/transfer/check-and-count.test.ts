@@ -92,6 +92,24 @@ test('a renamed model is imported by either name, and exported with the new ones
     expect((await load('Shop', file)).counts).toMatchObject({ kept: 2, replaced: 0, written: 0 });
 });
 
+test('an export leaves out a removed member whose name another field has now', async () => {
+  const admin = principalOf('ADMIN');
+  const { model } = await assembled.store.keyspace(admin, 'Store');
+  const extra = (name) => ({ name, type: { kind: 'scalar', name: 'String' }, isRequired: false });
+  const shape = {
+    ...model,
+    fields: [...model.fields, extra('name'), extra('gone')],
+    objects: { Site: [...model.objects.Site, extra('town')] },
+  };
+  const value = '{"name":"old","gone":"kept","sites":[{"town":"old"}]}';
+  const record = { action: 'create', shape };
+  await assembled.store.put(admin, { keyspace: 'Store', key: 'z', value, record }, {});
+  expect(await exported('Shop', '--prefix', 'z')).toBe(
+    '{"key":"z","value":{"gone":"kept","sites":[{}]}}\n',
+  );
+  expect(await exported('Shop', '--prefix', 'z', '--columns')).not.toContain('old');
+});
+
 test('rules check sends the stored names of a model and its fields', async () => {
   const args = ['rules', 'check', 'Shop', 'create', 'c', '--new-value', '{"name":"A"}'];
   expect((await runAt(edge, args)).out).toMatch(/^Allowed/);

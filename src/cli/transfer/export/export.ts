@@ -22,6 +22,7 @@ import { formatQuantity, createProgressLine } from '../../output/progress.ts';
 import { fetchShape, suggestModel } from '../model-shape.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { chooseFormat } from './choose-format.ts';
+import { withoutReusedNames } from './reused-names.ts';
 import { currentName } from '../../../models/current-names.ts';
 
 export async function exportCommand(
@@ -35,7 +36,9 @@ export async function exportCommand(
   // Each page is a complete gzip member (RFC 1952, 2.2), so --resume can append after any page.
   const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));
   const client = createRetryingClient(flags, ctx);
-  const { keyspace, shape } = await resolveSource(flags, client, source);
+  const { keyspace, model } = await resolveSource(flags, client, source);
+  const shape = flags['columns'] === true ? model : undefined;
+  const prune = withoutReusedNames(model);
   const format = formatFor(shape);
   const isResumed = flags['resume'] === true;
   const descriptor = JSON.stringify({
@@ -54,7 +57,7 @@ export async function exportCommand(
   if (target.after === undefined) await target.write(encode(format.header), undefined);
   const scan = { keyspace, ...parseBounds(flags), after: target.after };
   for await (const { entries, cursor } of scanPages(client, scan)) {
-    await target.write(encode(entries.map(format.row).join('')), cursor ?? undefined);
+    await target.write(encode(entries.map(prune).map(format.row).join('')), cursor ?? undefined);
     lacksExpiry ||= entries.some(
       ({ current }) => current.inConflict && current.siblings[0]?.expiresAt === undefined,
     );
@@ -76,15 +79,15 @@ export async function exportCommand(
   return exitCodes.conflict;
 }
 
-/** Returns the keyspace that a name stands for, and with `--columns` the model whose fields become columns. */
+/** Returns the keyspace that a name stands for, and its model, which `--columns` requires. */
 async function resolveSource(
   flags: Flags,
   client: DataClient,
   name: string,
-): Promise<{ keyspace: string; shape?: RecordShape }> {
-  const shape = await fetchShape(client, name);
-  if (flags['columns'] !== true) return { keyspace: shape?.name ?? name };
-  if (shape) return { keyspace: shape.name, shape };
+): Promise<{ keyspace: string; model?: RecordShape }> {
+  const model = await fetchShape(client, name);
+  if (model) return { keyspace: model.name, model };
+  if (flags['columns'] !== true) return { keyspace: name };
   const problem = `--columns applies only to a model, and none is named "${name}".`;
   const advice = await suggestModel(client, name);
   throw new UsageError(advice ? `${problem} ${advice}` : problem);
