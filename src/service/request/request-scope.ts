@@ -7,7 +7,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { RequestPath } from '../levels.ts';
 import { policies } from '../policies.ts';
 import type { ResolvedLevel } from './request-plan.ts';
-import type { SessionQuorums } from '../sessions/session-quorums.ts';
+import { isUntracked, type SessionQuorums } from '../sessions/session-quorums.ts';
 import {
   minWriteReserve,
   noReserve,
@@ -57,7 +57,7 @@ export type SessionTracking = Pick<RequestScope, 'resolved' | 'isListed' | 'isUn
  * Decides how a request's keys are tracked in its session, and how much token space to reserve.
  *
  * If the keys are too many to list, a request that uses a session is raised to a quorum, and its token becomes partial.
- * A request at ONE without a session makes no promise to later requests, and is not tracked.
+ * A read at ONE, or a write at ONE without a session, makes no promise to later requests and is not tracked.
  */
 export function planSessionTracking(
   quorums: SessionQuorums,
@@ -106,7 +106,8 @@ function unlistedPlan(
   const isSessionLevel = level.floor !== 'none';
   if (isSessionLevel && path !== 'write') return quorums.forUnlistedRead(keyspace, plan, session);
   if (level.route === 'consensus') return plan;
-  const needsQuorum = !isListed && (carriesSession || isSessionLevel);
+  const isRecorded = carriesSession && (path === 'write' || !isUntracked(level, plan));
+  const needsQuorum = !isListed && (isRecorded || isSessionLevel);
   // A plan that has a majority anyway gains no replicas here, but may come to stand for the local quorum.
   const hasMajority = plan.writeBack && reachesMajority(plan, keyspace.replicationFactor);
   return needsQuorum || hasMajority ? quorums.forUnlistedKeys(keyspace, plan) : plan;

@@ -37,7 +37,7 @@ import {
 } from './session-size.ts';
 import { encodeFloor, verifySession, signSession } from './session-token.ts';
 import { bringToQuorum, evict, evictLocally, type EvictionDeps } from './eviction.ts';
-import { SessionQuorums } from './session-quorums.ts';
+import { isUntracked, SessionQuorums } from './session-quorums.ts';
 import type { Entry, JoinOptions } from '../store.ts';
 
 export interface SessionManagerDeps {
@@ -304,11 +304,6 @@ function storageKeyOf({ keyspace, key }: { keyspace: Keyspace; key: string }): {
   key: string;
 } {
   return { storageName: keyspace.storageName, key };
-}
-
-/** Reads from one replica outside the session levels make no promise to later reads. */
-function isUntracked(level: Level, plan: Plan): boolean {
-  return level.floor === 'none' && plan.need === 1 && !level.scope;
 }
 
 /**

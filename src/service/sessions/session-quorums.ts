@@ -3,6 +3,7 @@ import { reachesMajority, writeBackPlan, type Plan } from '../../coordinator/pla
 import { majority } from '../../placement/quorum.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import type { Level } from '../levels.ts';
 import { localQuorumSize } from '../request/overlap.ts';
 import { quorumOf, severalRegions, type Session } from './session.ts';
 
@@ -87,6 +88,11 @@ export class SessionQuorums {
     if (plan.staysLocal) return this.#cluster.placeKey(keyspace, '').regions === undefined;
     return reachesMajority(plan, keyspace.replicationFactor);
   }
+}
+
+/** Reads from one replica outside the session levels make no promise to later reads. */
+export function isUntracked(level: Level, plan: Plan): boolean {
+  return level.floor === 'none' && plan.need === 1 && !level.scope;
 }
 
 function waitsLocally({ need, scope, staysLocal }: Plan): boolean {
