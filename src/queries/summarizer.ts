@@ -245,8 +245,10 @@ function createSum(operator: 'sum' | 'avg'): Accumulator {
     },
     result() {
       if (count === 0) return null;
-      const sum = toNumber(scaled + (BigInt(whole) << BigInt(scale)), scale);
-      return operator === 'sum' ? sum : sum / count;
+      const exact = scaled + (BigInt(whole) << BigInt(scale));
+      const sum = toNumber(exact, scale);
+      if (operator === 'sum') return sum;
+      return Number.isFinite(sum) ? sum / count : toNumber(exact / BigInt(count), scale);
     },
   };
 }

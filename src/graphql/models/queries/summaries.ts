@@ -116,6 +116,15 @@ export interface SummaryView {
   }[];
 }
 
+/** Fails only the field that reads it. */
+const overflowedSum: PropertyDescriptor = {
+  enumerable: true,
+  get() {
+    const message = `The sum is outside the range of a Float (limit ${Number.MAX_VALUE}). Narrow "where", or select "avg" and "totalCount".`;
+    throw badInput(message, 'sum', { limit: Number.MAX_VALUE });
+  },
+};
+
 export function toSummaryView(
   { aggregates, groupBy = [] }: SummaryRequest,
   summary: Summary,
@@ -128,9 +137,11 @@ export function toSummaryView(
       min: {},
       max: {},
     };
-    aggregates.forEach(
-      ({ operator, path }, at) => (view[operator][path.join()] = values[at] ?? null),
-    );
+    aggregates.forEach(({ operator, path }, at) => {
+      const value = values[at] ?? null;
+      if (value !== Infinity && value !== -Infinity) view[operator][path.join()] = value;
+      else Object.defineProperty(view[operator], path.join(), overflowedSum);
+    });
     return view;
   };
   return {
