@@ -58,18 +58,29 @@ describe('a filtered and sorted list', () => {
     expect(shown(page)).toBe('exdyc');
   });
 
-  test('shows the error for an operator whose variable is missing, and never all records', async () => {
-    const page = await open(
-      'query ($due: Int) { list: tasks(where: { due: { gt: 20, lt: $due } }) { nodes { id } } }',
-    );
-    const other = await open(
-      '{ list: tasks(where: { due: { gt: 20 } }) { nodes { id } } }',
-      {},
-      page.client,
-    );
-    expect([shown(page), shown(other)]).toEqual([undefined, 'cdef']);
-    expect(page.now.error.message).toContain('$due');
-  });
+  test.each([
+    [
+      'Int',
+      'tasks(where: { due: { gt: 20, lt: $v } })',
+      'tasks(where: { due: { gt: 20 } })',
+      'cdef',
+    ],
+    ['ID', 'tasksByProject(projectId: $v)', 'tasksByProject', 'abcdef'],
+    [
+      'Int',
+      'tasksByProject(projectId: "p", due: { from: 30, to: $v })',
+      'tasksByProject(projectId: "p", due: { from: 30 })',
+      'cdef',
+    ],
+  ])(
+    'shows the error for a missing variable, and never a wider list: %s %s',
+    async (type, field, wider, ids) => {
+      const page = await open(`query ($v: ${type}) { list: ${field} { nodes { id } } }`);
+      const other = await open(`{ list: ${wider} { nodes { id } } }`, {}, page.client);
+      expect([shown(page), shown(other)]).toEqual([undefined, ids]);
+      expect(page.now.error.message).toContain('$v');
+    },
+  );
 
   test('is extended by a larger offset', async () => {
     const page = await open(

@@ -9,6 +9,7 @@ import {
 import { toEdit } from './document-changes.ts';
 import { toKeyspaceChanges, toKeyspaceSettings } from './keyspaces.ts';
 import type { Resolvers } from '../resolver-types.generated.ts';
+import { checkSupplied } from '../supplied-variables.ts';
 import { tenantMutations } from './tenants.ts';
 import { topologyMutations } from './topology.ts';
 import { transactionMutations } from './transactions.ts';
@@ -73,7 +74,12 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
     },
     deleteMany: (consistency, { keyspace, keys }, { store, principal }) =>
       store.deleteMany(principal, { keyspace, keys }, consistency),
-    deleteRange: async (consistency, args, { store, principal, marker }) => {
+    deleteRange: async (consistency, args, { store, principal, marker }, info) => {
+      // One document may offer both a prefix and bounds, which cannot be combined.
+      const hasBound = typeof (args.from ?? args.to) === 'string';
+      const needed = hasBound ? ['from', 'to'] : ['prefix', 'from', 'to'];
+      if (typeof args.prefix !== 'string')
+        checkSupplied(info, needed, 'pass null for no bound. Nothing was deleted');
       // A later page continues a deletion that has started.
       if (!args.after) await marker?.before(principal, 'deleteRange');
       const result = await store.deleteRange(principal, rangeArguments(args), consistency);

@@ -1,4 +1,3 @@
-import { Kind, type GraphQLResolveInfo, type ValueNode } from 'graphql';
 import { badInput, type StoreError } from '../../../errors.ts';
 import { exactScalarOf } from '../../../models/exact-scalars.ts';
 import { namedTypeOf } from '../../../models/field-types.ts';
@@ -10,6 +9,7 @@ import type { GroupList, Scalar } from '../../../queries/query.ts';
 import type { Principal } from '../../../tenancy/principal.ts';
 import { parseExactValue } from '../../exact-scalars.ts';
 import { authorizeKeyspace } from '../../guard.ts';
+import { checkSupplied, type FieldCall } from '../../supplied-variables.ts';
 import { decodeLeaf, Misfit } from '../reads/decode-values.ts';
 import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './fields.ts';
 import { checkFilterSize, isObject, queryLimits } from './filter-size.ts';
@@ -20,7 +20,7 @@ export interface FilterScope {
   /** The credential must have access to every model that the filter reads. */
   readonly principal: Principal;
   /** The field that has the argument, if the filter comes from a GraphQL document. */
-  readonly info?: Pick<GraphQLResolveInfo, 'fieldNodes' | 'variableValues'> | undefined;
+  readonly info?: FieldCall | undefined;
   /** The name of the argument, if an index has a field named `where`. See `nameBeside`. */
   readonly argument?: string | undefined;
 }
@@ -40,8 +40,12 @@ export function toFilter(model: Model, where: unknown, scope: FilterScope): Filt
   if (where === undefined || where === null) return everything;
   const { info, argument = 'where' } = scope;
   checkFilterSize(where, argument);
-  const node = info?.fieldNodes[0]?.arguments?.find(({ name }) => name.value === argument);
-  if (info && node) checkSupplied(node.value, argument, info.variableValues);
+  if (info)
+    checkSupplied(
+      info,
+      [argument],
+      'pass the whole filter as a variable and leave this condition out',
+    );
   return readFilter(recordOf(model), where, argument, scope);
 }
 
@@ -95,20 +99,6 @@ const recordOf = (model: Model): Subject => ({ model, path: [], fields: fieldsOf
 function embeddedIn({ model, path }: Subject, field: Field): Subject {
   const fields = apiShapeOf(model).objects[namedTypeOf(field.type).name] ?? [];
   return { model, path: [...path, memberName(field)], fields };
-}
-
-/** GraphQL drops a member whose variable is missing, which would silently widen the filter. */
-function checkSupplied(node: ValueNode, at: string, variables: object): void {
-  if (node.kind === Kind.VARIABLE && !Object.hasOwn(variables, node.name.value))
-    throw invalid(
-      at,
-      `uses the variable $${node.name.value}, which was not supplied. Supply it, or pass the whole filter as a variable and leave this condition out`,
-    );
-  if (node.kind === Kind.LIST)
-    node.values.forEach((item, index) => checkSupplied(item, `${at}[${index}]`, variables));
-  if (node.kind === Kind.OBJECT)
-    for (const { name, value } of node.fields)
-      checkSupplied(value, `${at}.${name.value}`, variables);
 }
 
 function readFilter(subject: Subject, input: unknown, at: string, scope: FilterScope): Filter {

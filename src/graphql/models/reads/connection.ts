@@ -18,7 +18,7 @@ import { toGroupList, toSummaryView } from '../queries/summaries.ts';
 import type { Selection, SummaryView } from '../queries/summaries.ts';
 import { toRecord, type RecordOptions } from '../record.ts';
 import type { Filtered } from '../typed-api.ts';
-import type { Arguments } from './index-conditions.ts';
+import { checkIndexVariables, type Arguments } from './index-conditions.ts';
 import type { FieldResolvers } from './record-fields.ts';
 
 /** What was read for one connection. It has only the parts that the document selects. */
@@ -73,6 +73,7 @@ export function requestParser({ model, indexed }: Filtered, models: Models) {
     { principal }: RequestContext,
     info: GraphQLResolveInfo,
   ): ConnectionRequest | undefined => {
+    checkIndexVariables(indexed, info);
     const offset = (args[offsetName] ?? undefined) as number | undefined;
     const isRefined = (args[argument] ?? args[orderName] ?? offset) !== undefined;
     const { needsPage, requests } = selectionOf(model, info);

@@ -1,6 +1,7 @@
 import { badInput } from '../../../errors.ts';
 import type { Conditions } from '../../../indexing/selection.ts';
 import { stringifyLeaf } from '../../../json/raw.ts';
+import { checkSupplied, type FieldCall } from '../../supplied-variables.ts';
 
 export type Arguments = Readonly<Record<string, unknown>>;
 
@@ -33,6 +34,15 @@ export function toConditions(fields: readonly IndexArgument[], args: Arguments):
     equal.push(stringifyLeaf(value));
   }
   return { equal };
+}
+
+/** Throws BAD_USER_INPUT if an argument of the index uses a variable that was not supplied. */
+export function checkIndexVariables(
+  fields: readonly Omit<IndexArgument, 'isRange'>[],
+  call: FieldCall,
+): void {
+  const names = fields.flatMap(({ name, aliases = [] }) => [name, ...aliases]);
+  checkSupplied(call, names, 'remove it from the document. For an optional condition, use "where"');
 }
 
 /** Returns the value that a field has under any of its names. Throws BAD_USER_INPUT if it has two. */

@@ -26,13 +26,19 @@ import { allOf, toFilter, type FilterScope } from '../queries/arguments.ts';
 import { indexQuery } from '../queries/index-query.ts';
 import { toRecord } from '../record.ts';
 import type { RootField } from '../root-field.ts';
-import { toConditions, type Arguments } from './index-conditions.ts';
+import {
+  checkIndexVariables,
+  toConditions,
+  type Arguments,
+  type IndexArgument,
+} from './index-conditions.ts';
 import { indexSelector, toLiveFilter, type LiveScope } from './live-filter.ts';
 import type { FieldResolvers } from './record-fields.ts';
 import { indexApiName } from '../../../models/aliases.ts';
 
 interface SubscriptionField {
   readonly name: string;
+  readonly indexed?: readonly IndexArgument[];
   /** The part of the feed that the field's own arguments select. */
   readonly select: (args: Arguments) => Omit<ChangesArguments, 'keyspace'>;
   /** Set if the field takes a filter: the name of that argument, and the other arguments as a filter. */
@@ -48,6 +54,7 @@ export function subscriptionFields(model: Model): RootField[] {
     const fields = indexArguments(model, index);
     return {
       name: indexFields(model, indexApiName(index)).changed,
+      indexed: fields,
       select: (args) => indexSelector(index.name, toConditions(fields, args)),
       where: {
         argument: nameBeside(fields, 'where'),
@@ -73,7 +80,7 @@ function prefixFilter({ prefix }: Arguments): Filter {
 }
 
 function toRootField(model: Model, field: SubscriptionField): RootField {
-  const { name, select, where } = field;
+  const { name, indexed = [], select, where } = field;
   return {
     name,
     kind: 'changes',
@@ -82,6 +89,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
       const { principal, account, clock } = context;
       const { allowedLevels } = account.quota;
       if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
+      checkIndexVariables(indexed, info);
       const after = (args['after'] ?? undefined) as string | undefined;
       const snapshot = args['snapshot'] === true;
       let events: AsyncIterableIterator<ChangeEvent>;

@@ -1,7 +1,7 @@
 import type { FieldPolicy, InMemoryCache, Reference, TypePolicy } from '@apollo/client';
 import { canonicalStringify } from '@apollo/client/utilities';
 import { noGroupsField } from '../data/summaries.ts';
-import { lacksOperand } from '../documents/selections.ts';
+import { lacksOperand, unsuppliedIn } from '../documents/selections.ts';
 import {
   keyspaceOf,
   generatedName,
@@ -159,7 +159,7 @@ function readList(
   { readField, field, variables }: ReadOptions,
   source: PolicySource | undefined,
 ): unknown {
-  if (!spec || lacksOperand(field, variables)) return undefined;
+  if (!spec || lacksOperand(spec, unsuppliedIn(field, variables))) return undefined;
   const read = (one: ListSpec) =>
     (readField(stateField, { __ref: one.key }) ?? source?.draftList(one)) as Values | undefined;
   const page = read(spec);

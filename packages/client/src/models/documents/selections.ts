@@ -2,6 +2,7 @@ import { getMainDefinition } from '@apollo/client/utilities';
 import {
   Kind,
   valueFromASTUntyped,
+  type ArgumentNode,
   type DirectiveNode,
   type DocumentNode,
   type FieldNode,
@@ -10,6 +11,7 @@ import {
   type ValueNode,
 } from 'graphql';
 import { membersOf, type Values } from '../schema/catalog.ts';
+import type { ListSpec } from '../schema/list-spec.ts';
 
 export interface Request {
   readonly query: DocumentNode;
@@ -22,7 +24,8 @@ export interface Selected {
   readonly name: string;
   readonly node: FieldNode;
   readonly args: Values;
-  readonly lacksOperand: boolean;
+  /** See `unsuppliedIn`. */
+  readonly unsupplied: readonly ArgumentNode[];
   readonly fields: readonly Selected[];
 }
 
@@ -52,7 +55,7 @@ export function selectedFields({ query, variables }: Request): Selected[] {
         node,
         args,
         fields,
-        lacksOperand: lacksOperand(node, variables),
+        unsupplied: unsuppliedIn(node, variables),
       };
     });
   };
@@ -98,20 +101,25 @@ export function argumentsOf(node: FieldNode | DirectiveNode, variables: Values):
   );
 }
 
-/** Returns whether a variable inside a field's `where` was not supplied. A gateway refuses that, so the client must too. */
-export function lacksOperand(field: FieldNode | null, variables: Values | undefined): boolean {
-  return (field?.arguments ?? []).some(
-    ({ name, value }) =>
-      /^where_*$/.test(name.value) && isFilter(value) && lacksVariable(value, variables),
-  );
+/** Returns the arguments that use a variable which was not supplied. */
+export function unsuppliedIn(
+  field: FieldNode | null,
+  variables: Values | undefined,
+): readonly ArgumentNode[] {
+  return (field?.arguments ?? []).filter(({ value }) => lacksVariable(value, variables));
 }
 
-/** An index can have a field named `where`, and the members of its range are optional. */
-function isFilter(node: ValueNode): boolean {
-  return (
-    node.kind === Kind.OBJECT &&
-    !node.fields.every(({ name }) => /^(eq|from|to|prefix)$/.test(name.value))
-  );
+/** Returns whether a missing variable is in an index's argument or inside `where`. A gateway refuses that, so the client must too. */
+export function lacksOperand(
+  { selection }: ListSpec,
+  unsupplied: readonly ArgumentNode[],
+): boolean {
+  const { model, index } = selection;
+  return unsupplied.some(({ name: { value: name }, value }) => {
+    const current = model.shape.fields.find((field) => field.name === name)?.aliasOf ?? name;
+    const isInFilter = /^where_*$/.test(name) && value.kind === Kind.OBJECT;
+    return isInFilter || index?.fields.includes(current);
+  });
 }
 
 function lacksVariable(node: ValueNode, variables: Values | undefined): boolean {

@@ -6,7 +6,7 @@ import type { Watch } from '../cache/watches.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { summaryFields } from '../data/summaries.ts';
 import { findRoundedLiteral } from '../documents/rounded-literals.ts';
-import { named, type Selected } from '../documents/selections.ts';
+import { lacksOperand, named, type Selected } from '../documents/selections.ts';
 import type { Catalog, Model, Values } from '../schema/catalog.ts';
 import {
   relatedListOf,
@@ -53,12 +53,13 @@ export class ModelDemand implements Demand<Values> {
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
     if (findRoundedLiteral(this.#catalog, watch.options.query)) return;
-    for (const { name, args, fields, lacksOperand } of watch.fields) {
+    for (const { name, args, fields, unsupplied } of watch.fields) {
       const root = this.#catalog.root('query', name);
-      if (!root || lacksOperand) continue;
+      if (!root) continue;
       walk.isNested = false;
       walk.level = args['consistency'] ?? watch.level;
       const spec = rootListOf(root, args);
+      if (spec && lacksOperand(spec, unsupplied)) continue;
       if (spec?.isLookup) this.#addRows(walk, this.#addList(walk, spec, {}), fields);
       else if (spec) this.#addConnection(walk, spec, fields);
       else if (root.kind === 'get') this.#addGet(walk, root.model, args['id'], fields);
@@ -136,17 +137,17 @@ export class ModelDemand implements Demand<Values> {
     const view = this.#data.view(record);
     if (!view) return;
     const { level } = walk;
-    for (const { name, args, fields: inner, lacksOperand } of fields) {
+    for (const { name, args, fields: inner, unsupplied } of fields) {
       const relation = model.relations.find((other) => other.name === name);
       const target = relation && this.#catalog.model(relation.model);
-      if (!target || lacksOperand) continue;
+      if (!target) continue;
       walk.isNested = true;
       walk.level = args['consistency'] ?? level;
       if (relation.kind === 'belongsTo')
         for (const id of [view[relation.field]].flat()) this.#addGet(walk, target, id, inner);
       else {
         const spec = relatedListOf(this.#catalog, relation, record.id, args);
-        if (spec) this.#addConnection(walk, spec, inner);
+        if (spec && !lacksOperand(spec, unsupplied)) this.#addConnection(walk, spec, inner);
       }
     }
     walk.level = level;
