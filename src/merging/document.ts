@@ -84,7 +84,7 @@ export function joinDocuments(a: MergingDocument, b: MergingDocument): MergingDo
   return { parts: [...fromA, ...fromB], seen: merge(a.seen, b.seen) };
 }
 
-/** Two attempts of a creation differ only in the times that their gateways set, whose texts sort by time. */
+/** Two regions' attempts of a creation differ only in the times that their gateways set, whose texts sort by time. */
 function earlierOf(a: Part, b: Part): Part {
   return a.kind === 'leaf' && b.kind === 'leaf' && b.text < a.text ? b : a;
 }

@@ -98,6 +98,12 @@ export function hasInexactLists({ parts }: Sibling): boolean {
   return !parts?.exactLists && more.some(changesList);
 }
 
+/** Returns the paths of the numbers in a version that have been incremented. */
+export function countedPaths({ parts }: Sibling): readonly string[] {
+  const more = (parts?.more ?? []) as readonly StoredPart[];
+  return more.flatMap(({ kind, at }) => (kind === 'total' || kind === 'once' ? at : []));
+}
+
 function changesList({ kind }: StoredPart): boolean {
   return kind === 'element' || kind === 'gone' || kind === 'order';
 }

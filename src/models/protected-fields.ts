@@ -27,6 +27,11 @@ export const fixedFieldsOf = memoize(({ fields }: RecordShape): readonly string[
   ),
 );
 
+/** Returns the fields with `@createdAt` or `@updatedAt`. */
+export const timeFieldsOf = memoize(({ fields }: RecordShape): readonly string[] =>
+  fields.flatMap(({ name, setTo }) => (setTo === 'createdAt' || setTo === 'updatedAt' ? name : [])),
+);
+
 /** Returns whether an ID has the form of a `@generated` one: a time in 12 hexadecimal digits, and a hash in 32. */
 export function hasGeneratedForm(id: string): boolean {
   return /^[\da-f]{12}-[\da-f]{32}$/.test(id);

@@ -13,6 +13,7 @@ import { memoize } from '../runtime/memoize.ts';
 import { detachedSibling, detachedVector } from './cache/sizes.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { policies } from './policies.ts';
+import { withCountersInRange } from './records/counter-range.ts';
 import { resolutions } from './resolution.ts';
 import type { ConsistencyOptions, Entry } from './store.ts';
 
@@ -24,7 +25,10 @@ export function toEntry(
 ): Entry {
   const { cell, nowMs } = args;
   if (policies[keyspace.conflicts].merges) {
-    const merged = (keyspace.model ? recordOf : documentOf)(cell);
+    const { model } = keyspace;
+    const merged = model
+      ? withCountersInRange(model, recordOf(cell), cell.siblings)
+      : documentOf(cell);
     // The first version carries the expiry of the whole document.
     const isExpired = (merged[0]?.expiresAtMs ?? Infinity) <= nowMs;
     return { keyspace, key, cell, live: isExpired ? [] : merged };

@@ -16,6 +16,8 @@ import type { Basis } from '../../merging/put.ts';
 export interface DocumentSchema {
   /** The fields that no write can change. */
   readonly fixedFields?: readonly string[];
+  /** The fields that a gateway sets to the time of the write. */
+  readonly timeFields?: readonly string[];
   /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */
   checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];

@@ -16,6 +16,8 @@ import { nextCounter } from '../../causality/minting.ts';
 import { includes, withDot } from '../../causality/version-vector.ts';
 import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, StoreError } from '../../errors.ts';
+import { childPath } from '../../json/pointer.ts';
+import { memberTexts } from '../../json/source.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
@@ -62,9 +64,10 @@ export function documentOrError(
   // The look-up for an earlier attempt has missed this state. That of a retry finds it.
   if (change.merging.isOnlyCreation && visibleVersions(joined).length > 0)
     return changedDuringWriteError();
-  const seen = withCreation(seenOf(withoutHiddenRegister(joined)), change.merging);
+  const timesDot = creationTimesDot(change, mint.nowUs);
+  const seen = withCreation(seenOf(withoutHiddenRegister(joined)), change.merging, timesDot);
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
-  const version = versionOrError(joined, change, { dot, ...mint });
+  const version = versionOrError(joined, change, { dot, timesDot, ...mint });
   if (version instanceof Error) return version;
   const overtook = stored.siblings
     .filter((sibling) => !mint.start.siblings.includes(sibling))
@@ -85,8 +88,38 @@ export function changedDuringWriteError(): StoreError {
 }
 
 /** Returns the context to store with a version, which must cover the dots of its parts. */
-export function withCreation(seen: Seen, { isOnlyCreation }: MergingChange): Seen {
-  return isOnlyCreation ? { ...seen, context: withDot(seen.context, creationDot) } : seen;
+export function withCreation(
+  seen: Seen,
+  { isOnlyCreation }: MergingChange,
+  dot = creationDot,
+): Seen {
+  return isOnlyCreation ? { ...seen, context: withDot(seen.context, dot) } : seen;
+}
+
+/**
+ * Returns a dot for the times of a creation that covers those of its earlier attempts. Without regions, this attempt has
+ * asked a majority and found none, so none was acknowledged, and the times that its client gets must be the ones to stay.
+ */
+function creationTimesDot(
+  { merging, isRegional, value }: DocumentChange,
+  nowUs: number,
+): Dot | undefined {
+  const [name] = merging.schema?.timeFields ?? [];
+  if (!merging.isOnlyCreation || isRegional || name === undefined || value === null)
+    return undefined;
+  // A WRITER may give any time, and all its attempts then have the same one.
+  const timeUs = Date.parse(JSON.parse(memberTexts(value).get(name) ?? '""') as string) * 1_000;
+  return { ...creationDot, counter: timeUs > 0 && timeUs < nowUs ? timeUs : nowUs };
+}
+
+function withTimesAt(
+  document: MergingDocument,
+  dot: Dot,
+  { schema }: MergingChange,
+): MergingDocument {
+  const paths = schema?.timeFields?.map((name) => childPath('', name)) ?? [];
+  const parts = document.parts.map((part) => (paths.includes(part.at) ? { ...part, dot } : part));
+  return { ...document, parts };
 }
 
 function versionOrError(...request: Parameters<typeof documentVersion>): Sibling | Error {
@@ -122,7 +155,12 @@ function mustVerifyExpiry(cell: Cell, { merging }: DocumentChange, nowMs: number
 export function documentVersion(
   cell: Cell,
   change: DocumentChange,
-  mint: { readonly dot: Dot; readonly nowUs: number; readonly nowMs: number },
+  mint: {
+    readonly dot: Dot;
+    readonly timesDot?: Dot | undefined;
+    readonly nowUs: number;
+    readonly nowMs: number;
+  },
 ): Sibling {
   const { merging, retryable, value } = change;
   const by: EditContext = {
@@ -144,9 +182,10 @@ export function documentVersion(
   const basis = hasExpired ? undefined : withDuplicateAttempts(merging.basis, cell.outcomes);
   const { schema } = merging;
   const step = { edits, value, by, basis };
-  const after = schema
+  const applied = schema
     ? applyToRecord(before, step, { schema, previous })
     : applyChange(before, step);
+  const after = mint.timesDot ? withTimesAt(applied, mint.timesDot, merging) : applied;
   const isReuse = isEmpty && value !== null && (versions.length > 0 || merging.mayBeUsed === true);
   const created = isReuse ? mint.dot : undefined;
   const generation =

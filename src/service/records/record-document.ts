@@ -4,7 +4,7 @@ import type { Edit } from '../../merging/edit.ts';
 import { namesIn } from '../../json/pointer.ts';
 import { declaredRecord } from '../../models/declared-members.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
-import { fixedFieldsOf } from '../../models/protected-fields.ts';
+import { fixedFieldsOf, timeFieldsOf } from '../../models/protected-fields.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
 import { checkItems } from '../../models/validation/field-checker.ts';
 import {
@@ -20,6 +20,7 @@ import {
   type Members,
   type Misfit,
 } from '../../models/validation/misfit.ts';
+import { nearsRange } from './counter-range.ts';
 import { existsError, notFoundError, recordName, type RecordRef } from './record-errors.ts';
 import type { RecordWrite } from './record-write.ts';
 
@@ -36,6 +37,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
   const { ref, shape, action } = change;
   return {
     fixedFields: fixedFieldsOf(shape),
+    timeFields: timeFieldsOf(shape),
     checkBefore(before, isRetry) {
       // Another attempt of this write may be what created or deleted the record.
       if (isRetry && action !== 'update') return;
@@ -97,7 +99,9 @@ function checkChanged(change: RecordChange, before: Members, after: Members): vo
     const [old, value] = [memberOf(before, field.name), memberOf(after, field.name)];
     if (old === value) continue;
     const misfit = findMemberMisfit(change.shape, { field, parent: '' }, value);
-    if (misfit && JSON.stringify(old) !== JSON.stringify(value)) throw resultError(change, misfit);
+    const isRecovering = change.edits !== undefined && nearsRange(old, value);
+    if (misfit && !isRecovering && JSON.stringify(old) !== JSON.stringify(value))
+      throw resultError(change, misfit);
     const message = checkLimit(field, old, value);
     if (message) outOfBounds.push({ path: field.name, message });
   }
