@@ -7,6 +7,7 @@ import { isModelTable } from '../typed/csv-rows.ts';
 import { findKeyColumns, type ModelOptions } from '../typed/model-table.ts';
 import { checkedForCopy, copyRecords, dumpRecords, isDump, looksLikeCopy } from './copy.ts';
 import { findDialect, findHeader } from './header.ts';
+import type { Syntax } from './origin.ts';
 import { csvRecords, firstRecords, type CsvRecord, type Dialect } from './records.ts';
 
 export interface LayoutOptions {
@@ -18,9 +19,6 @@ export interface LayoutOptions {
   readonly keyColumn: string | undefined;
   readonly notify: Notify;
 }
-
-/** How cells are escaped. */
-export type Syntax = 'csv' | 'copy';
 
 export interface OpenTable {
   /** The header, and then all rows below it. */

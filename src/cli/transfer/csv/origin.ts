@@ -4,8 +4,10 @@ import type { Notify } from '../notices.ts';
 import { excerpt } from '../row.ts';
 import { unescapeRow } from './disguised-formulas.ts';
 import { unescapeInnerFormulas } from './inner-formulas.ts';
-import type { Syntax } from './open-table.ts';
 import type { CsvRecord } from './records.ts';
+
+/** How cells are escaped. */
+export type Syntax = 'csv' | 'copy';
 
 /** What wrote a table. `csv` is any other program. */
 export type Origin = Syntax | 'export' | 'exact export';
