@@ -142,7 +142,7 @@ export function withDuplicateAttempts(
   if (attempts.size === 0) return basis;
   return {
     ...basis,
-    // As in `hasUndone`, these three kinds also carry the effects of other writes.
+    // As in `wasRemoved`, these three kinds also carry the effects of other writes.
     isDuplicate: ({ kind, dot }) =>
       !['total', 'taken', 'gone'].includes(kind) &&
       attempts.get(formatDot(dot))?.some((other) => covers(basis.seen, other)) === true,
@@ -184,16 +184,23 @@ function duplicateAttempts(outcomes: Outcomes): AttemptsByDot {
   return attempts;
 }
 
-/**
- * Reports whether a side has seen only other attempts of the part's write, and lacks the part's effect. Effects are
- * compared because two attempts may express one change with different parts.
- */
+/** Reports whether a side has seen only other attempts of the part's write, and lacks the part's effect. */
 function hasUndone({ seen, nodes }: Side, part: Part, attempts: AttemptsByDot): boolean {
   if (covers(seen, part.dot)) return false;
   const dots = attempts.get(formatDot(part.dot)) ?? [];
   const attempt = dots.find((dot) => covers(seen, dot));
   if (!attempt) return false;
   const node = nodes.get(part.at);
+  if (part.kind !== 'leaf' || !node?.base) return wasRemoved(part, attempt, node);
+  // Another text counts even if its dot is earlier, because its gateway's clock may have been behind.
+  return !isAmong(node.base, dots) && (node.base.text !== part.text || startedAfter(node, attempt));
+}
+
+/**
+ * Reports whether a document that has seen `attempt` lacks the effect of `part`. `node` is the document's value at the
+ * part's path. Effects are compared because two attempts may express one change with different parts.
+ */
+function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
   switch (part.kind) {
     case 'once':
       return !node?.parts.some(
@@ -202,10 +209,7 @@ function hasUndone({ seen, nodes }: Side, part: Part, attempts: AttemptsByDot): 
     case 'element':
       return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
     case 'leaf':
-      if (!node) return true;
-      if (node.base && isAmong(node.base, dots)) return false;
-      // An attempt writes no leaf where it finds the value already.
-      return startedAfter(node, attempt) || (node.base && node.base.text !== part.text) === true;
+      return !node || startedAfter(node, attempt);
     case 'order':
       return (
         node?.kind !== 'list' ||

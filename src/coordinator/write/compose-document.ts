@@ -114,9 +114,10 @@ function creationTimesDot(
 
 function withTimesAt(
   document: MergingDocument,
-  dot: Dot,
+  dot: Dot | undefined,
   { schema }: MergingChange,
 ): MergingDocument {
+  if (!dot) return document;
   const paths = schema?.timeFields?.map((name) => childPath('', name)) ?? [];
   const parts = document.parts.map((part) => (paths.includes(part.at) ? { ...part, dot } : part));
   return { ...document, parts };
@@ -162,13 +163,8 @@ export function documentVersion(
     readonly nowMs: number;
   },
 ): Sibling {
-  const { merging, retryable, value } = change;
-  const by: EditContext = {
-    dot: merging.isOnlyCreation ? creationDot : mint.dot,
-    // Two regions can acknowledge one idempotency key with different arguments. Both increments must then count.
-    once: change.isRegional ? change.writeId : retryable?.id,
-    hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
-  };
+  const { merging, value } = change;
+  const by = editContextOf(cell, change, mint.dot);
   const versions = versionsOf(cell);
   const lifetime = lifetimeOf(versions, cell.outcomes);
   const document = documentOf(versions, cell);
@@ -185,11 +181,12 @@ export function documentVersion(
   const applied = schema
     ? applyToRecord(before, step, { schema, previous })
     : applyChange(before, step);
-  const after = mint.timesDot ? withTimesAt(applied, mint.timesDot, merging) : applied;
-  const isReuse = isEmpty && value !== null && (versions.length > 0 || merging.mayBeUsed === true);
-  const created = isReuse ? mint.dot : undefined;
-  const generation =
-    schema && nextGeneration(versions, { fixedFields: schema.fixedFields ?? [], created });
+  const after = withTimesAt(applied, mint.timesDot, merging);
+  const generation = generationAfter(
+    versions,
+    merging,
+    isEmpty && value !== null ? mint.dot : undefined,
+  );
   const next = encodeDocument(after, mint.dot, generation);
   checkDocument(merging, { ...after, previous, value: next.value });
   const text = next.value && inWrittenOrder(next.value, { previous, edits, value });
@@ -201,6 +198,27 @@ export function documentVersion(
   return text === null
     ? version
     : { ...version, ...expiryAfter(change, isEmpty ? undefined : lifetime) };
+}
+
+function editContextOf(cell: Cell, change: DocumentChange, dot: Dot): EditContext {
+  return {
+    dot: change.merging.isOnlyCreation ? creationDot : dot,
+    // Two regions can acknowledge one idempotency key with different arguments. Both increments must then count.
+    once: change.isRegional ? change.writeId : change.retryable?.id,
+    hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
+  };
+}
+
+/** `created` is the dot of the write if it creates the record. */
+function generationAfter(
+  versions: readonly Sibling[],
+  { schema, mayBeUsed }: MergingChange,
+  created: Dot | undefined,
+): ReturnType<typeof nextGeneration> | undefined {
+  if (!schema) return undefined;
+  const { fixedFields = [] } = schema;
+  const isReuse = versions.length > 0 || mayBeUsed === true;
+  return nextGeneration(versions, { fixedFields, created: isReuse ? created : undefined });
 }
 
 interface Step extends Pick<MergingChange, 'edits' | 'basis'>, Pick<Change, 'value'> {
