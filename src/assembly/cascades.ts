@@ -26,6 +26,7 @@ export function startCascades(
   };
   const follower: CascadeFollower = new CascadeFollower({ ...deps, sources, onWork: wake });
   purgeGuard.onUnfinished = (link, parent) => records.add(link, { deleted: [parent] });
+  store.health.listStuckJobs = () => kind.listStuck();
   const loops = [follower.start(), jobs.start(kind)];
   return { stop: () => loops.forEach((loop) => loop.stop()) };
 }

@@ -647,6 +647,7 @@ export type MutationCommitTopologyArgs = {
 export type MutationCompareAndSetArgs = {
   expect: Expectation;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
+  keepChildren?: InputMaybe<Scalars['Boolean']['input']>;
   keepExpiry?: InputMaybe<Scalars['Boolean']['input']>;
   key: Scalars['String']['input'];
   keyspace: Scalars['String']['input'];

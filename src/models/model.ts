@@ -90,6 +90,8 @@ export interface RecordShape {
   readonly isGenerated?: true;
   /** From `@belongsTo(onDelete:)`. Absent if there are none. */
   readonly cascades?: readonly Cascade[];
+  /** Set if some model's `cascades` refer to this one. */
+  readonly isParent?: true;
 }
 
 /** The action on the records whose `field` holds the ID of a deleted record. */

@@ -3,6 +3,7 @@ import type { Deps } from '../coordinator/deps.ts';
 import { AttemptConfirmer } from '../coordinator/write/attempt-confirmer.ts';
 import { CachedReader } from './cache/cached-reader.ts';
 import type { ReadCache } from './cache/read-cache.ts';
+import { finishCascades } from './cascades/finish-cascades.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import { HealthCheck } from './health/health-check.ts';
 import type { Directory } from './keyspaces/directory.ts';
@@ -26,6 +27,7 @@ import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
 import { transact } from './transactions/transact.ts';
 import type { Claims } from './unique/claims.ts';
+import type { WriterDeps } from './write/by-consensus.ts';
 import { deleteMany, deleteRange } from './write/deletions.ts';
 import { writeIfExpected, writeMany, writeOne } from './write/key-writes.ts';
 import { WriteResolver } from './write/write-resolver.ts';
@@ -68,7 +70,14 @@ export function createDataStore(base: DataStoreDeps): DataStore {
   // Writes use a consensus that waits for transactions.
   const { consensus } = base.intents;
   const marker = new ChosenMarker(base.coordinator);
-  const coordinator = { ...base.coordinator, consensus, unique: base, confirmer, marker };
+  const coordinator: WriterDeps = {
+    ...base.coordinator,
+    consensus,
+    unique: base,
+    confirmer,
+    marker,
+    finishCascades: (parent, deadlineMs) => finishCascades({ ...base, store }, parent, deadlineMs),
+  };
   const writeDeps = { ...deps, coordinator, confirmer, holds: new Holds(base.intents, signer) };
   const resolver = new WriteResolver(writeDeps);
   const health = new HealthCheck(base);

@@ -305,8 +305,8 @@ export interface CompareAndSetArguments extends KeyRef {
   readonly expect: Expectation;
   /** Undefined deletes the key. */
   readonly value: string | undefined;
-  /** Set by a cascade that undoes its deletion. The ID then needs none of the steps before it is given to another record. */
-  readonly isSameRecord?: boolean | undefined;
+  /** If true, a deleted parent comes back with the children that its cascade has not reached. */
+  readonly keepChildren?: boolean | undefined;
   readonly ttlSeconds?: number | undefined;
   readonly keepExpiry?: boolean | undefined;
   readonly idempotencyKey?: string | undefined;

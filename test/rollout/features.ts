@@ -54,9 +54,21 @@ const addDefault = (directives: string) => `
   put(keyspace: "Note", key: "a", value: { text: "a" }, overwrite: true) { __typename }
   after: pushSchema(sdl: ${JSON.stringify(`type Note @model ${directives} { id: ID! text: String rank: Int! @default(value: 1) }`)}) { applied }`;
 
-const cascading = `type Note @model @index(name: "byReplyTo", fields: ["replyTo"]) {
-  id: ID! replyTo: ID original: Note @belongsTo(field: "replyTo", onDelete: CASCADE)
-}`;
+/** Pushes a model whose records refer to each other, and expects a deletion to cascade. */
+const cascade = (field: string) => ({
+  enable: `pushSchema(sdl: ${JSON.stringify(`type Note @model @index(name: "byReplyTo", fields: ["replyTo"]) {
+    id: ID! ${field} original: Note @belongsTo(field: "replyTo", onDelete: CASCADE)
+  }`)}) { applied }`,
+  proof: [
+    [put('key: "a", value: {}', 'Note'), stored],
+    [put('key: "b", value: { replyTo: "a" }', 'Note'), stored],
+    [
+      'mutation { delete(keyspace: "Note", key: "a") { __typename } }',
+      { __typename: 'DeletePayload' },
+    ],
+    ['{ range(keyspace: "Note") { nodes { key } } }', { nodes: [] }],
+  ] as const,
+});
 
 export const initialValue = { color: 'red' };
 const keyIsKept = get('a', initialValue);
@@ -308,21 +320,7 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
-  {
-    name: 'onDelete',
-    level: 11,
-    enable: `pushSchema(sdl: ${JSON.stringify(cascading)}) { applied }`,
-    proof: [
-      [put('key: "a", value: {}', 'Note'), stored],
-      [put('key: "b", value: { replyTo: "a" }', 'Note'), stored],
-      [
-        'mutation { delete(keyspace: "Note", key: "a") { __typename } }',
-        { __typename: 'DeletePayload' },
-      ],
-      ['{ range(keyspace: "Note") { nodes { key } } }', { nodes: [] }],
-    ],
-    isInBackup: true,
-  },
+  { name: 'onDelete', level: 11, ...cascade('replyTo: ID @immutable'), isInBackup: true },
   {
     name: 'a built-in name in a schema',
     level: 11,
@@ -373,6 +371,7 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     proof: [[put('key: "a", value: { tags: ["a", "b"] }', 'Note'), 'BAD_USER_INPUT']],
     isInBackup: true,
   },
+  { name: 'onDelete on a field that can change', level: 12, ...cascade('replyTo: ID') },
 ];
 
 /** Sorted by level. */

@@ -35,6 +35,9 @@ export async function writeKey(
   write: KeyWrite,
   options: ConsistencyOptions,
 ): Promise<Written> {
+  // The children may belong to another user.
+  if (write.kind === 'compareAndSet' && write.keepChildren)
+    throw new StoreError('FORBIDDEN', 'Argument "keepChildren" requires the role WRITER or above.');
   const authorized = await authorizeWrite(request, intendedWrite(write));
   const { overrides, isReadable } = authorized;
   try {

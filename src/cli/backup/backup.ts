@@ -424,8 +424,8 @@ async function openLiveScan(
  * grown would be restored as a few oversized ranges.
  */
 function currentSettings(keyspace: Keyspace, topology: Topology): KeyspaceSettings {
-  // `fixedFields` describes the replicas of this cluster.
-  const { fixedFields: _, ...stored } = toSettings(keyspace);
+  // These two describe the replicas of this cluster.
+  const { fixedFields: _fixed, preparedCascades: _prepared, ...stored } = toSettings(keyspace);
   // While a move lowers the total, the stored factor is less than the sum of the regions.
   const settings = stored.regions ? withCopies(stored, stored.regions) : stored;
   if (settings.partitioner !== 'RANGE') return settings;

@@ -67,8 +67,9 @@ export class RestoreReport {
       differences.push(`regions are ${regionsNow} (backup: ${regionsThen})`);
     if (rulesText(keyspace) !== rulesText(backup))
       differences.push('the current access rules were kept');
-    if (!isDeepStrictEqual(keyspace.model, backup.model))
-      differences.push('its model is not the same');
+    // `isParent` follows from other models, and older backups lack it.
+    const [model, saved] = [keyspace, backup].map((one) => ({ ...one.model, isParent: false }));
+    if (!isDeepStrictEqual(model, saved)) differences.push('its model is not the same');
     if (differences.length > 0)
       this.notes.push(
         `The settings of ${keyspaceLabel(keyspace)} differ from the backup: ${printable(differences.join(', '))}.`,

@@ -35,7 +35,7 @@ export function queryGateway<T>(
   );
 }
 
-/** Marks a field that older gateways lack, with its selection if it has one. See `withNewFields`. */
+/** Marks a field that older gateways lack, with its selection if it has one, or an argument such as `flag: true`. See `withNewFields`. */
 export function newField(name: string, selection?: string): string {
   return selection === undefined ? `${name} #new\n` : `${name} { ${selection} } #new\n`;
 }
@@ -62,7 +62,10 @@ export function withoutNewFields(query: string, error: unknown): string | undefi
   if (!(error instanceof RejectedError) || error.code !== 'GRAPHQL_VALIDATION_FAILED')
     return undefined;
   const [, name = '\\w+'] = /^Cannot query field "(\w+)"/.exec(error.reason) ?? [];
-  const fallback = query.replaceAll(new RegExp(`\\b${name}(?: \\{[^{}]*\\})? #new\n`, 'g'), '');
+  const fallback = query.replaceAll(
+    new RegExp(`\\b${name}(?:: \\w+| \\{[^{}]*\\})? #new\n`, 'g'),
+    '',
+  );
   return fallback === query ? undefined : fallback;
 }
 

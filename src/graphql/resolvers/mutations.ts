@@ -55,6 +55,7 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         value: args.value?.text,
         ttlSeconds: orUndefined(args.ttlSeconds),
         keepExpiry: orUndefined(args.keepExpiry),
+        keepChildren: orUndefined(args.keepChildren),
         idempotencyKey: orUndefined(args.idempotencyKey),
       };
       return store.compareAndSet(principal, request, linearizable(consistency));

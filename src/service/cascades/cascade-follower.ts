@@ -5,14 +5,13 @@ import { forEachLimited } from '../../runtime/limiter.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
 import { toEntry } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { isFenced } from '../keyspaces/older-gateways.ts';
+import { hasOlderGateway, isFenced } from '../keyspaces/older-gateways.ts';
 import { isValidKey } from '../request/validation.ts';
-import type { Findings } from './backlog.ts';
 import type { CascadeRecords, Positions } from './cascade-records.ts';
 import { isOpen, linksOf, type Link } from './link.ts';
 import { LogTails, type LogBatch } from './log-tails.ts';
 import { findDeleted, type CascadeDeps } from './reads.ts';
-import { isDeleted, movedRecord, parentsOf } from './verdicts.ts';
+import { isDeleted, parentsOf } from './verdicts.ts';
 
 export interface FollowerDeps extends CascadeDeps {
   readonly records: CascadeRecords;
@@ -84,16 +83,14 @@ export class CascadeFollower {
   }
 
   async #tick(): Promise<void> {
-    const { cluster, coordinator } = this.#deps;
+    const { cluster } = this.#deps;
     if (cluster.topology.epoch === 0 || !isFenced(cluster, 'modelEvolution')) return;
     try {
       for (let hasMore = true; hasMore && (await this.#holdLease());)
         hasMore = await this.#follow((this.#term ??= await this.#takeOver()));
     } catch (error) {
       // Another gateway may reach the replicas that this one cannot.
-      this.#term = undefined;
-      await this.#lease.release();
-      this.#claimAtMs = coordinator.clock.monotonicMs() + 2 * renewMs;
+      await this.#resign();
       if (!(error instanceof StoreError)) throw error;
     } finally {
       if (!this.isLeading) this.#tails.close();
@@ -105,8 +102,23 @@ export class CascadeFollower {
     if (nowMs >= this.#claimAtMs && !this.#isStopped) {
       this.#claimAtMs = nowMs + renewMs;
       if (!(await this.#lease.tryAcquire())) this.#term = undefined;
+      else if (await this.#mustYield()) await this.#resign();
     }
     return this.#lease.isHeld && !this.#isStopped;
+  }
+
+  /** An older gateway moves records without consensus, and only its own cascades allow for that. */
+  async #mustYield(): Promise<boolean> {
+    const { coordinator, cluster } = this.#deps;
+    if (this.#term?.links.size === 0) return false;
+    return hasOlderGateway(coordinator, cluster, 'modelSafeguards');
+  }
+
+  /** Gives another gateway time to take the lease. */
+  async #resign(): Promise<void> {
+    this.#term = undefined;
+    await this.#lease.release();
+    this.#claimAtMs = this.#deps.coordinator.clock.monotonicMs() + 2 * renewMs;
   }
 
   async #takeOver(): Promise<Term> {
@@ -136,9 +148,9 @@ export class CascadeFollower {
       const { child, parent } = link;
       const needsScan =
         batch.hasGap || changed.has(recordKey(child)) || changed.has(recordKey(parent));
-      const { deleted, moved } = await this.#examine(link, changesOf(parent), changesOf(child));
-      if (!needsScan && deleted.length + moved.length === 0) return;
-      await records.add(link, { deleted, moved, needsScan });
+      const deleted = await this.#examine(link, changesOf(parent), changesOf(child));
+      if (!needsScan && deleted.length === 0) return;
+      await records.add(link, { deleted, needsScan });
       onWork();
     });
     term.positions = batch.positions;
@@ -182,26 +194,23 @@ export class CascadeFollower {
     link: Link,
     parents: readonly Change[],
     children: readonly Change[],
-  ): Promise<Required<Omit<Findings, 'needsScan'>>> {
+  ): Promise<readonly string[]> {
     const nowMs = this.#deps.coordinator.clock.nowMs();
     const entriesOf = (keyspace: Keyspace, changes: readonly Change[]) =>
       changes.map(({ key, cell }) => toEntry(keyspace, key, { cell, nowMs }));
-    const childEntries = entriesOf(link.child, children);
     const ids = [
       ...entriesOf(link.parent, parents).flatMap((entry) =>
         isDeleted(link, entry) ? entry.key : [],
       ),
-      ...childEntries.flatMap((entry) => parentsOf(link, entry).flatMap((id) => id ?? [])),
+      ...entriesOf(link.child, children).flatMap((entry) =>
+        parentsOf(link, entry).flatMap((id) => id ?? []),
+      ),
     ];
     // One tenant's unavailable keys must not stop the others, so its job checks them later.
-    const deleted = await findDeleted(this.#deps, link, ids).catch((error: unknown) => {
+    return findDeleted(this.#deps, link, ids).catch((error: unknown) => {
       if (error instanceof StoreError) return ids.filter(isValidKey);
       throw error;
     });
-    return {
-      deleted,
-      moved: childEntries.flatMap((entry) => (movedRecord(entry) ? entry.key : [])),
-    };
   }
 }
 

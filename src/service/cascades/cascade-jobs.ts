@@ -1,11 +1,12 @@
 import { StoreError } from '../../errors.ts';
+import type { StuckJob } from '../health/cluster-health.ts';
 import type { Job, JobKind, JobOutcome, JobStatus } from '../jobs/job.ts';
 import { isEmpty, withProgress, type Backlog, type Progress } from './backlog.ts';
 import type { CascadeRecords } from './cascade-records.ts';
 import { runCascadeSlice } from './cascade-slice.ts';
 import { isOpen, linksOf, parseLinkId, type Link } from './link.ts';
+import { isPrepared } from './prepared-cascades.ts';
 import type { CascadeDeps } from './reads.ts';
-import { mayHideMove, mayHideRevival } from './verdicts.ts';
 
 export interface CascadeJobDeps extends CascadeDeps {
   readonly records: CascadeRecords;
@@ -80,15 +81,14 @@ export class CascadeJobs implements JobKind {
   }
 
   async report(tenant: string): Promise<readonly JobStatus[]> {
-    return (await this.#deps.records.list(tenant)).map(({ id, backlog }) => {
-      const { child, field, parent } = parseLinkId(id);
-      return {
-        id,
-        keyspaces: [...new Set([child, parent])],
-        description: `Apply deletions of ${parent} to ${child}.${field}`,
-        processed: backlog.processed,
-        obstacle: backlog.obstacle,
-      };
+    return (await this.#deps.records.list(tenant)).map(statusOf);
+  }
+
+  /** Lists the jobs of all tenants whose last attempt failed. */
+  async listStuck(): Promise<readonly StuckJob[]> {
+    return (await this.#deps.records.list()).flatMap((job) => {
+      const { description, obstacle } = statusOf(job);
+      return obstacle === undefined ? [] : { tenant: job.tenant, description, obstacle };
     });
   }
 
@@ -101,6 +101,17 @@ export class CascadeJobs implements JobKind {
     const keyspaces = (await Promise.all(loading)).filter((keyspace) => keyspace !== undefined);
     return linksOf(keyspaces).find((link) => link.id === id && isOpen(link));
   }
+}
+
+function statusOf({ id, backlog }: Job & { readonly backlog: Backlog }): JobStatus {
+  const { child, field, parent } = parseLinkId(id);
+  return {
+    id,
+    keyspaces: [...new Set([child, parent])],
+    description: `Apply deletions of ${parent} to ${child}.${field}`,
+    processed: backlog.processed,
+    obstacle: backlog.obstacle,
+  };
 }
 
 function hasAdvanced({ attempts, scanned, processed }: Progress): boolean {
@@ -123,14 +134,10 @@ function afterFailure(before: Backlog, link: Link, error: StoreError): Backlog |
 }
 
 /** The error's message is not used, because it may name a key. */
-function describeObstacle({ child, parent, field, index }: Link, { code }: StoreError): string {
+function describeObstacle({ child, field, index }: Link, { code }: StoreError): string {
   if (code === 'INDEX_BUILDING') return `Index ${child.name}.${index} is being built.`;
   if (code !== 'QUORUM_UNAVAILABLE' && code !== 'READ_TIMEOUT')
     return `A request failed with ${code}.`;
-  const weak = new Set([
-    ...(mayHideRevival(parent) ? [parent.name] : []),
-    ...(mayHideMove(child, field) ? [child.name] : []),
-  ]);
-  if (weak.size === 0) return 'Too few replicas respond.';
-  return `A replica does not respond, and may hold the only copy of a write to ${[...weak].join(' or ')}. With minimumWriteLevel: QUORUM, a majority is enough.`;
+  if (isPrepared(child, field)) return 'Too few replicas respond.';
+  return `A replica does not respond. The cascade needs every replica until the stored records of ${child.name} are prepared.`;
 }

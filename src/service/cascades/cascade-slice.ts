@@ -6,14 +6,12 @@ import { isFull, type Backlog, type Progress, type Task } from './backlog.ts';
 import type { Link } from './link.ts';
 import {
   cascadeTimeoutMs,
-  confirmDeleted,
   findDeleted,
   readChildren,
-  readKeys,
   readOptions,
   type CascadeDeps,
 } from './reads.ts';
-import { cascadeSuffix, followsParent, movedRecord, parentsOf } from './verdicts.ts';
+import { followsParent, parentsOf } from './verdicts.ts';
 
 /** `changed`: the record is no longer as it was read. `refused`: its model does not accept the write. */
 type WriteOutcome = 'written' | 'changed' | 'refused';
@@ -30,47 +28,37 @@ export async function runCascadeSlice(
   link: Link,
   backlog: Backlog,
 ): Promise<Progress> {
-  const tasks = backlog.tasks.slice(0, maxTasks);
-  const restored = await restoreMoved(
-    deps,
-    link,
-    tasks.filter(({ kind }) => kind === 'MOVED'),
-  );
-  const { attempts, processed } = await followParents(
-    deps,
-    link,
-    tasks.filter(({ kind }) => kind === 'DELETED'),
-  );
+  const followed = await followParents(deps, link, backlog.tasks.slice(0, maxTasks));
   const scanned =
     backlog.scan && !isFull(backlog) ? await scanPage(deps, link, backlog.scan) : undefined;
-  return { attempts: [...restored, ...attempts], scanned, processed };
+  return { ...followed, scanned };
 }
 
 /**
  * Reads the children before it confirms the deletion. Each child that it changes therefore referred to the parent at a
  * moment when that was deleted, and has not been written since.
  */
-async function followParents(
+export async function followParents(
   deps: CascadeDeps,
   link: Link,
   tasks: readonly Task[],
 ): Promise<Progress> {
   // The first read also brings the deletion to the replicas, which then accept no edit that the second could miss.
-  const suspected = await confirmDeleted(
+  const suspected = await findDeleted(
     deps,
     link,
     tasks.map(({ key }) => key),
   );
-  const parents = tasks.filter(({ key }) => suspected.has(key));
+  const parents = tasks.filter(({ key }) => suspected.includes(key));
   const first = Math.ceil(maxChildren / parents.length);
   const pages = parents.length > 0 ? await readChildren(deps, link, { parents, first }) : [];
   const pageOf = new Map(parents.map(({ key }, at) => [key, pages[at]]));
-  const deleted = await confirmDeleted(
+  const deleted = await findDeleted(
     deps,
     link,
-    [...suspected].filter((key) => pageOf.get(key)?.edges.length),
+    suspected.filter((key) => pageOf.get(key)?.edges.length),
   );
-  const children = [...deleted].flatMap((parent) =>
+  const children = deleted.flatMap((parent) =>
     (pageOf.get(parent)?.edges ?? []).flatMap(({ entry }) =>
       followsParent(link, entry, parent) ? { entry, parent } : [],
     ),
@@ -78,7 +66,7 @@ async function followParents(
   const unfinished = new Set<string>();
   let processed = 0;
   await forEachLimited(children, maxConcurrentWrites, async ({ entry, parent }) => {
-    const outcome = await attempt(deps, link, link.action, writeChild(deps, link, entry, parent));
+    const outcome = await attempt(deps, link, entry);
     if (outcome === 'written') processed += 1;
     if (outcome === 'changed') unfinished.add(parent);
   });
@@ -92,15 +80,10 @@ async function followParents(
 }
 
 /** Writes as a typed mutation with a context does, so claims, indexes, events and `@updatedAt` follow. */
-async function writeChild(
-  { store }: CascadeDeps,
-  link: Link,
-  entry: Entry,
-  parent: string,
-): Promise<boolean> {
+async function writeChild({ store }: CascadeDeps, link: Link, entry: Entry): Promise<void> {
   const { tenant, child, field, action } = link;
   const shape = child.model;
-  if (!shape) return false;
+  if (!shape) throw new Error('a link has a child without a model');
   const target = {
     keyspace: child.name,
     key: entry.key,
@@ -111,58 +94,16 @@ async function writeChild(
     const record = { action: 'update', shape } as const;
     await store.update({ tenant }, { ...target, record, changes, keepExpiry: true }, writeOptions);
   } else {
-    const record = {
-      action: 'delete',
-      shape,
-      writeIdSuffix: cascadeSuffix(field, parent),
-    } as const;
+    const record = { action: 'delete', shape } as const;
     await store.delete({ tenant }, { ...target, record }, writeOptions);
   }
-  return true;
 }
 
-/** Writes back the records that were moved to another parent while a cascade deleted them. */
-async function restoreMoved(
-  deps: CascadeDeps,
-  link: Link,
-  tasks: readonly Task[],
-): Promise<Progress['attempts']> {
-  const { store, coordinator } = deps;
-  const caller = { tenant: link.tenant };
-  const entries = await readKeys(deps, link.child, {
-    keys: tasks.map(({ key }) => key),
-    level: 'ALL',
-  });
-  const unfinished = new Set<string>();
-  await forEachLimited(entries, maxConcurrentWrites, async (entry) => {
-    const { value, expiresAtMs } = movedRecord(entry) ?? {};
-    const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);
-    if (!value || (ttlSeconds ?? 1) <= 0) return;
-    const expect = { context: store.contextOf(entry, caller) };
-    const request = {
-      keyspace: link.child.name,
-      key: entry.key,
-      expect,
-      value,
-      ttlSeconds,
-      isSameRecord: true,
-    };
-    const writing = store
-      .compareAndSet(caller, request, writeOptions)
-      .then(({ applied }) => applied);
-    if ((await attempt(deps, link, 'RESTORE', writing)) === 'changed') unfinished.add(entry.key);
-  });
-  return tasks.map((task) => ({ task, next: unfinished.has(task.key) ? task : undefined }));
-}
-
-async function attempt(
-  { coordinator: { metrics, log } }: CascadeDeps,
-  { tenant, id }: Link,
-  action: Link['action'] | 'RESTORE',
-  writing: Promise<boolean>,
-): Promise<WriteOutcome> {
-  const outcome = await writing.then(
-    (applied): WriteOutcome => (applied ? 'written' : 'changed'),
+async function attempt(deps: CascadeDeps, link: Link, child: Entry): Promise<WriteOutcome> {
+  const { metrics, log } = deps.coordinator;
+  const { tenant, id, action } = link;
+  const outcome = await writeChild(deps, link, child).then(
+    (): WriteOutcome => 'written',
     (error: unknown): WriteOutcome => {
       if (!(error instanceof StoreError)) throw error;
       if (['CONFLICT', 'NOT_FOUND', 'CONTENDED'].includes(error.code)) return 'changed';

@@ -10,7 +10,8 @@ import { levels } from '../levels.ts';
 import { isValidKey, maxBatchSize } from '../request/validation.ts';
 import type { ConsistencyOptions, Entry, Page, Store } from '../store.ts';
 import type { Link } from './link.ts';
-import { isDeleted, mayHideMove, mayHideRevival } from './verdicts.ts';
+import { isPrepared } from './prepared-cascades.ts';
+import { isDeleted } from './verdicts.ts';
 
 export interface CascadeDeps {
   readonly coordinator: Deps;
@@ -33,51 +34,26 @@ export function readOptions({ minimumReadLevel }: Keyspace, level: ReadLevel): C
   };
 }
 
-/** Reads any number of keys. Throws CONFLICT if the keyspace has been replaced. */
-export async function readKeys(
-  { store }: CascadeDeps,
-  keyspace: Keyspace,
-  { keys, level }: { readonly keys: readonly string[]; readonly level: ReadLevel },
-): Promise<readonly Entry[]> {
-  const entries: Entry[] = [];
-  for (let from = 0; from < keys.length; from += maxBatchSize) {
-    const batch = { keyspace: keyspace.name, keys: keys.slice(from, from + maxBatchSize) };
-    const read = await store.getMany(
-      { tenant: keyspace.tenant },
-      batch,
-      readOptions(keyspace, level),
-    );
-    entries.push(...read.entries);
-  }
-  checkGeneration(keyspace, entries);
-  return entries;
-}
-
-/** Returns those of the IDs that a majority holds as deleted. That is a reason to look closer, but not to act. */
+/** Returns those of the IDs that a majority holds as deleted. Throws CONFLICT if the keyspace has been replaced. */
 export async function findDeleted(
-  deps: CascadeDeps,
+  { store }: CascadeDeps,
   link: Link,
   ids: Iterable<string>,
 ): Promise<readonly string[]> {
+  const { tenant, parent } = link;
   // An ID field accepts strings that no record can have as its key.
   const keys = [...new Set(ids)].filter(isValidKey);
-  const entries = await readKeys(deps, link.parent, { keys, level: 'QUORUM' });
-  return entries.flatMap((entry) => (isDeleted(link, entry) ? entry.key : []));
+  const deleted: string[] = [];
+  for (let from = 0; from < keys.length; from += maxBatchSize) {
+    const batch = { keyspace: parent.name, keys: keys.slice(from, from + maxBatchSize) };
+    const { entries } = await store.getMany({ tenant }, batch, readOptions(parent, 'QUORUM'));
+    checkGeneration(parent, entries);
+    for (const entry of entries) if (isDeleted(link, entry)) deleted.push(entry.key);
+  }
+  return deleted;
 }
 
-/** Returns those of the keys that are deleted, on the evidence of every replica that may have acknowledged a write. */
-export async function confirmDeleted(
-  deps: CascadeDeps,
-  link: Link,
-  keys: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const mayHideWrite = mayHideRevival(link.parent);
-  if (mayHideWrite) await checkFallbacks(deps, link.parent, keys);
-  const entries = await readKeys(deps, link.parent, { keys, level: levelFor(deps, mayHideWrite) });
-  return new Set(entries.flatMap((entry) => (isDeleted(link, entry) ? entry.key : [])));
-}
-
-/** Reads a page of children for each parent, from every replica that may have acknowledged a move. */
+/** Reads a page of children for each parent. The pages reflect every acknowledged move. */
 export async function readChildren(
   deps: CascadeDeps,
   { tenant, child, field, index }: Link,
@@ -86,39 +62,27 @@ export async function readChildren(
     first,
   }: { parents: readonly { key: string; after?: string | undefined }[]; first: number },
 ): Promise<readonly Page[]> {
-  const mayHideWrite = mayHideMove(child, field);
+  const hasMajority = isPrepared(child, field);
   const queries = parents.map(({ key, after }) => ({ equal: [JSON.stringify(key)], first, after }));
-  const options = readOptions(child, levelFor(deps, mayHideWrite));
   const { pages } = await deps.store.findEach(
     { tenant },
     { keyspace: child.name, index, queries },
-    options,
+    readOptions(child, hasMajority ? 'QUORUM' : 'ALL'),
   );
   const entries = pages.flatMap(({ edges }) => edges.map(({ entry }) => entry));
   checkGeneration(child, entries);
-  if (mayHideWrite)
-    await checkFallbacks(
-      deps,
-      child,
-      entries.map(({ key }) => key),
-    );
+  if (!hasMajority) await checkFallbacks(deps, child, entries);
   return pages;
-}
-
-/** Uses ALL whenever that costs no wait, because a weak write may date from before the model forbade it. */
-function levelFor({ cluster }: CascadeDeps, mayHideWrite: boolean): ReadLevel {
-  const isHealthy = cluster.members.every(({ votes, acceptsWrites }) => votes && acceptsWrites);
-  return mayHideWrite || isHealthy ? 'ALL' : 'QUORUM';
 }
 
 /** Throws QUORUM_UNAVAILABLE if a sloppy write to one of the keys may not have reached a primary yet. */
 async function checkFallbacks(
   { cluster, coordinator }: CascadeDeps,
   keyspace: Keyspace,
-  keys: readonly string[],
+  entries: readonly Entry[],
 ): Promise<void> {
   const options = deadlineIn(coordinator.clock, cascadeTimeoutMs);
-  const checks = keys.flatMap((key) => {
+  const checks = entries.flatMap(({ key }) => {
     const { ref, fallbacks } = cluster.placeKey(keyspace, key);
     return fallbacks.map(async ({ replica }) => {
       const stored = await replica.read(ref, options).catch(() => undefined);

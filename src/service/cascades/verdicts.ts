@@ -1,15 +1,11 @@
 /** Decides what a cascade does with a parent and a child. It does no I/O. See docs/internals/cascades.md. */
-import { hash } from 'node:crypto';
 import { unreplacedVersions, type Sibling } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
 import { hasPendingResolution } from '../../causality/outcomes.ts';
-import { mergedRecord } from '../../merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
-import { isProtected } from '../../models/protected-fields.ts';
 import { isMembers, memberOf } from '../../models/validation/misfit.ts';
 import { isInConflict } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { levels } from '../levels.ts';
 import { policies } from '../policies.ts';
 import type { Entry } from '../store.ts';
 import { isReuseMarker } from '../write/generated-ids.ts';
@@ -19,7 +15,7 @@ import type { Link } from './link.ts';
 export function isDeleted({ sinceMs }: Link, parent: Entry): boolean {
   const { cell, live } = parent;
   // A deletion that is being resolved may still be fenced.
-  if (live.length > 0 || hasPendingResolution(cell) || movedRecord(parent)) return false;
+  if (live.length > 0 || hasPendingResolution(cell)) return false;
   return unreplacedVersions(cell).some(
     (version) => version.writtenAtUs >= sinceMs * 1_000 && deletesRecord(version),
   );
@@ -55,50 +51,4 @@ export function followsParent(link: Link, child: Entry, parent: string): boolean
   if (link.action === 'SET_NULL' && isInConflict(child)) return false;
   const parents = parentsOf(link, child);
   return parents.length > 0 && parents.every((id) => id === parent);
-}
-
-/** Returns the end of the write ID of a cascade's deletion. It names the reference that caused the deletion. */
-export function cascadeSuffix(field: string, parent = ''): string {
-  return `-cascade-${hash('sha256', parent).slice(0, 16)}-${field}`;
-}
-
-/**
- * Returns the record if a cascade deleted it while a user moved it to another parent. In a MERGE model the deletion
- * wins, but the user's version stays in the cell, and holds the whole record even if it has expired.
- */
-export function movedRecord({ keyspace, cell, live }: Entry): Sibling | undefined {
-  if (live.length > 0 || !policies[keyspace.conflicts].merges) return undefined;
-  const versions = unreplacedVersions(cell);
-  const siblings = versions.filter(({ value }) => value !== null);
-  if (siblings.length === 0 || siblings.length === versions.length) return undefined;
-  const [record] = mergedRecord({ ...cell, siblings }, -Infinity);
-  if (!record) return undefined;
-  const hasLeft = ({ writeId }: Sibling): boolean => {
-    const field = /-cascade-\w{16}-(\w+)$/.exec(writeId)?.[1];
-    if (field === undefined) return false;
-    return !writeId.endsWith(cascadeSuffix(field, idIn(keyspace, field, record)));
-  };
-  return versions.every((version) => version.value !== null || hasLeft(version))
-    ? record
-    : undefined;
-}
-
-/** Returns whether an acknowledged move of a child can be on a minority of its replicas. */
-export function mayHideMove(child: Keyspace, field: string): boolean {
-  const { isImmutable } = child.model?.fields.find(({ name }) => name === field) ?? {};
-  return allowsWeakWrites(child) && !isImmutable;
-}
-
-/** Returns whether an acknowledged write that keeps a deleted parent alive can be on a minority of its replicas. */
-export function mayHideRevival(parent: Keyspace): boolean {
-  const { model } = parent;
-  // A put to a protected model, and a creation with a chosen ID, need a majority at every level.
-  if (!model || !isProtected(model)) return allowsWeakWrites(parent);
-  return (model.cascades ?? []).some(
-    ({ field, action }) => action === 'CASCADE' && mayHideMove(parent, field),
-  );
-}
-
-function allowsWeakWrites({ minimumWriteLevel }: Keyspace): boolean {
-  return levels[minimumWriteLevel].strength < levels.QUORUM.strength;
 }

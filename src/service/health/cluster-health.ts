@@ -45,6 +45,14 @@ export interface PushCondition {
   readonly obstacle?: string | undefined;
 }
 
+/** A background job whose last attempt failed. */
+export interface StuckJob {
+  /** The tenant's stored name. */
+  readonly tenant: string;
+  readonly description: string;
+  readonly obstacle: string;
+}
+
 /** A replica as this gateway sees it. */
 export interface ReplicaCondition {
   readonly id: string;

@@ -9,9 +9,10 @@ import type {
   NextFailure,
   PushCondition,
   ReplicaCondition,
+  StuckJob,
 } from './cluster-health.ts';
 import { requirementsOf, type Requirement } from './requirements.ts';
-import { pushHeadline, schemaAdvice } from './schema-advice.ts';
+import { jobAdvice, jobHeadline, pushHeadline, schemaAdvice } from './schema-advice.ts';
 import { anyOf, describeFailures, hasProblem, headlineOf } from './wording.ts';
 
 export interface HealthInput {
@@ -27,6 +28,7 @@ export interface HealthInput {
   /** Undefined if the gateway already has a proposer number. */
   readonly claim?: PendingClaim | undefined;
   readonly pushes?: readonly PushCondition[];
+  readonly stuckJobs?: readonly StuckJob[];
 }
 
 interface Evaluation {
@@ -41,7 +43,7 @@ const noSystemQuorumNote =
 
 /** Works out which levels the replicas can serve now, and which they could not serve after one more failure. */
 export function evaluateHealth(input: HealthInput): ClusterHealth {
-  const { topology, replicas, keyspaces, claim, pushes = [] } = input;
+  const { topology, replicas, keyspaces, claim, pushes = [], stuckJobs = [] } = input;
   const members = allMembers(topology).map(({ id, region }): ReplicaCondition => {
     const replica = replicas.find((configured) => configured.id === id);
     return { ...(replica ?? { id, state: 'UNCONFIGURED' }), region };
@@ -56,7 +58,7 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
     ({ level, side }) => level === 'QUORUM' && side === 'read',
   );
   const hasSystemQuorum = unmetRequirements(systemReads, members).size === 0;
-  const interruption = pushHeadline(pushes);
+  const interruption = pushHeadline(pushes) ?? jobHeadline(stuckJobs);
   const isDegraded = unmet.size > 0 || members.some(hasProblem) || interruption !== undefined;
   const isUnavailable = [...unmet].some(({ isDefault }) => isDefault);
   const summary = summaryOf(levels, hasRegions);
@@ -71,6 +73,7 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
     advice: [
       ...adviceFor({ topology, members, spares, hasSystemQuorum }),
       ...schemaAdvice(pushes, keyspaces),
+      ...jobAdvice(stuckJobs),
     ],
   };
 }

@@ -6,7 +6,7 @@ import type { ClusterStatus } from '../cluster/cluster-status.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { keyspaceDefaults, type Keyspace } from '../keyspaces/keyspace.ts';
-import type { ClusterHealth, PushCondition, ReplicaCondition } from './cluster-health.ts';
+import type { ClusterHealth, PushCondition, ReplicaCondition, StuckJob } from './cluster-health.ts';
 import { evaluateHealth } from './evaluate-health.ts';
 
 interface HealthDeps {
@@ -28,10 +28,13 @@ export class HealthCheck {
   readonly #pings = new Map<GuardedReplica, Promise<unknown>>();
   #keyspaces: readonly Keyspace[] = [];
   #pushes: readonly PushCondition[] = [];
+  #stuckJobs: readonly StuckJob[] = [];
   #listedMs = -Infinity;
   #listing: Promise<void> | undefined;
   /** Set where pushed schemas are opened, which is after the store has been assembled. */
   listPushes = (): Promise<readonly PushCondition[]> => Promise.resolve([]);
+  /** Set where cascades are started. */
+  listStuckJobs = (): Promise<readonly StuckJob[]> => Promise.resolve([]);
 
   constructor(deps: HealthDeps) {
     this.#deps = deps;
@@ -49,10 +52,11 @@ export class HealthCheck {
     const { cluster, coordinator } = this.#deps;
     const pings = cluster.members.map((replica) => this.#ping(replica));
     // Without a quorum, the last listing stays.
-    const pushes = this.listPushes()
-      .then((found) => (this.#pushes = found))
-      .catch(() => undefined);
-    const refreshed = Promise.all([...pings, this.#list(), pushes]);
+    const work = Promise.allSettled([
+      this.listPushes().then((found) => (this.#pushes = found)),
+      this.listStuckJobs().then((found) => (this.#stuckJobs = found)),
+    ]);
+    const refreshed = Promise.all([...pings, this.#list(), work]);
     await withTimeout(coordinator.clock, refreshed, refreshWaitMs);
     const { topology, region, replicas, systemKeyspaces, claimQuorum } = cluster;
     return evaluateHealth({
@@ -60,6 +64,7 @@ export class HealthCheck {
       region,
       replicas: replicas.map(conditionOf),
       pushes: this.#pushes,
+      stuckJobs: this.#stuckJobs,
       keyspaces: this.#keyspaces.length > 0 ? this.#keyspaces : [this.#defaultKeyspace()],
       systemKeyspaces: systemKeyspaces.filter(
         ({ replicationFactor }) => replicationFactor !== Infinity,

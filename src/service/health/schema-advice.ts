@@ -1,7 +1,7 @@
 import { plural } from '../../runtime/plural.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import { needsPreparation } from '../schemas/fixed-fields.ts';
-import type { HealthAdvice, PushCondition } from './cluster-health.ts';
+import { hasUnfixedFields, needsPreparation } from '../schemas/fixed-fields.ts';
+import type { HealthAdvice, PushCondition, StuckJob } from './cluster-health.ts';
 
 /** Further entries of one kind are only counted. */
 const maxEntries = 5;
@@ -13,6 +13,20 @@ export function pushHeadline(pushes: readonly PushCondition[]): string | undefin
   return length === 1
     ? 'A schema push was interrupted'
     : `${length} schema pushes were interrupted`;
+}
+
+/** Returns undefined unless a job is stuck. */
+export function jobHeadline({ length }: readonly StuckJob[]): string | undefined {
+  if (length === 0) return undefined;
+  return length === 1 ? 'A background job is stuck' : `${length} background jobs are stuck`;
+}
+
+export function jobAdvice(jobs: readonly StuckJob[]): readonly HealthAdvice[] {
+  const texts = jobs.map(
+    ({ tenant, description, obstacle }) =>
+      `The job "${description}" of ${labelOf(tenant)} is stuck, and is being retried. ${obstacle}`,
+  );
+  return limited(texts, 'stuck job', 'stuck jobs');
 }
 
 /** Lists the tenants whose keyspaces do not match their published schemas. */
@@ -49,8 +63,12 @@ export function schemaAdvice(
   ];
 }
 
-function describePreparation({ tenant, name }: Keyspace, push: PushCondition | undefined): string {
-  const subject = `Users' writes to model ${name} of ${labelOf(tenant)} may need a majority until its stored records are prepared.`;
+function describePreparation(keyspace: Keyspace, push: PushCondition | undefined): string {
+  const model = `model ${keyspace.name} of ${labelOf(keyspace.tenant)}`;
+  const effect = hasUnfixedFields(keyspace)
+    ? `Users' writes to ${model} may need a majority`
+    : `The cascades to ${model} need every replica`;
+  const subject = `${effect} until its stored records are prepared.`;
   if (!push) return `${subject} Push the schema again to start that.`;
   return push.isPublished && push.obstacle !== undefined
     ? `${subject} That needs every replica, and resumes automatically. ${push.obstacle}`

@@ -319,8 +319,11 @@ export class Directory {
     return record && this.#keyspaceOf(tenant, name, record);
   }
 
-  /** Sets `fixedFields`, unless the keyspace has changed since it was read. Returns whether it did. */
-  async fixFields(keyspace: Keyspace, fixedFields: readonly string[]): Promise<boolean> {
+  /** Stores the result of a preparation, unless the keyspace has changed since it was read. Returns whether it did. */
+  async markPrepared(
+    keyspace: Keyspace,
+    prepared: Pick<Keyspace, 'fixedFields' | 'preparedCascades'>,
+  ): Promise<boolean> {
     const { tenant, name } = keyspace;
     const record = await this.#records.change(keyOf(tenant, name), (before) => {
       if (!before || publicVersion(keyspaceOf(tenant, name, before)) !== publicVersion(keyspace))
@@ -328,7 +331,7 @@ export class Directory {
       return {
         ...before,
         version: before.version + 1,
-        settings: { ...before.settings, fixedFields },
+        settings: { ...before.settings, ...prepared },
       };
     });
     return record !== undefined;

@@ -56,6 +56,7 @@ const settingsSchema = z.object({
   modelIndexes: z.array(z.string()).readonly().optional(),
   fixedFields: z.array(z.string()).readonly().optional(),
   cascadesSinceMs: z.record(z.string(), z.number()).readonly().optional(),
+  preparedCascades: z.array(z.string()).readonly().optional(),
 });
 
 const violationSchema = z.object({

@@ -61,6 +61,8 @@ export interface Keyspace {
   readonly fixedFields?: readonly string[] | undefined;
   /** The time at which each of the model's cascades was pushed, in Unix ms. See `withCascadeStarts`. */
   readonly cascadesSinceMs?: Readonly<Record<string, number>> | undefined;
+  /** The references whose cascades need only a majority. Read it with `isPrepared`. */
+  readonly preparedCascades?: readonly string[] | undefined;
   /** Undefined if the keyspace has never had an index. */
   readonly indexes?: readonly Index[] | undefined;
   /** See `IndexCatalog.version`. */

@@ -8,6 +8,8 @@ import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 
 const timeoutMs = 5_000;
+/** Well below the cascade follower's lease, which a frozen replica must not use up. */
+const probeTimeoutMs = 1_000;
 
 /**
  * Permanently locks out gateways that are too old for `feature`. Call it after validating a request and before storing
@@ -46,6 +48,23 @@ export async function fenceOlderGateways(
   await callMajority(reachable, { action, required }, async ({ identityStore }) => {
     await identityStore.excludeLegacyGateways?.(level, deadlineIn(clock, timeoutMs));
   });
+}
+
+/** Returns true if a gateway that is too old for `feature` is connected to a member that responds. */
+export async function hasOlderGateway(
+  { clock }: Pick<Deps, 'clock'>,
+  { members }: Pick<Cluster, 'members'>,
+  feature: Feature,
+): Promise<boolean> {
+  if (isFenced({ members }, feature)) return false;
+  const options = deadlineIn(clock, probeTimeoutMs);
+  const replies = await Promise.allSettled(
+    members.map(async ({ identityStore }) => identityStore.connectedLevels?.(options)),
+  );
+  return replies.some(
+    (reply) =>
+      reply.status === 'fulfilled' && reply.value?.some((level) => level < featureLevels[feature]),
+  );
 }
 
 /** Returns true if the gateways that are too old for `feature` are known to be locked out. Makes no replica call. */

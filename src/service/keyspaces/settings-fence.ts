@@ -70,7 +70,8 @@ function hasOtherNames({ takesReservedNames, storedNames }: CompiledSchema): boo
 const modelSafeguards: NewerSetting = {
   feature: 'modelSafeguards',
   action: 'store a schema with restrictions that earlier releases ignore',
-  isUsed: usesModelSafeguards,
+  // An older gateway would change the reference of a prepared cascade without consensus.
+  isUsed: (used) => usesModelSafeguards(used) || Boolean(used.preparedCascades?.length),
 };
 
 const modelEvolution: NewerSetting = {

@@ -28,8 +28,6 @@ export interface RecordWrite {
   readonly isKeyGenerated?: boolean;
   /** The time in a creation's idempotency key, if it has one, in Unix ms. */
   readonly keyTimeMs?: number | undefined;
-  /** Ends the ID of a write without an idempotency key, so that a cascade can recognize its deletions. */
-  readonly writeIdSuffix?: string;
 }
 
 interface RecordArguments {

@@ -1,5 +1,6 @@
 /** Decides when a push may change `Keyspace.fixedFields`. See docs/internals/schema-pushes.md. */
 import { fixedFieldsOf } from '../../models/protected-fields.ts';
+import { hasUnpreparedCascade } from '../cascades/prepared-cascades.ts';
 import type { KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { levels } from '../levels.ts';
 import { policies } from '../policies.ts';
@@ -24,8 +25,13 @@ export function fixedFieldsAfter(
   return before.fixedFields?.filter((name) => wanted.includes(name));
 }
 
-/** Returns true until `RecordPreparer` has fixed all the fields that the keyspace's model allows it to. */
+/** Returns true while the keyspace has work left for a `RecordPreparer`. */
 export function needsPreparation(settings: KeyspaceSettings): boolean {
+  return hasUnfixedFields(settings) || hasUnpreparedCascade(settings);
+}
+
+/** Returns true until all the fields are fixed that the keyspace's model allows to be. */
+export function hasUnfixedFields(settings: KeyspaceSettings): boolean {
   return !covers(settings.fixedFields, fixableFields(settings));
 }
 

@@ -4,6 +4,7 @@ import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
 import type { RegionCopies } from '../../placement/regions.ts';
 import { hasUnstartedCascade, withCascadeStarts } from '../cascades/link.ts';
+import { preparedCascadesAfter } from '../cascades/prepared-cascades.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Index } from '../indexes/index-api.ts';
 import type { Directory } from '../keyspaces/directory.ts';
@@ -67,7 +68,12 @@ export function targetFor(
     existing?.replicationFactor ?? defaultFactor,
   );
   const fixedFields = fixedFieldsAfter(existing, modeled);
-  const settings = withCascadeStarts(fixedFields ? { ...modeled, fixedFields } : modeled, existing);
+  const preparedCascades = preparedCascadesAfter(existing, modeled);
+  const prepared = {
+    ...(fixedFields && { fixedFields }),
+    ...(preparedCascades && { preparedCascades }),
+  };
+  const settings = withCascadeStarts({ ...modeled, ...prepared }, existing);
   const stored = existing?.indexes ?? [];
   // Indexes that were created outside the schema stay, unless the model takes their name.
   const owned = new Set([...(existing?.modelIndexes ?? []), ...modelIndexes]);
@@ -90,6 +96,7 @@ function releaseTarget(existing: Keyspace): KeyspaceTarget {
     modelIndexes: _modelIndexes,
     fixedFields: _fixedFields,
     cascadesSinceMs: _cascadesSinceMs,
+    preparedCascades: _preparedCascades,
     ...others
   } = toSettings(existing);
   const settings = applyChanges(others, { rules: [] });

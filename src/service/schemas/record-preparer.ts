@@ -1,8 +1,10 @@
 import { LRUCache } from 'lru-cache';
+import { hasUnpreparedCascade, preparedCascadesAfter } from '../cascades/prepared-cascades.ts';
 import { runSlice, type Slice, type UpdateCheckpoint } from '../jobs/checkpoint.ts';
 import { obstacleOf } from '../jobs/job.ts';
 import { publicVersion } from '../keyspaces/keyspace-version.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { fenceOlderGateways } from '../keyspaces/older-gateways.ts';
 import { waitUntilLoaded, type PropagationDeps } from '../keyspaces/propagation.ts';
 import type { TimeoutRules } from '../request/request-plan.ts';
 import { convergePage, type ConvergeDeps } from './converge-records.ts';
@@ -17,7 +19,7 @@ export interface PreparerDeps extends ConvergeDeps, Pick<PropagationDeps, 'direc
 }
 
 /**
- * Sets `fixedFields` for keyspaces that had records before their model had its directives.
+ * Sets `fixedFields` and `preparedCascades` for keyspaces that had records before their model had its directives.
  *
  * It waits until no write that ignores the directives can arrive any more, and then brings every record to all its
  * replicas. All of this holds for one version of the keyspace's settings, and restarts if they change.
@@ -50,9 +52,11 @@ export class RecordPreparer {
 
   /** Returns the keyspaces that can be scanned, and starts the wait of the others. */
   async #findDue({ positions }: Preparation, keyspaces: readonly Keyspace[]) {
-    const { coordinator, timeouts } = this.#deps;
+    const { coordinator, cluster, timeouts } = this.#deps;
     const isStarted = (keyspace: Keyspace): boolean => positions?.[idOf(keyspace)] !== undefined;
     const unseen = keyspaces.filter((one) => !isStarted(one) && !this.#quietMs.has(idOf(one)));
+    if (unseen.some(hasUnpreparedCascade))
+      await fenceOlderGateways(coordinator, cluster, 'prepare a cascade', 'modelSafeguards');
     if (unseen.length > 0) await waitUntilLoaded(this.#deps, unseen);
     const nowMs = coordinator.clock.monotonicMs();
     for (const keyspace of unseen) this.#quietMs.set(idOf(keyspace), nowMs + timeouts.requestMaxMs);
@@ -77,7 +81,11 @@ export class RecordPreparer {
         after = upTo;
       }
       const { tenant, name } = keyspace;
-      if (await directory.fixFields(keyspace, fixableFields(keyspace) ?? []))
+      const prepared = {
+        fixedFields: fixableFields(keyspace),
+        preparedCascades: preparedCascadesAfter(undefined, keyspace),
+      };
+      if (await directory.markPrepared(keyspace, prepared))
         coordinator.log.info({ tenant, keyspace: name }, 'records are prepared');
     }
   }

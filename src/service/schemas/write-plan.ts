@@ -14,7 +14,7 @@ import type { Operation } from '../../rules/rule.ts';
 import type { KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { describeMinimum, levels } from '../levels.ts';
 import { policies } from '../policies.ts';
-import { fixableFields, needsPreparation } from './fixed-fields.ts';
+import { fixableFields, hasUnfixedFields } from './fixed-fields.ts';
 import { lookupsOf } from './interim-rules.ts';
 
 const operations = ['CREATE', 'UPDATE', 'DELETE'] as const;
@@ -82,7 +82,7 @@ export function planWrites(
       findCutOffLookups(model.name, settings, keyspaces),
     ),
     preparing: stored.flatMap(({ model, settings }) =>
-      needsPreparation(settings) ? model.name : [],
+      hasUnfixedFields(settings) ? model.name : [],
     ),
   };
 }
@@ -94,6 +94,7 @@ function planWrite(subject: Subject): WritePlan {
   const limits = [
     minimumLimit(subject),
     modelLimit(subject),
+    moveLimit(subject),
     ...(isForUsers ? [ruleLimit(subject), visitorLimit(subject)] : []),
   ].filter((limit) => limit !== undefined);
   const plan = (
@@ -169,6 +170,14 @@ const withoutBounds = {
   counter: 'A counter without "min" and "max" changes at any level.',
   set: 'A set without "minItems" and "maxItems" changes at any level.',
 };
+
+function moveLimit({ model: { shape }, operation }: Subject): Limit | undefined {
+  const references = shape.fields.flatMap(({ name, isImmutable }) =>
+    !isImmutable && shape.cascades?.some(({ field }) => field === name) ? name : [],
+  );
+  if (operation !== 'UPDATE' || references.length === 0) return undefined;
+  return { cause: `it changes a reference with onDelete (${nameFields(references)})`, except: {} };
+}
 
 const siblingsLimit: Limit = {
   cause: 'the model has conflicts: SIBLINGS',

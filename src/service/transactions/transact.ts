@@ -5,6 +5,7 @@ import { mapInSlices } from '../../runtime/time-slices.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
+import { afterCascades } from '../write/cascade-writes.ts';
 import { writeVersion } from '../write/writer.ts';
 import { untilGuardDecides } from './participant.ts';
 import { readCommitted } from './prepare.ts';
@@ -26,7 +27,9 @@ export async function transact(
   const result = await withHold(deps, { scope, keys, ticket }, (held) =>
     first && !second
       ? runOnOneKey(held, scope, { ...first, idempotencyKey })
-      : runOnSeveralKeys(held, scope, { keys, idempotencyKey }),
+      : afterCascades(deps.coordinator, scope.resolved.plan, (finishedDeletions) =>
+          runOnSeveralKeys(held, scope, { keys, idempotencyKey, finishedDeletions }),
+        ),
   ).catch((error: unknown) => {
     // `resolveWrite` needs the key that the write ID is signed for.
     if (!(error instanceof StoreError) || !('writeId' in error.details)) throw error;
@@ -41,11 +44,18 @@ type Retry = { readonly idempotencyKey: string | undefined };
 async function runOnSeveralKeys(
   deps: TransactDeps,
   scope: TransactionScope,
-  { keys, idempotencyKey }: Retry & { readonly keys: readonly TransactionKey[] },
+  {
+    keys,
+    idempotencyKey,
+    finishedDeletions,
+  }: Retry & {
+    readonly keys: readonly TransactionKey[];
+    readonly finishedDeletions: readonly string[];
+  },
 ): Promise<TransactionResult> {
   const { coordinator, intents } = deps;
   const prepared = mapInSlices(coordinator.clock, keys, (key) =>
-    prepareStep(deps, scope.of(key.keyspace), key),
+    prepareStep(deps, scope.of(key.keyspace), { ...key, finishedDeletions }),
   );
   const steps = prepared instanceof Promise ? await prepared : prepared;
   await intents.enable();

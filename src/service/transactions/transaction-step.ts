@@ -29,11 +29,16 @@ export interface TransactionStep extends Participant {
   readonly write: PreparedWrite | undefined;
 }
 
-/** `idempotencyKey` is given only if the step is the whole transaction. Throws BAD_USER_INPUT. */
+interface StepRequest extends TransactionKey, Pick<PreparedWrite, 'finishedDeletions'> {
+  /** Given only if the step is the whole transaction. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/** Throws BAD_USER_INPUT. */
 export function prepareStep(
   deps: PrepareWriteDeps,
   scope: RequestScope,
-  { key, check, write, idempotencyKey }: TransactionKey & { idempotencyKey?: string | undefined },
+  { key, check, write, idempotencyKey, finishedDeletions }: StepRequest,
 ): TransactionStep {
   const { keyspace } = scope;
   const expect = check && verifyExpectation(deps.signer, keyspace, check);
@@ -54,7 +59,7 @@ export function prepareStep(
     edits: write.kind === 'update' ? checkEdits(keyspace, write) : undefined,
     fingerprintExtras: ['transact', check?.expect],
   });
-  const operation = writeOperation(deps.coordinator, { ...prepared, expect });
+  const operation = writeOperation(deps.coordinator, { ...prepared, expect, finishedDeletions });
   const { guard, order } = write;
   return {
     keyspace,

@@ -18,6 +18,7 @@ import { findLock, waitForLock, type Wait } from '../transactions/waiting-consen
 import { KnownCatalog } from '../unique/known-catalog.ts';
 import { needsClaims, withClaims, type UniqueDeps } from '../unique/unique-writes.ts';
 import { writeByQuorum, type QuorumDeps } from './by-quorum.ts';
+import { takesPartInCascades, type CascadeWriteDeps } from './cascade-writes.ts';
 import {
   evaluate,
   limitToState,
@@ -33,7 +34,7 @@ import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { ordinaryRouteOf, type Route } from './route.ts';
 import { localMajority } from './write-quorums.ts';
 
-export interface WriterDeps extends QuorumDeps {
+export interface WriterDeps extends QuorumDeps, CascadeWriteDeps {
   readonly unique: UniqueDeps;
   readonly marker: ChosenMarker;
 }
@@ -81,9 +82,10 @@ export async function writeByConsensus(
 }
 
 /** Returns whether a region may have to build on the key's consensus version while it is cut off. */
-function isWrittenLocally({ keyspace, key, change }: PreparedWrite): boolean {
-  const isGenerated = keyspace.model?.isGenerated === true && change.merging !== undefined;
-  return isGenerated && key.regions !== undefined && !key.isConsensusOnly;
+function isWrittenLocally(write: PreparedWrite): boolean {
+  const { keyspace, key, change } = write;
+  if (key.regions === undefined || key.isConsensusOnly || !change.merging) return false;
+  return keyspace.model?.isGenerated === true || takesPartInCascades(write);
 }
 
 /** Runs rounds until one of them settles the write. Most writes take one. */

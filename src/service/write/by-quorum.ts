@@ -35,6 +35,7 @@ import { toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
 import { existsError, notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
+import { mayCreateByEdits } from './cascade-writes.ts';
 import { checkExistence, withKeptExpiry } from './evaluate.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
@@ -68,7 +69,8 @@ interface Found {
 }
 
 /**
- * Writes one ordinary version. Returns `undecided`, and writes nothing, if only consensus can check the write's guard.
+ * Writes one ordinary version. Returns `undecided`, and writes nothing, if only consensus can check the write's guard or
+ * create its record.
  * Throws the guard's denial, and the errors of `read`, `write` and `writeLww`.
  */
 export function writeByQuorum(
@@ -108,9 +110,13 @@ async function readAndStore(
   return checkAndStore(deps, write, route, states);
 }
 
-/** Such a write comes here only to repeat an earlier attempt, whose idempotency record has just expired. */
-function checkNotRaised({ keyspace }: PreparedWrite, { raisedBy }: Route): void {
-  if (raisedBy && raisedBy !== 'rules' && policies[keyspace.conflicts].consensus)
+/**
+ * A round sends a raised write here to make it a sibling, or to repeat an earlier attempt. If it can only be the latter,
+ * that attempt's idempotency record has just expired.
+ */
+function checkNotRaised({ keyspace, change }: PreparedWrite, { raisedBy }: Route): void {
+  const mayBeSibling = raisedBy === 'rules' || (raisedBy === 'cascade' && !change.merging);
+  if (raisedBy && !mayBeSibling && policies[keyspace.conflicts].consensus)
     throw changedDuringWriteError();
 }
 
@@ -128,6 +134,7 @@ async function checkAndStore(
     const current = allowed.live.length > 0 ? allowed.cell : found;
     return store(deps, withSameFixedFields(write, allowed), route, { ...states, current });
   }
+  if (mayCreateByEdits(write)) return storeIfPresent(deps, write, route, states);
   // A document's existence is checked when its dot is minted.
   if (!record || !found || change.merging) return store(deps, write, route, states);
   const current = await confirmExistence(deps, write, { route, found, nowMs });
@@ -168,13 +175,42 @@ async function authorize(
 
 /** Makes the minting replica refuse the write if the ID has been given to another record since `checked` was read. */
 function withSameFixedFields(write: PreparedWrite, checked: Entry): PreparedWrite {
-  const { change, keyspace } = write;
-  const [schema, value] = [change.merging?.schema, checked.live[0]?.value];
-  if (!schema || !value) return write;
+  const value = checked.live[0]?.value;
+  if (!value) return write;
+  return withMintCheck(write, (before) => {
+    if (findChanged(write.keyspace.fixedFields ?? [], value, before ?? value))
+      throw changedDuringWriteError();
+  });
+}
+
+/** Stores an update only if its record exists. */
+function storeIfPresent(
+  deps: Deps,
+  write: PreparedWrite,
+  route: Route,
+  states: PriorStates,
+): Promise<AppliedWrite | 'undecided'> {
+  const absent = notFoundError({ keyspace: write.keyspace.name, key: write.key.ref.key });
+  const checked = withMintCheck(write, (before) => {
+    if (before === null) throw absent;
+  });
+  return store(deps, checked, route, states).catch((error: unknown) => {
+    if (error !== absent) throw error;
+    return 'undecided';
+  });
+}
+
+/** Adds a check of the record that the minting replica builds on. */
+function withMintCheck(
+  write: PreparedWrite,
+  check: (before: string | null) => void,
+): PreparedWrite {
+  const { change } = write;
+  const schema = change.merging?.schema;
+  if (!schema) return write;
   const checkBefore = (before: string | null, isRetry: boolean): void => {
     schema.checkBefore(before, isRetry);
-    if (findChanged(keyspace.fixedFields ?? [], value, before ?? value))
-      throw changedDuringWriteError();
+    check(before);
   };
   const merging = extendMerging(change, { schema: { ...schema, checkBefore } });
   return { ...write, change: { ...change, ...merging } };

@@ -46,6 +46,7 @@ import {
   type RecordRef,
 } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
+import { checkInheritance, mayMoveAsSibling, mayRaceWithCascade } from './cascade-writes.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { firstOutcome } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
@@ -185,8 +186,14 @@ function findObstacle(encounter: Encounter): Step | undefined {
     checkProtectedPut(encounter) ??
     checkContext(encounter) ??
     keepUnseen(encounter) ??
-    checkVersions(encounter)
+    checkVersions(encounter) ??
+    checkChildren(encounter)
   );
+}
+
+function checkChildren({ write, before }: Encounter): Refusal | undefined {
+  const error = checkInheritance(write, before);
+  return error && { kind: 'refuse', error, isFinal: true };
 }
 
 function refuse(error: StoreError, { isHidden = false } = {}): Refusal {
@@ -301,8 +308,10 @@ function keepUnseen({ write, change, before, unseen, time }: Encounter): Step | 
   const { guard, replacesCurrent } = write;
   if (isLinearizable(write) || replacesCurrent || mergesDocuments(change)) return undefined;
   if (liveVersions(unseen, time.nowMs).length === 0) return undefined;
-  if (isProtectedPut(write)) return refuse(changedError(refOf(before)));
-  if (!guard) return undefined;
+  if (isProtectedPut(write) || mayMoveAsSibling(write, before))
+    return refuse(changedError(refOf(before)));
+  if (!guard)
+    return mayRaceWithCascade(write) ? { kind: 'sibling', state: before.cell } : undefined;
   // A sibling with another owner would lock everyone out of the key.
   const mayCoexist = change.value === null || guard.canReplace(change.value);
   return mayCoexist ? { kind: 'sibling', state: before.cell } : refuse(staleContextError(before));

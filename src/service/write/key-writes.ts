@@ -121,7 +121,8 @@ export async function writeIfExpected(
   const value = args.value === undefined ? null : checkValue(keyspace, args.value);
   const prepared = prepareWrite(deps, scope, { args, value, fingerprintExtras: [args.expect] });
   const expect = verifyExpectation(deps.signer, keyspace, args);
-  const writing = writeVersion(deps.coordinator, { ...prepared, expect });
+  const { keepChildren } = args;
+  const writing = writeVersion(deps.coordinator, { ...prepared, expect, keepChildren });
   const written = await deps.cache.invalidateAfter(writing, caller, [args]);
   const { cell, receipt, applied = true } = written;
   deps.confirmer.confirmIfDue(prepared.key, cell);

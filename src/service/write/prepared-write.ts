@@ -61,10 +61,14 @@ export interface PreparedWrite {
   readonly guard: WriteGuard | undefined;
   /** Set for a conditional write, which is always LINEARIZABLE. */
   readonly expect?: VerifiedExpectation | undefined;
+  /** See `CompareAndSetArguments.keepChildren`. */
+  readonly keepChildren?: boolean | undefined;
+  /** The write IDs of the key's deletions whose cascades are known to have finished. */
+  readonly finishedDeletions?: readonly string[] | undefined;
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   readonly protection: Protection | undefined;
-  /** Set once the record's fixed fields have turned out not to decide the guard. */
+  /** Set once the record's fixed fields have turned out not to decide the guard, or an update found no record. */
   readonly isUndecided?: true;
   /** True if the write must reflect a version that its session has seen, and that a majority may lack. */
   readonly followsSession: boolean;
@@ -136,9 +140,7 @@ export function prepareWrite(
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
-    writeId: retry
-      ? writeIdOf(retry)
-      : newWriteId(startedUs, coordinator.random.uuid()) + (args.record?.writeIdSuffix ?? ''),
+    writeId: retry ? writeIdOf(retry) : newWriteId(startedUs, coordinator.random.uuid()),
     value,
     seen: policies[keyspace.conflicts].isLww
       ? withSessionFloor(seen, session, { keyspace, key })

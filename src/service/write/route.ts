@@ -6,6 +6,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import { editsBoundedField } from '../records/protected-write.ts';
 import { createsGenerated } from '../records/record-write.ts';
+import { mayRaceWithCascade } from './cascade-writes.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 import { globalMajority, hasLocalMajority, isLocal, nearestMajority } from './write-quorums.ts';
 
@@ -33,6 +34,8 @@ export type RaiseReason =
   | 'wholeRecord'
   /** It changes a counter or a set that has a bound, or has an increment with one. */
   | 'bound'
+  /** It can change a reference with `onDelete`, or create a record under the ID of a deleted parent. */
+  | 'cascade'
   /** The access rules check it against the stored value. */
   | 'rules';
 
@@ -118,7 +121,8 @@ function reasonToRaise(write: RoutedWrite): RaiseReason | undefined {
   if (!consensus) return undefined;
   const isChange = record !== undefined && record.action !== 'create';
   if (isChange && (hasContext || (record.action === 'update' && !merges))) return 'record';
-  return reasonOfContent(write) ?? (guard && !triesFixedFields(write) ? 'rules' : undefined);
+  const reason = reasonOfContent(write) ?? (mayRaceWithCascade(write) ? 'cascade' : undefined);
+  return reason ?? (guard && !triesFixedFields(write) ? 'rules' : undefined);
 }
 
 function reasonOfContent(write: RoutedWrite): RaiseReason | undefined {

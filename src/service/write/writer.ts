@@ -3,13 +3,21 @@ import { StoreError } from '../../errors.ts';
 import { policies } from '../policies.ts';
 import { writeByConsensus, type WriterDeps } from './by-consensus.ts';
 import { writeByQuorum } from './by-quorum.ts';
+import { afterCascades, isReusableParent } from './cascade-writes.ts';
 import { agreeForIndexes } from './index-agreement.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { routeOf, type RaiseReason, type Route } from './route.ts';
 import { isLocal, nearestMajority } from './write-quorums.ts';
 
 /** Writes one version along its route. A failed expectation is a result, not an error. */
-export async function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
+export function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
+  if (!isReusableParent(write)) return writeByRoute(deps, write);
+  return afterCascades(deps, write.plan, (finishedDeletions) =>
+    writeByRoute(deps, { ...write, finishedDeletions }),
+  );
+}
+
+async function writeByRoute(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
   const route = routeOf(write);
   const run = route.via === 'consensus' ? writeByConsensus : writeByQuorum;
   try {
@@ -22,7 +30,7 @@ export async function writeVersion(deps: WriterDeps, write: PreparedWrite): Prom
     if (!(error instanceof StoreError)) throw error;
     throw withWriteId(write, withCutOffAdvice(write, route, error));
   }
-  return writeVersion(deps, { ...write, isUndecided: true });
+  return writeByRoute(deps, { ...write, isUndecided: true });
 }
 
 /** Says nothing about replicas or stored values, so a USER may see it. */
@@ -37,6 +45,8 @@ export const cutOffAdvice = {
     'A put must be checked against the stored record of this model, which needs a majority across all regions at every level. Partial updates work in this region.',
   bound:
     'Changing a counter with a bound, or a set with minItems or maxItems, needs a majority across all regions at every level. Changes to other fields work in this region.',
+  cascade:
+    'Changing a reference with onDelete, and a put to a model on either side of one, need a majority across all regions at every level. Changes to other fields work in this region.',
   record:
     'This change to a record needs a majority across all regions at every level. Changes to a MERGE model without "context" work in this region.',
 } as const satisfies Record<RaiseReason, string>;

@@ -23,9 +23,13 @@ test('an attempt does not finish a task that was added again meanwhile', () => {
 
 test('a scan replaces the parents that do not fit, and repeats if more overflow while it runs', () => {
   const deleted = Array.from({ length: 5_000 }, (_, at) => `parent ${at}`);
-  const first = withFindings(undefined, { deleted, moved: ['child'] }, '1');
+  const first = withFindings(
+    withFindings(undefined, { deleted: ['first'] }, '0'),
+    { deleted },
+    '1',
+  );
   expect(isFull(first)).toBe(false);
-  expect(first.tasks).toMatchObject([{ kind: 'MOVED' }]);
+  expect(first.tasks).toMatchObject([{ key: 'first' }]);
   const second = withProgress(
     withFindings(first, { deleted }, '2'),
     { ...lastPage(first), ...finished(first) },

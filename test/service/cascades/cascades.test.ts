@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { isDeleted } from '../../../src/service/cascades/verdicts.ts';
 import { admin, failure } from '../../graphql/models/push/support.ts';
 import { boards, caller, many, withCascades } from './support.ts';
 
@@ -114,24 +115,19 @@ describe('nothing happens to the children of a parent', () => {
       { retireEveryMs: 300 },
     ));
 
-  test('whose import stores a deletion first, and then fails', () => {
-    const sdl = boards({ boardId: 'ID! @immutable' }).replace(
-      'id: ID! name: String',
-      'id: ID! @generated name: String @immutable',
-    );
-    const id = `${'0'.repeat(12)}-${'a'.repeat(32)}`;
-    return withCascades(sdl, async (site) => {
-      await site.fill({ Card: { early: { boardId: id } } });
-      for (let attempt = 0; attempt < 2; attempt += 1) {
-        site.world.servers[2].freeze();
-        await failure(site.at().put('Board', id, {}));
-        site.world.servers[2].recover();
-        await site.settle(8_000);
-      }
-      const { entry } = await site.at().store.get(caller, { keyspace: 'Board', key: id }, {});
-      expect(entry.cell.siblings).toMatchObject([{ value: null }]);
-      expect(await site.keys('Card')).toEqual(['early']);
+  test("for which an older gateway's import has stored only its marker", () => {
+    const tombstone = (writeId) => ({
+      dot: { actor: 'a', counter: 2 },
+      writeId,
+      writtenAtUs: 2,
+      value: null,
+      replaces: ['earlier'],
     });
+    const verdicts = ['import-1772456400000000', 'deletion'].map((writeId) => {
+      const cell = { siblings: [tombstone(writeId)], context: new Map([['a', 2]]) };
+      return isDeleted({ sinceMs: 0 }, { cell, live: [] });
+    });
+    expect(verdicts).toEqual([false, true]);
   });
 
   test('that was deleted before the push, or after onDelete was removed', () =>
@@ -167,14 +163,15 @@ describe('nothing happens to the children of a parent', () => {
     }));
 });
 
-test('a child keeps a sibling that belongs to another parent', () =>
-  withCascades(siblings, async (site) => {
+test('a child keeps a sibling from before the link that belongs to another parent', () =>
+  withCascades(siblings.replaceAll(/, onDelete: \w+/g, ''), async (site) => {
     await site.fill(records);
     for (const keyspace of ['Card', 'Pin'])
       for (const boardId of ['a', 'b'])
         await site
           .at()
           .store.put(caller, { keyspace, key: 'both', value: JSON.stringify({ boardId }) }, {});
+    await site.at().push(siblings);
     await site.delete('Board', 'a');
     await site.settle();
     for (const keyspace of ['Card', 'Pin'])
@@ -185,31 +182,73 @@ test('a child keeps a sibling that belongs to another parent', () =>
   }));
 
 describe('while a replica is down', () => {
+  const unlinked = boards().replaceAll(/, onDelete: \w+/g, '');
+
+  async function pushAndPrepare(site) {
+    site.at().schemas.startFinishing();
+    await site.at().push(boards());
+    await site.settle(45_000);
+  }
+
+  async function deleteWithoutReplica(site) {
+    site.world.servers[0].crash();
+    await site.settle();
+    await site.delete('Board', 'a');
+    await site.settle(8_000);
+  }
+
   test.each([
-    ['by default', boards(), true],
-    ['with writes at QUORUM', boards({ model: '@model(minimumWriteLevel: QUORUM)' }), false],
-    [
-      'with an immutable reference to a generated ID',
-      boards({ boardId: 'ID! @immutable' }).replace('id: ID!', 'id: ID! @generated'),
-      false,
-    ],
-  ])('%s, a cascade waits only if the replica may hold a write', (_name, sdl, waits) =>
+    ['by default', boards()],
+    ['with siblings', siblings],
+    ['with writes at QUORUM', boards({ model: '@model(minimumWriteLevel: QUORUM)' })],
+  ])('a cascade finishes %s', (_name, sdl) =>
     withCascades(sdl, async (site) => {
       await site.fill(records);
-      site.world.servers[0].crash();
-      await site.settle();
-      await site.delete('Board', 'a');
-      await site.settle(8_000);
-      expect((await site.keys('Card', 'QUORUM')).includes('a1')).toBe(waits);
-      if (waits)
-        expect((await site.jobs(1))[0].obstacle).toMatch(
-          /may hold the only copy of a write to Board/,
-        );
+      await deleteWithoutReplica(site);
+      expect(await site.keys('Note', 'QUORUM')).toEqual(['onB1']);
       site.world.servers[0].recover();
       await site.settle(20_000);
       await expectBoardDeleted(site);
     }),
   );
+
+  test('a cascade that was added to an existing model finishes once its records are prepared', () =>
+    withCascades(unlinked, async (site) => {
+      await site.fill(records);
+      await pushAndPrepare(site);
+      await deleteWithoutReplica(site);
+      expect(await site.keys('Note', 'QUORUM')).toEqual(['onB1']);
+    }));
+
+  test('a cascade waits for an earlier move that only this replica holds, and health says so', () =>
+    withCascades(
+      unlinked,
+      async (site) => {
+        const { world } = site;
+        await site.fill(records);
+        for (const server of world.servers.slice(1)) server.crash();
+        await site.move('Card', 'a1', 'b', { level: 'ONE' });
+        world.servers[0].crash();
+        for (const server of world.servers.slice(1)) server.recover();
+        await site.settle(10_000);
+        await site.at().push(boards());
+        await site.settle(45_000);
+        await deleteWithoutReplica(site);
+        const { advice } = await site.at(1).store.cluster().checkHealth();
+        expect(advice.map(({ text }) => text)).toEqual(
+          expect.arrayContaining([
+            expect.stringMatching(/^The cascades to model Card .* need every replica/),
+            expect.stringMatching(/"Apply deletions of Board to Card.boardId" .* is stuck/),
+          ]),
+        );
+        world.servers[0].recover();
+        await site.settle(20_000);
+        expect((await site.records('Card')).a1).toEqual({ boardId: 'b' });
+        expect(await site.keys('Note')).toEqual(['onA1', 'onB1']);
+        expect(await site.jobs()).toEqual([]);
+      },
+      { withoutHints: true },
+    ));
 });
 
 test('a tombstone is not purged before its children are done', () =>

@@ -32,12 +32,15 @@ async function check(site, homes, deleted) {
   });
 }
 
+/** Creates a card, its note and a pin, as typed mutations with generated IDs do. */
 async function create(site, key, boardId, options = {}, index = 0) {
+  const { store } = site.at(index);
   const values = { Card: { boardId }, Note: { cardId: key }, Pin: { boardId } };
-  for (const [keyspace, value] of Object.entries(values))
-    await site
-      .at(index)
-      .store.put(caller, { keyspace, key, value: JSON.stringify(value) }, options);
+  for (const [keyspace, value] of Object.entries(values)) {
+    const { model: shape } = await store.keyspace(caller, keyspace);
+    const record = { action: 'create', shape, isKeyGenerated: true };
+    await store.put(caller, { keyspace, key, value: JSON.stringify(value), record }, options);
+  }
 }
 
 async function move(site, key, boardId, options, index) {
@@ -58,7 +61,7 @@ async function runCutOffRegion(seed, defect = undefined) {
         dies: 'b1',
         leaves: 'b1',
         joins: 'b0',
-        revived: 'b2',
+        inherited: 'b2',
         orphan: 'absent',
         remote: 'b3',
       };
@@ -67,17 +70,19 @@ async function runCutOffRegion(seed, defect = undefined) {
         await create(site, key, boardId, { level: 'ALL' });
       for (const name of ['Board', 'Card', 'Note', 'Pin']) await site.at(us).keyspace(name);
       const heal = world.network.cutRegion('us', 'both');
+      await move(site, 'leaves', (homes.leaves = 'b0'), one, 0);
       await site.delete('Board', 'b1');
       await site.delete('Board', 'b2');
+      homes.inherited = 'the first b2';
       await pause();
       await site.kill(0);
-      await move(site, 'leaves', (homes.leaves = 'b0'), one, us);
-      await move(site, 'joins', (homes.joins = 'b1'), one, us);
+      await expect(move(site, 'dies', 'b0', one, us)).rejects.toMatchObject({
+        code: expect.stringMatching(/QUORUM_UNAVAILABLE|CONTENDED/),
+      });
+      await move(site, 'joins', (homes.joins = 'b1'), one, 0);
       await create(site, 'late', (homes.late = 'b1'), one, us);
-      await site.delete('Board', 'b2', one, us);
-      await site
-        .at(us)
-        .store.put(caller, { keyspace: 'Board', key: 'b2', value: '{"name":"again"}' }, one);
+      await site.fill({ Board: { b2: { name: 'again' } } });
+      await create(site, 'new', (homes.new = 'b2'));
       await site.delete('Board', 'b3', one, us);
       await site.settle(10_000);
       heal();
@@ -92,17 +97,12 @@ async function runCutOffRegion(seed, defect = undefined) {
       await create(site, 'later', (homes.later = 'b1'));
       await site.settle(5_000);
       expect(await site.keys('Board')).toEqual(['b0', 'b2']);
-      violations = await check(site, homes, ['b1', 'b3']);
+      violations = await check(site, homes, ['b1', 'the first b2', 'b3']);
     },
     { ...regional, seed, defect },
   );
   return violations;
 }
-
-const wrapReads = (change) => (inner) =>
-  Object.fromEntries(
-    ['getMany', 'findEach'].map((name) => [name, (...args) => change(inner[name], ...args)]),
-  );
 
 const controls = {
   'acts on a parent that is only absent': {
@@ -124,12 +124,6 @@ const controls = {
         return { ...result, entries: result.entries.map(asDeleted) };
       },
     }),
-  },
-  'does not wait for the replicas of a region that is cut off': {
-    violation: 'revived was harmed',
-    store: wrapReads((read, who, args, options) =>
-      read(who, args, { ...options, level: 'QUORUM' }),
-    ),
   },
   'ignores children that arrive late': {
     violation: 'later outlived its board',
@@ -218,84 +212,5 @@ describe('a deletion that only one replica held, and lost with its disk', () => 
       },
     });
     expect(await run({ store })).toEqual(['card was harmed']);
-  });
-});
-
-describe('a write between the reads of a cascade and its own write', () => {
-  /** Runs `interfere` once, just before the cascade's first call of `method` on Card. */
-  function runWith(method, interfere, verify, schema = sdl) {
-    let site;
-    let isArmed = false;
-    let interference;
-    const store = (inner) => ({
-      async [method](who, args, options) {
-        if (isArmed && args.keyspace === 'Card') {
-          isArmed = false;
-          interference = interfere(site);
-          await interference;
-        }
-        return inner[method](who, args, options);
-      },
-    });
-    return withCascades(
-      schema,
-      async (started) => {
-        site = started;
-        await site.fill({ Board: { a: {}, b: {} } });
-        await create(site, 'card', 'a', { level: 'ALL' });
-        await site.at(us).keyspace('Card');
-        await site.settle();
-        isArmed = true;
-        await site.delete('Board', 'a');
-        await site.settle(8_000);
-        expect(isArmed).toBe(false);
-        await interference;
-        site.world.network.heal();
-        await site.settle(30_000);
-        await verify({ cards: await site.records('Card'), notes: await site.keys('Note') });
-      },
-      { ...regional, defect: { store } },
-    );
-  }
-
-  const kept = (boardId) => (found) =>
-    expect(found).toEqual({ cards: { card: { boardId } }, notes: ['card'] });
-  const cutOff = (write) => (site) => {
-    site.world.network.cutRegion('us', 'both');
-    return write(site);
-  };
-
-  test('keeps the children of a parent that is created again', () =>
-    runWith('findEach', (site) => site.fill({ Board: { a: {} } }), kept('a')));
-
-  test('keeps a child that is moved', () =>
-    runWith('delete', (site) => site.move('Card', 'card', 'b'), kept('b')));
-
-  test.each([
-    ['', sdl],
-    [
-      ' with a generated ID',
-      sdl.replace('id: ID! boardId', 'id: ID! @generated owner: ID @immutable boardId'),
-    ],
-  ])('writes back a child%s that a cut-off region moved', (_name, schema) =>
-    runWith(
-      'delete',
-      cutOff((site) => site.move('Card', 'card', 'b', one, us)),
-      kept('b'),
-      schema,
-    ),
-  );
-
-  test('does not write back a child that was only edited there', () => {
-    const edit = {
-      keyspace: 'Card',
-      key: 'card',
-      changes: [{ kind: 'set', path: '/title', value: '"x"' }],
-    };
-    return runWith(
-      'delete',
-      cutOff((site) => site.at(us).store.update(caller, edit, one)),
-      (found) => expect(found).toEqual({ cards: {}, notes: [] }),
-    );
   });
 });

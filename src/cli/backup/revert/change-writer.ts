@@ -101,6 +101,7 @@ export class ChangeWriter implements Writer {
       version,
       read: { context, value: null, inConflict: false, siblings: [] },
       keepsExpiry,
+      keepsChildren: action === 'restored',
       ttlSeconds: keepsExpiry ? undefined : ttlOf(version, this.#ctx.clock.nowMs()),
       idempotencyKey: `revert-${this.#ctx.random.uuid()}`,
     };

@@ -1,7 +1,7 @@
 import { errorTable, type ErrorCode } from '../../../errors.ts';
 import { RawJson } from '../../../json/raw.ts';
 import { forEachLimited } from '../../../runtime/limiter.ts';
-import { RejectedError, ConnectionError } from '../../client/graphql-client.ts';
+import { newField, RejectedError, ConnectionError } from '../../client/graphql-client.ts';
 import { FileError } from '../decode.ts';
 import { excerpt, type Row } from '../row.ts';
 import type { StoredState } from '../stored-keys.ts';
@@ -15,6 +15,8 @@ export interface Write {
   /** The state that the import read. The write replaces it and nothing else. */
   readonly read: StoredState;
   readonly keepsExpiry: boolean;
+  /** Set by a revert, so that a parent stops the cascade of its deletion instead of finishing it. */
+  readonly keepsChildren?: boolean;
   readonly ttlSeconds: number | undefined;
   readonly idempotencyKey: string | undefined;
 }
@@ -55,10 +57,11 @@ const putMany = (fields: string): string =>
     results { entry { current { ${fields} } } error { code message outcome } } } }`;
 
 // Omit `keepExpiry` unless it is needed, because older gateways do not support it.
-const compareAndSet = (keepsExpiry: boolean): string =>
+const compareAndSet = ({ keepsExpiry, keepsChildren }: Write): string =>
   `mutation ($keyspace: String!, $key: String!, $value: JSON, $context: CausalContext!, $ttlSeconds: Int, $idempotencyKey: String, $timeoutMs: Int, $session: SessionToken) {
   compareAndSet(keyspace: $keyspace, key: $key, value: $value, expect: { context: $context }, ttlSeconds: $ttlSeconds,
-    idempotencyKey: $idempotencyKey, timeoutMs: $timeoutMs, session: $session${keepsExpiry ? ', keepExpiry: true' : ''}) {
+    idempotencyKey: $idempotencyKey, timeoutMs: $timeoutMs, session: $session${keepsExpiry ? ', keepExpiry: true' : ''}
+    ${keepsChildren ? newField('keepChildren: true') : ''}) {
     applied } }`;
 
 interface ItemResult {
@@ -119,7 +122,7 @@ async function sendCompareAndSet(
   };
   const { compareAndSet: result } = await client.request<{
     compareAndSet: { applied: boolean };
-  }>(compareAndSet(write.keepsExpiry), variables);
+  }>(compareAndSet(write), variables);
   return result.applied ? { status: 'written', metConcurrent: false } : { status: 'changed' };
 }
 

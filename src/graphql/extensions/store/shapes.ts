@@ -119,6 +119,7 @@ export const shapes = {
     expect: expectation,
     value: valueOrDeletion,
     ...expiry,
+    keepChildren: flag,
     session: text,
     timeoutMs: count,
     idempotencyKey: text,

@@ -1,8 +1,10 @@
 /** Compiles `@belongsTo(onDelete:)`. See docs/internals/cascades.md for the reasons behind each refusal. */
-import type { Cascade, Field, Model } from '../../../models/model.ts';
+import type { ASTNode } from '@marcbachmann/cel-js';
+import type { Cascade, Field, Model, RecordShape } from '../../../models/model.ts';
 import { parseCondition } from '../../../rules/condition.ts';
 import { recordReadsOf } from '../../../rules/record-reads.ts';
 import type { Operation } from '../../../rules/rule.ts';
+import { pinnedCaptures } from '../../../rules/syntax.ts';
 import type { DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import type { Problems } from './problems.ts';
@@ -19,16 +21,22 @@ interface Refusal {
   readonly hint: string;
 }
 
-/** Adds `cascades` to the shape of each model that has an `onDelete`. */
+/** Adds `cascades` to the shape of each model that has an `onDelete`, and marks the models that those refer to. */
 export function withCascades(
   declared: readonly DeclaredModel[],
   problems: Problems,
 ): readonly DeclaredModel[] {
   const models = new Map(declared.map(({ model }) => [model.name, model]));
-  return declared.map((one) => {
-    const cascades = readCascades(one, models, problems);
-    if (cascades.length === 0) return one;
-    return { ...one, model: { ...one.model, shape: { ...one.model.shape, cascades } } };
+  const all = declared.map((one) => readCascades(one, models, problems));
+  const parents = new Set(all.flat().map(({ parent }) => parent));
+  return declared.map((one, position) => {
+    const cascades = all[position] ?? [];
+    const shape: RecordShape = {
+      ...one.model.shape,
+      ...(cascades.length > 0 && { cascades }),
+      ...(parents.has(one.model.name) && { isParent: true }),
+    };
+    return { ...one, model: { ...one.model, shape } };
   });
 }
 
@@ -101,17 +109,17 @@ function checkSettings({ child, parent }: Reference): Refusal | undefined {
 
 /** A user who can choose a parent's ID could create one that is only absent, and delete it with others' records. */
 function checkIds({ child, parent, action }: Reference): Refusal | undefined {
-  const allows = (operation: Operation): boolean =>
-    parent.rules.some(({ allow }) => allow.includes(operation));
-  if (parent.shape.isGenerated || !allows('CREATE') || !allows('DELETE')) return undefined;
-  const deleteRules = parent.rules.filter(({ allow }) => allow.includes('DELETE'));
-  if (deleteRules.every(({ when }) => holdsForAllRecords(when))) return undefined;
+  const conditionsFor = (operation: Operation) =>
+    parent.rules.flatMap(({ allow, when }) => (allow.includes(operation) ? (when ?? 'true') : []));
+  if (parent.shape.isGenerated || conditionsFor('CREATE').every(tiesIdToUser)) return undefined;
+  if (conditionsFor('DELETE').every((when) => tiesIdToUser(when) || holdsForAllRecords(when)))
+    return undefined;
   const operation = action === 'CASCADE' ? 'DELETE' : 'UPDATE';
   if (child.rules.some(({ allow, when }) => allow.includes(operation) && when === undefined))
     return undefined;
   return {
     reason: `a user could create a ${parent.name} with the ID that someone else's ${child.name} refers to, and then delete it`,
-    hint: `Write "id: ID! @generated" in ${parent.name}.`,
+    hint: `Write "id: ID! @generated" in ${parent.name}, or add id == auth.sub to its rules for CREATE.`,
   };
 }
 
@@ -131,8 +139,17 @@ function checkAbsence({ parent }: Reference): Refusal | undefined {
   };
 }
 
+/** Returns true if a condition holds only for an ID that the user's claims determine, as in `id == auth.sub && …`. */
+function tiesIdToUser(when: string): boolean {
+  const isTied = (node: ASTNode): boolean => {
+    if (node.op === '&&') return node.args.some(isTied);
+    return node.op === '||' ? node.args.every(isTied) : pinnedCaptures(node).has('key');
+  };
+  return isTied(parseCondition(when));
+}
+
 /** Returns true for a condition that reads only the user's claims. Such a user may delete any parent anyway. */
-function holdsForAllRecords(when = ''): boolean {
+function holdsForAllRecords(when: string): boolean {
   return !/[a-z]/i.test(when.replace(/'\w*'|"\w*"|\bauth(\.\w+)*|\b(has|in|true|false)\b/g, ''));
 }
 

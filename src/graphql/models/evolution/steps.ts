@@ -49,6 +49,7 @@ function actionsFor(before: Model | undefined, after: Model): readonly PushActio
     ...shape,
     queriedDefaults: undefined,
     cascades: undefined,
+    isParent: undefined,
   });
   if (!isSame(fieldsOf(before), fieldsOf(after)))
     actions.push({ kind: 'UPDATE_SHAPE', shape: after.shape });

@@ -4,6 +4,8 @@ import { usesModelEvolution } from '../../../../src/service/keyspaces/settings-f
 import { baseSchema } from '../support.ts';
 
 const owned = '@allow(to: [CREATE]) @allow(to: [DELETE], when: "value.owner == auth.sub")';
+const creatable = (when) =>
+  `@model @allow(to: [CREATE], when: "${when}") @allow(to: [DELETE], when: "value.owner == auth.sub")`;
 
 function compile({
   parent = '@model',
@@ -40,6 +42,11 @@ test.each([
   [{ child: '@model(conflicts: LAST_WRITE_WINS)' }, /Card has conflicts/, /MERGE/],
   [{ child: '@model(minimumReadLevel: LINEARIZABLE)' }, /minimumReadLevel/, /Lower/],
   [{ parent: `@model ${owned}` }, /a user could create a Board/, /@generated/],
+  ...['id == auth.sub || has(auth.sub)', 'id != auth.sub', 'id == newValue.owner'].map((when) => [
+    { parent: creatable(when) },
+    /a user could create a Board/,
+    /id == auth.sub/,
+  ]),
   [
     { more: 'other: Board @belongsTo(field: "boardId", onDelete: SET_NULL)' },
     /another relation/,
@@ -61,6 +68,9 @@ test.each([
   {},
   { parent: '@model @allow(to: [DELETE], when: "value != null && value.owner == auth.sub")' },
   { parent: `@model ${owned}`, id: 'ID! @generated' },
+  { parent: creatable('id == auth.sub') },
+  { parent: creatable("newValue.owner != '' && (auth.sub == id || id == auth.team)") },
+  { parent: '@model @allow(to: [CREATE]) @allow(to: [DELETE], when: "id == auth.sub")' },
   { parent: `@model ${owned}`, child: '@model @allow(to: [DELETE])' },
   { parent: `@model @allow(to: [CREATE, DELETE], when: "has(auth.role) && auth.role == 'admin'")` },
 ])('accepts %j', (options) => {

@@ -73,6 +73,14 @@ const table = [
     /bounded set `tags`/,
   ],
   [
+    'a reference with onDelete',
+    task(`${everything} @index(name: "byNext", fields: ["nextId"])`, {
+      more: 'nextId: ID next: Task @belongsTo(field: "nextId", onDelete: SET_NULL)',
+    }),
+    'AXA',
+    /changes a reference with onDelete \(`nextId`\)/,
+  ],
+  [
     'a unique value',
     task(everything, { more: 'code: ID @unique' }),
     'MMM',
@@ -151,6 +159,7 @@ async function observe({ run }, sdl) {
   const seen = [new Set(), new Set(), new Set()];
   const updates = [sdl.includes('LAST_WRITE_WINS') ? fields : 'status: "open"'];
   if (sdl.includes('seats')) updates.push('seats: { increment: 1 }');
+  if (sdl.includes('onDelete')) updates.push('nextId: "other"');
   if (sdl.includes('tags: [ID!]! @set')) updates.push('tags: { add: ["a"] }');
   for (const [index, as] of [
     user('ada'),

@@ -1,0 +1,116 @@
+/** What `onDelete` requires of clients' writes to children and parents. See docs/internals/cascades.md. */
+import { ordinaryPart, unreplacedVersions } from '../../causality/cell.ts';
+import type { Deps } from '../../coordinator/deps.ts';
+import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
+import { replicateCell } from '../../coordinator/read/read-covering.ts';
+import { StoreError } from '../../errors.ts';
+import { findChanged } from '../../json/equal.ts';
+import { namesIn } from '../../json/pointer.ts';
+import type { RecordShape } from '../../models/model.ts';
+import type { Entry } from '../store.ts';
+import type { PreparedWrite } from './prepared-write.ts';
+
+type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection' | 'isUndecided'>;
+
+/** The rest of a request's time is for the write itself, which would otherwise end with an unknown outcome. */
+const cascadeTimeFraction = 0.75;
+
+export interface CascadeWriteDeps extends Deps {
+  readonly finishCascades: (parent: Entry, deadlineMs: number) => Promise<void>;
+}
+
+/** Returns the fields that have `onDelete`. While a push is published, either shape can be the newer one. */
+function referencesOf({ keyspace, record }: Write): readonly string[] {
+  const cascades = [...(keyspace.model?.cascades ?? []), ...(record?.shape.cascades ?? [])];
+  return cascades.map(({ field }) => field);
+}
+
+/** A `@generated` ID always names the same record, which may have its remaining children back. */
+export function isReusableParent({ keyspace, record }: Write): boolean {
+  const isReusable = (shape: RecordShape | undefined): boolean =>
+    shape?.isParent === true && !shape.isGenerated;
+  return isReusable(keyspace.model) || isReusable(record?.shape);
+}
+
+export function takesPartInCascades(write: Write): boolean {
+  return referencesOf(write).length > 0 || isReusableParent(write);
+}
+
+/** Returns true for a generic update that creates a child or a parent if there is none. */
+export function mayCreateByEdits(write: Write): boolean {
+  const { keyspace, record, protection, change } = write;
+  if (!keyspace.model || record || protection) return false;
+  return Array.isArray(change.merging?.edits) && takesPartInCascades(write);
+}
+
+/** Returns whether the write can move a child or reuse a parent's ID. Only consensus orders those with a cascade. */
+export function mayRaceWithCascade(write: Write): boolean {
+  const { keyspace, record, change, isUndecided } = write;
+  if (!(keyspace.model ?? record) || !takesPartInCascades(write)) return false;
+  const edits = change.merging?.edits ?? 'PUT';
+  if (edits === 'PUT') return !record && change.value !== null;
+  if (isUndecided && mayCreateByEdits(write)) return true;
+  const references = referencesOf(write);
+  return edits.some(({ path }) => path === '' || references.includes(namesIn(path)[0] ?? ''));
+}
+
+/** Returns whether a new sibling could refer to another parent than the stored versions. That would be a move. */
+export function mayMoveAsSibling(write: PreparedWrite, before: Entry): boolean {
+  const { guard, change } = write;
+  const [references, value] = [referencesOf(write), change.value];
+  if (references.length === 0 || value === null) return false;
+  // The result must not reveal the references of a hidden record.
+  if (guard && !guard.canRead(before)) return true;
+  return before.live.some((stored) => findChanged(references, stored.value ?? value, value));
+}
+
+/** Stops a write until `afterCascades` has finished the cascades of the deletion that it would replace. */
+class UnfinishedDeletion extends StoreError {
+  readonly parent: Entry;
+  readonly placed: PlacedKey;
+  readonly deletions: readonly string[];
+
+  constructor(parent: Entry, placed: PlacedKey, deletions: readonly string[]) {
+    super('CONFLICT', 'The record was deleted, and its cascade may still be running.');
+    this.parent = parent;
+    this.placed = placed;
+    this.deletions = deletions;
+  }
+}
+
+/** Returns an error if the write would create a parent that could inherit the children of a deleted one. */
+export function checkInheritance(write: PreparedWrite, before: Entry): StoreError | undefined {
+  const { change, key, keepChildren, finishedDeletions } = write;
+  const isDeletion = change.value === null && !Array.isArray(change.merging?.edits);
+  if (before.live.length > 0 || isDeletion || keepChildren || !isReusableParent(write))
+    return undefined;
+  const deletions = unreplacedVersions(before.cell).flatMap(({ value, writeId }) =>
+    value === null && !finishedDeletions?.includes(writeId) ? writeId : [],
+  );
+  return deletions.length > 0 ? new UnfinishedDeletion(before, key, deletions) : undefined;
+}
+
+/**
+ * Runs a write or a transaction. If it meets a deleted parent, finishes that deletion's cascades, and runs it again with
+ * the deletion's write ID. Throws CONTENDED if the plan leaves too little time.
+ */
+export async function afterCascades<T>(
+  deps: CascadeWriteDeps,
+  plan: Plan,
+  run: (finishedDeletions: readonly string[]) => Promise<T>,
+): Promise<T> {
+  for (let finished: readonly string[] = []; ;) {
+    try {
+      return await run(finished);
+    } catch (error) {
+      if (!(error instanceof UnfinishedDeletion)) throw error;
+      const { parent, placed, deletions } = error;
+      // The round may have found the deletion on one replica, which the cascade's own majority could miss.
+      const cell = ordinaryPart(parent.cell);
+      if (cell.siblings.length > 0) await replicateCell(deps, placed, { plan, cell });
+      const nowMs = deps.clock.monotonicMs();
+      await deps.finishCascades(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
+      finished = [...finished, ...deletions];
+    }
+  }
+}
