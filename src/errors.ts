@@ -61,7 +61,7 @@ export class StoreError extends Error {
  * Creates an error without a stack trace, for admission rejections. These can occur thousands of times per second, and
  * capturing the stack would be a tenth of their cost.
  */
-export function withoutStack(create: () => StoreError): StoreError {
+export function withoutStack<Result>(create: () => Result): Result {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {

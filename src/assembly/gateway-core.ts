@@ -14,7 +14,7 @@ import { readinessDetails, whyNotReady } from './readiness.ts';
 import { ReplicaFollower, type ReadReplicas } from './follow-replicas.ts';
 import { inFlightLimitsFor } from '../replica/guard/traffic.ts';
 import { byteLimitsFor } from '../quotas/gateway-budget.ts';
-import { heapLimitBytes } from '../runtime/heap.ts';
+import { heapLimitBytes, heapShareBytes } from '../runtime/heap.ts';
 import type { Config } from '../config/config.ts';
 import { openFeed } from './feed.ts';
 import { importExtensions } from './extensions.ts';
@@ -213,7 +213,7 @@ function openStore(deps: {
     timeouts: config.timeouts,
     pageBytes: config.limits.pageBytes,
     readCache: {
-      maxBytes: Math.min(config.limits.readCacheBytes, Math.floor(heapLimitBytes() / 4)),
+      maxBytes: Math.min(config.limits.readCacheBytes, heapShareBytes()),
       maxTenantBytes: config.limits.readCacheTenantBytes,
     },
     inFlightLimits: inFlightLimitsFor(heapLimitBytes()),

@@ -5,6 +5,7 @@ import type { Caller, Entry, Store } from '../service/store.ts';
 import type { Topology } from '../placement/membership.ts';
 import type { ChangeSource } from '../replica/change-source.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { heapShareBytes } from '../runtime/heap.ts';
 import type { Log } from '../runtime/log.ts';
 import type { Metrics } from '../runtime/metrics.ts';
 import type { Random } from '../runtime/random.ts';
@@ -52,6 +53,8 @@ export interface FeedSettings extends SubscriptionLimits, FollowerLimits, LiveQu
   /** The number of keys, and of value characters, that one subscription caches for deduplication. */
   readonly maxKeys: number;
   readonly maxChars: number;
+  /** The memory for the queues, snapshots and caches of all subscriptions. */
+  readonly memoryBytes: number;
   /** Catch-up reads that may wait per gateway. Beyond that, a subscription ends with OVERLOADED. */
   readonly maxQueuedCatchUps: number;
 }
@@ -72,6 +75,7 @@ export const feedDefaults: FeedSettings = {
   skewMs: 60_000,
   maxKeys: 10_000,
   maxChars: 16_000_000,
+  memoryBytes: heapShareBytes(),
   maxSeedKeys: 5_000,
   maxStaleMs: 300_000,
   confirmMs: 1_000,

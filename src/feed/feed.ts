@@ -8,6 +8,7 @@ import { BookmarkScheduler } from './subscription/bookmarks.ts';
 import type { ChangesArguments, Feed } from './change-event.ts';
 import { createSubscription } from './subscription/create-subscription.ts';
 import { feedLevelOf, readLevelOf } from './subscription/feed-level.ts';
+import { FeedMemory } from './feed-memory.ts';
 import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.ts';
 import { Hub } from './hub/hub.ts';
 import { readKeyHistory } from './history/key-history.ts';
@@ -24,6 +25,7 @@ const searchLimits = { maxRunning: 4, maxQueued: 100 };
 export interface RunningFeed extends Feed {
   /** The hub over all replicas. It is exposed for tests. */
   readonly hub: Hub;
+  readonly memory: FeedMemory;
   /** Call it after replicas were added or removed. */
   sourcesChanged(): void;
 }
@@ -34,7 +36,8 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   const { hub, localHub } = createHubs(deps, settings);
   const bookmarks = new BookmarkScheduler(clock, settings.bookmarkMs);
   const moves = new MoveHistory(epoch);
-  const shared = { deps, settings, hub, localHub, bookmarks, moves, epoch };
+  const memory = new FeedMemory(settings.memoryBytes);
+  const shared = { deps, settings, memory, hub, localHub, bookmarks, moves, epoch };
   const keyspaces = new KeyspaceWatch({ clock, store, everyMs: settings.keyspacePollMs });
   const searchLimiter = new Limiter(searchLimits);
   const followers = new Set<KeyspaceFollower>();
@@ -44,6 +47,7 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   });
   return {
     hub,
+    memory,
     sourcesChanged: () => [hub, localHub].forEach((each) => each.sourcesChanged()),
     async subscribe(caller, args) {
       const keyspace = await requireIndexedKeyspace(deps, caller, args);

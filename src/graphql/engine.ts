@@ -24,7 +24,8 @@ import {
   type DocumentLimits,
   type Documents,
 } from './documents/documents.ts';
-import { heapLimitBytes } from '../runtime/heap.ts';
+import { heapShareBytes } from '../runtime/heap.ts';
+import { takeSlice } from '../runtime/time-slices.ts';
 import { tenantNameOf, type Principal } from '../tenancy/principal.ts';
 import { publicError, withMutationOutcome } from './mask-errors.ts';
 import type { Api } from './models/endpoints/served-api.ts';
@@ -59,7 +60,7 @@ export interface ValidationScope {
 }
 
 export interface EngineLimits extends DocumentLimits {
-  /** Limit on the estimated memory of tenants' schemas, capped at a quarter of the heap. Default: 256 MiB. */
+  /** Limit on the estimated memory of tenants' schemas, capped at an eighth of the heap. Default: 256 MiB. */
   readonly schemaCacheBytes?: number;
 }
 
@@ -72,6 +73,8 @@ export interface Engine extends DocumentAdmission {
   readonly schema: GraphQLSchema;
   checkBeforeBody(principal: Principal): Reservation;
   reserveIncoming(principal: Principal | undefined): Reservation;
+  /** Returns a promise if other new documents have used up this turn of the event loop. Await it before `parse`. */
+  turnToParse(source: AdmittedSource): Promise<void> | undefined;
   parse(source: AdmittedSource): DocumentNode;
   /**
    * Returns the tenant's schema if the document needs it. Pass the result to `validate`, `execute` and `subscribe`.
@@ -129,7 +132,7 @@ export function createEngine(
   const selector = createSelector(services, { ...options, limits, documents });
   const runner = createRunner(visible, fullSchema, compiled);
   const { run, start, subscriberFor } = createDispatch(runner, selector);
-  const quotaGate = createQuotaGate(documents, services);
+  const quotaGate = createQuotaGate(documents, fullSchema, services);
   const execution = createExecution(quotaGate, { run, toErrorResult });
   const admission = auditedAdmission(createDocumentAdmission(documents, policy), services);
   const warnOfScans = options.warnsOfScans ? createScanWarner() : undefined;
@@ -142,9 +145,13 @@ export function createEngine(
     },
     checkBeforeBody: (principal) => quotaGate.checkBeforeBody(principal),
     reserveIncoming: (principal) => quotaGate.reserveIncoming(principal),
+    turnToParse(source) {
+      const estimatedMs = documents.estimateMs(source);
+      return estimatedMs > 0 ? takeSlice(services.clock, estimatedMs) : undefined;
+    },
     parse: (source) => documents.parse(source),
-    selectSchema: (document, { tenant }, { api = 'main', base = fullSchema } = {}) =>
-      selector.select(document, { tenant, api, base }),
+    selectSchema: (document, { tenant, role }, { api = 'main', base = fullSchema } = {}) =>
+      selector.select(document, { tenant, api, base }, role),
     rebase: (models, base) => selector.rebase(models, base),
     subscriberFor,
     validate: createValidator(documents, visible, { fullSchema, toPublic }),
@@ -203,7 +210,7 @@ function createSelector(
 ): SchemaSelector {
   const { introspection, compiled, extensions, limits, documents } = options;
   const { schemaCacheBytes = defaultSchemaCacheBytes } = limits;
-  const cache = new SchemaCache(Math.min(schemaCacheBytes, Math.floor(heapLimitBytes() / 4)), {
+  const cache = new SchemaCache(Math.min(schemaCacheBytes, heapShareBytes()), {
     introspection,
     compiled,
     isExtended: Boolean(extensions),

@@ -1,10 +1,17 @@
-import { getOperationAST, Kind, OperationTypeNode, type DocumentNode } from 'graphql';
+import {
+  getOperationAST,
+  Kind,
+  OperationTypeNode,
+  type DocumentNode,
+  type GraphQLSchema,
+} from 'graphql';
 import { StoreError } from '../errors.ts';
 import { checkDocumentQuota, limitExceeded } from '../quotas/rejection.ts';
 import { overloadedError, type Reservation } from '../quotas/gateway-budget.ts';
 import { abandonedError } from '../service/request/request-plan.ts';
 import { operationTimeoutMs } from './documents/operation-timeout.ts';
 import type { Documents, Measurer } from './documents/documents.ts';
+import { coercedBytes, repeatedBytes } from './documents/variable-size.ts';
 import { errorSourceOf } from './error-source.ts';
 import { hasRole, tenantNameOf, type Principal } from '../tenancy/principal.ts';
 import { ruleOf } from './field-rules.ts';
@@ -16,7 +23,7 @@ interface Operation {
   readonly operationName: string | undefined;
   readonly variables: Readonly<Record<string, unknown>>;
   readonly context: RequestContext;
-  readonly models?: Measurer | undefined;
+  readonly models?: (Measurer & { readonly schema: GraphQLSchema }) | undefined;
 }
 
 type Release = () => void;
@@ -48,7 +55,11 @@ export interface QuotaGate {
 
 type Deps = Pick<Services, 'admission' | 'metrics' | 'clock'>;
 
-export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
+export function createQuotaGate(
+  documents: Documents,
+  schema: GraphQLSchema,
+  deps: Deps,
+): QuotaGate {
   const { admission, metrics, clock } = deps;
   const tenantLabel = (tenant: string): string =>
     metrics.tenantLabels.labelFor(tenantNameOf(tenant));
@@ -81,7 +92,11 @@ export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
     if (violation) throw limitExceeded(account.countRejection(violation), principal);
     const timeoutMs = account.queue.length > 0 && operationTimeoutMs(operation, admission.timeouts);
     if (timeoutMs && admission.budget.queue.refuses(account, timeoutMs)) throw overloadedError();
-    const release = admission.enter(principal, account, { ...size, bytes: unreservedBytes });
+    const bytes =
+      unreservedBytes +
+      documentBytes(size.tokens) +
+      variableBytes(operation, operation.models?.schema ?? schema);
+    const release = admission.enter(principal, account, { ...size, bytes });
     metrics.tenantCost.inc({ tenant: tenantLabel(account.tenant) }, size.cost);
     return () => {
       release();
@@ -106,6 +121,26 @@ export function createQuotaGate(documents: Documents, deps: Deps): QuotaGate {
       return runInSlot(operation.context, run).finally(release);
     },
   };
+}
+
+/** Returns the budget bytes for a syntax tree. A short document is likely to be cached, and shared. */
+const documentBytes = (tokens: number): number => 64 * Math.max(0, tokens - 200);
+
+/** A shorter request cannot grow enough to matter. */
+const minMeasuredBytes = 4_096;
+
+/** Returns the budget bytes that the variables take beyond their text. Throws LIMIT_EXCEEDED or OVERLOADED. */
+function variableBytes(operation: Operation, schema: GraphQLSchema): number {
+  const { document, operationName, variables, context } = operation;
+  if (context.reservation.bytes + context.unreservedBytes < minMeasuredBytes) return 0;
+  const definition = getOperationAST(document, operationName);
+  const { admission, principal, variablesSource } = context;
+  const bytes =
+    repeatedBytes(document, variablesSource, admission.budget.maxWorkBytes) +
+    (definition ? coercedBytes(schema, definition, variables) : 0);
+  if (bytes > minMeasuredBytes)
+    admission.budget.checkBytes(admission.holderOf(principal), false, bytes);
+  return bytes;
 }
 
 /** Starts a charged operation, now or after a wait. If it never starts, this releases the charge. */
@@ -163,7 +198,7 @@ async function runInSlot<T extends object>(
     releaseSlot();
   };
   try {
-    reservation.grow(unreservedBytes);
+    reservation.start().grow(unreservedBytes);
     const started = await run(close);
     if (!(Symbol.asyncIterator in started)) close();
     return started;

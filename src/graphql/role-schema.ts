@@ -21,6 +21,7 @@ import {
   type GraphQLOutputType,
   type GraphQLType,
 } from 'graphql';
+import { finish, type Steps } from '../runtime/time-slices.ts';
 import type { Role } from '../tenancy/principal.ts';
 import { canSelect, rootTypeNames, ruleOfField, type Field } from './field-rules.ts';
 
@@ -32,12 +33,21 @@ type Hidden = ReadonlySet<Field | GraphQLNamedType>;
  * original's resolvers, so it runs whatever a plugin has wrapped them in.
  */
 export function createRoleSchema(schema: GraphQLSchema, role: Role): GraphQLSchema {
+  return finish(buildRoleSchema(schema, role));
+}
+
+export function* buildRoleSchema(schema: GraphQLSchema, role: Role): Steps<GraphQLSchema> {
   const hidden = findHidden(schema, role);
+  yield;
   const reachable = findReachable(schema, role, hidden);
   const copies = new Map<GraphQLNamedType, GraphQLNamedType>();
   for (const type of Object.values(schema.getTypeMap()))
     if (reachable.has(type))
       copies.set(type, isCompositeType(type) ? copyType(type, copies, hidden) : type);
+  for (const copy of copies.values()) {
+    if ('getFields' in copy) copy.getFields();
+    yield;
+  }
   const copyOf = (root: GraphQLObjectType | null | undefined) =>
     root && (copies.get(root) as GraphQLObjectType | undefined);
   const config = schema.toConfig();

@@ -1,9 +1,10 @@
 import { validate, visit, type DocumentNode, type GraphQLError, type GraphQLSchema } from 'graphql';
 import { StoreError } from '../errors.ts';
 import { memoize } from '../runtime/memoize.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 import type { Role } from '../tenancy/principal.ts';
 import { validateDocument } from './documents/documents.ts';
-import { createRoleSchema } from './role-schema.ts';
+import { buildRoleSchema, createRoleSchema } from './role-schema.ts';
 
 /** Hides the parts of the schema that a role cannot use from introspection and validation errors. */
 export interface VisibleSchemas {
@@ -22,6 +23,10 @@ export interface VisibleSchemas {
     role: Role,
     errors: readonly GraphQLError[],
   ): readonly GraphQLError[];
+  /** Builds the role's schema ahead of the other methods, which cannot pause. Returns undefined if they need none. */
+  prepare(schema: GraphQLSchema, role: Role): Steps<void> | undefined;
+  /** Forgets the results about documents. */
+  clear(): void;
 }
 
 interface View {
@@ -38,21 +43,29 @@ export function createVisibleSchemas(
   onCreate?: (roleSchema: GraphQLSchema) => void,
 ): VisibleSchemas {
   // Keyed by schema, because a plugin can replace the schema at any time.
-  const viewsBySchema = new WeakMap<GraphQLSchema, Map<Role, View>>();
-  const viewOf = (schema: GraphQLSchema, role: Role): View => {
-    const views = viewsBySchema.get(schema) ?? new Map<Role, View>();
-    const cached = views.get(role);
-    if (cached) return cached;
-    const view = {
-      schema: createRoleSchema(schema, role),
-      isValid: new WeakMap<DocumentNode, boolean>(),
-      errors: new WeakMap<DocumentNode, readonly GraphQLError[]>(),
-    };
-    viewsBySchema.set(schema, views.set(role, view));
-    onCreate?.(view.schema);
+  const rolesBySchema = new WeakMap<GraphQLSchema, Map<Role, GraphQLSchema>>();
+  let views = new WeakMap<GraphQLSchema, View>();
+  const find = (schema: GraphQLSchema, role: Role) => rolesBySchema.get(schema)?.get(role);
+  const keep = (schema: GraphQLSchema, role: Role, roleSchema: GraphQLSchema): GraphQLSchema => {
+    const roles = rolesBySchema.get(schema) ?? new Map<Role, GraphQLSchema>();
+    rolesBySchema.set(schema, roles.set(role, roleSchema));
+    onCreate?.(roleSchema);
+    return roleSchema;
+  };
+  const viewOf = (full: GraphQLSchema, role: Role): View => {
+    const schema = find(full, role) ?? keep(full, role, createRoleSchema(full, role));
+    const view = views.get(schema) ?? { schema, isValid: new WeakMap(), errors: new WeakMap() };
+    views.set(schema, view);
     return view;
   };
+  function* build(schema: GraphQLSchema, role: Role): Steps<void> {
+    const built = yield* buildRoleSchema(schema, role);
+    if (!find(schema, role)) keep(schema, role, built);
+  }
   return {
+    prepare: (schema, role) =>
+      introspection === 'everything' || find(schema, role) ? undefined : build(schema, role),
+    clear: () => void (views = new WeakMap()),
     schemaFor(schema, document, role) {
       if (introspection === 'everything' || !isIntrospective(document)) return schema;
       const view = viewOf(schema, role);

@@ -5,7 +5,8 @@
  */
 import * as generated from './fold-tables.generated.ts';
 
-const nonAscii = /[^\0-\x7f]/;
+/** For ASCII and the common Latin and Cyrillic letters, folding is lowercasing in every version of Unicode. */
+const needsTables = /[^\0-\x7f\u00c0-\u00de\u00e0-\u00ff\u0400-\u045f]/;
 /** Nothing combines with a following ASCII character, so a run of others depends only on the one before it. */
 const runs = /[A-Z]+(?![^\0-\x7f])|[\0-\x7f]?[^\0-\x7f]+/g;
 
@@ -17,7 +18,7 @@ const runs = /[A-Z]+(?![^\0-\x7f])|[\0-\x7f]?[^\0-\x7f]+/g;
  * a prefix of "ΟΣΑ".
  */
 export function foldCase(text: string): string {
-  return nonAscii.test(text) ? text.replace(runs, foldRun) : text.toLowerCase();
+  return needsTables.test(text) ? text.replace(runs, foldRun) : text.toLowerCase();
 }
 
 function foldRun(run: string): string {
@@ -30,9 +31,10 @@ function foldRun(run: string): string {
     if (folding) folded.push(...folding);
     else folded.push(code);
   }
-  let result = '';
-  for (const code of compose(folded, tables)) result += String.fromCodePoint(code);
-  return result;
+  // A concatenation would keep 32 bytes for each character.
+  return compose(folded, tables)
+    .map((code) => String.fromCodePoint(code))
+    .join('');
 }
 
 /** Appends the canonical decomposition. Hangul syllables have no case and would be composed again, so they stay. */

@@ -132,17 +132,22 @@ export class GatewayBudget {
     return new ResponseMeter(reservation, this.#limits.answerBytes);
   }
 
-  openWorkspace(holder?: ByteHolder): Workspace {
-    const maxBytes = Math.floor(this.#limits.bytes * workspaceShare) * memoryPerByte;
-    return new Workspace(this.reserve(holder), maxBytes);
+  /** The most that one step of a request may take. */
+  get maxWorkBytes(): number {
+    return Math.floor(this.#limits.bytes * workspaceShare);
   }
 
-  /** Throws OVERLOADED if the holder may not take more bytes. */
-  checkBytes({ heldBytes, parent }: ByteHolder, isOperator = false): void {
+  openWorkspace(holder?: ByteHolder): Workspace {
+    return new Workspace(this.reserve(holder), this.maxWorkBytes * memoryPerByte);
+  }
+
+  /** Throws OVERLOADED if the holder may not take more bytes. Pass `adding` for a piece that can be large. */
+  checkBytes({ heldBytes, parent }: ByteHolder, isOperator = false, adding = 0): void {
     const { bytes } = this.#limits;
-    const remaining = bytes - this.#bytes;
+    const remaining = bytes - this.#bytes - adding;
     const [tenantBytes, userBytes] = parent ? [parent.heldBytes, heldBytes] : [heldBytes, 0];
-    if (userBytes < remaining && tenantBytes < maxShareRatio * remaining) return;
+    const fits = userBytes + (parent ? adding : 0) < remaining;
+    if (fits && tenantBytes + adding < maxShareRatio * remaining) return;
     const { share, minBytes } = operatorReserve;
     if (isOperator && remaining + Math.max(minBytes, bytes * share) > 0) return;
     this.shed.bytes += 1;
@@ -189,6 +194,12 @@ export class Reservation {
     if (this.#isReleased && this.#retainers === 0) throw overloadedError();
     this.#budget.checkBytes(this.#holder, this.#isOperator);
     this.force(bytes);
+  }
+
+  /** Like `grow`, but the bytes must fit as a whole, so that they cannot take the share of others. */
+  growWithin(bytes: number): void {
+    this.#budget.checkBytes(this.#holder, this.#isOperator, bytes);
+    this.grow(bytes);
   }
 
   /** Like `grow`, for memory that is too late to refuse. It holds back later requests instead. */
@@ -238,7 +249,7 @@ export class Workspace {
   resize(bytes: number): boolean {
     if (bytes > 0 && this.#bytes + bytes > this.maxBytes) return false;
     const change = Math.ceil((this.#bytes + bytes) / memoryPerByte) - this.#charged;
-    if (change > 0) this.#reservation.grow(change);
+    if (change > 0) this.#reservation.growWithin(change);
     else this.#reservation.shrink(-change);
     this.#bytes += bytes;
     this.#charged += change;
@@ -263,7 +274,7 @@ export class ResponseMeter implements ResponseSizeMeter {
   readonly #maxBytes: number;
   #bytes = 0;
   #outputBytes = 0;
-  /** The output repeats the values, so this covers both. */
+  /** The output that is paid for. The charge for a value includes its text and some syntax. */
   #chargedBytes = 0;
   #guaranteedBytes = 0;
 
@@ -299,7 +310,7 @@ export class ResponseMeter implements ResponseSizeMeter {
     const missing = Math.ceil(bytes - this.#chargedBytes);
     if (missing <= outputStepBytes) return;
     if (length <= this.#guaranteedBytes) this.#reservation.force(missing);
-    else this.#reservation.grow(missing);
+    else this.#reservation.growWithin(missing);
     this.#chargedBytes += missing;
   }
 
@@ -313,7 +324,7 @@ export class ResponseMeter implements ResponseSizeMeter {
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
     this.#reservation.grow(bytes);
     this.#bytes += bytes;
-    this.#chargedBytes += bytes;
+    this.#chargedBytes += 1.25 * bytes;
   }
 }
 

@@ -9,6 +9,11 @@ export function heapLimitBytes(): number {
   return getHeapStatistics().heap_size_limit;
 }
 
+/** Returns the most that each long-lived use of memory may take: schemas, cached reads, and subscriptions. */
+export function heapShareBytes(): number {
+  return Math.floor(heapLimitBytes() / 8);
+}
+
 export interface Heap {
   /** Resident set size. V8's heap statistics omit the free pages that it retains. */
   bytes(): number;

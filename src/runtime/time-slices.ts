@@ -107,3 +107,26 @@ export function mapInSlices<Item, Result>(
   );
   return waiting ? waiting.then(() => done) : done;
 }
+
+/** A computation that can pause at each `yield`. */
+export type Steps<Result> = Generator<void, Result, void>;
+
+export function finish<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+export async function finishInSlices<Result>(
+  clock: SliceClock,
+  steps: Steps<Result>,
+): Promise<Result> {
+  let step: IteratorResult<void, Result> | undefined;
+  await repeatInSlices(
+    clock,
+    () => step?.done === true,
+    () => (step = steps.next()),
+  );
+  return step?.value as Result;
+}

@@ -1,5 +1,6 @@
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import type { ChangeEvent, ChangesArguments, Feed } from '../../feed/change-event.ts';
+import { eventSize } from '../../feed/subscription/contract.ts';
 import { EventQueue } from '../../feed/subscription/event-queue.ts';
 import type { Cancel } from '../../runtime/clock.ts';
 import { rulesCacheMs } from '../../service/keyspaces/directory.ts';
@@ -296,7 +297,7 @@ class UserSubscription implements Watcher {
 
   #push(event: ChangeEvent): void {
     this.#endsWithGap = event.__typename === 'FeedGap';
-    if (!this.#hasFailed) this.queue.push({ create: () => event, size: 0 });
+    if (!this.#hasFailed) this.queue.push({ create: () => event, size: eventSize(event) });
   }
 
   #userCursor(): string {

@@ -5,6 +5,7 @@ import { covers, includes } from '../../causality/version-vector.ts';
 import { requiredOf } from '../../coordinator/plan.ts';
 import { satisfiesGroups, type GroupQuorum } from '../../coordinator/region-quorum.ts';
 import { isRetag, withoutIntent } from '../../transactions/lock-changes.ts';
+import type { FeedMemory, Holding } from '../feed-memory.ts';
 import { revealsDuplicate } from './duplicate-attempts.ts';
 import { expiryStateOf } from './expiry.ts';
 import { EvictedKeys } from './evicted-keys.ts';
@@ -22,6 +23,8 @@ export interface SeenKeysOptions {
   readonly groups?: ((key: string) => readonly GroupQuorum[] | undefined) | undefined;
   /** Reports whether the key's copies are moving, which can change its quorum. Default: false. */
   readonly isMoving?: (key: string) => boolean;
+  /** Evicts all keys if the gateway needs their memory. */
+  readonly memory?: FeedMemory;
   readonly maxKeys: number;
   /** The limit on cached values across all keys, in UTF-16 code units. */
   readonly maxChars: number;
@@ -77,6 +80,7 @@ export class SeenKeys {
    * is too much for each of thousands of idle subscriptions.
    */
   readonly #records = new Map<string, KeyState>();
+  readonly #holding: Holding | undefined;
   #chars = 0;
   #horizonUs = 0;
   #newestUs = 0;
@@ -85,6 +89,7 @@ export class SeenKeys {
 
   constructor(options: SeenKeysOptions) {
     this.#options = options;
+    this.#holding = options.memory?.open(() => this.#evictAll(), { isCache: true });
   }
 
   get needsConfirmation(): boolean {
@@ -109,11 +114,19 @@ export class SeenKeys {
    * rereads at `nowUs` or later.
    */
   clear(nowUs: number): number {
+    for (const record of this.#records.values()) this.#holding?.remove(cellsOf(record));
     this.#records.clear();
     this.#evictedKeys = new EvictedKeys();
     this.#chars = 0;
     this.raiseHorizon(Math.max(this.#newestUs, nowUs));
     return this.#horizonUs;
+  }
+
+  /** Frees the memory. The caller must emit nothing more. */
+  close(): void {
+    this.#holding?.close();
+    this.#records.clear();
+    this.#chars = 0;
   }
 
   offer(replica: string, key: string, offered: ReplicaReport): OfferResult {
@@ -317,8 +330,11 @@ export class SeenKeys {
   }
 
   #update<T>(key: string, record: KeyState, work: () => T): T {
-    this.#chars -= this.#records.has(key) ? charsOf(record) : 0;
+    const before = this.#records.has(key) ? cellsOf(record) : [];
+    this.#chars -= before.length > 0 ? charsOf(record) : 0;
     const result = work();
+    this.#holding?.add(cellsOf(record));
+    this.#holding?.remove(before);
     this.#chars += charsOf(record);
     this.#touch(key, record);
     if (record.pending.length > maxPendingStates) this.#evictKey(key, record);
@@ -339,7 +355,12 @@ export class SeenKeys {
     }
   }
 
+  #evictAll(): void {
+    for (const [key, record] of this.#records) this.#evictKey(key, record);
+  }
+
   #evictKey(key: string, record: KeyState): void {
+    this.#holding?.remove(cellsOf(record));
     this.#records.delete(key);
     this.#evictedKeys.add(key);
     this.#evictions++;

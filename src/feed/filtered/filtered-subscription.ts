@@ -3,6 +3,7 @@ import { StoreError } from '../../errors.ts';
 import type { Cancel, Clock } from '../../runtime/clock.ts';
 import type { Entry } from '../../service/store.ts';
 import type { ChangeEvent } from '../change-event.ts';
+import { eventSize } from '../subscription/contract.ts';
 import { EventQueue } from '../subscription/event-queue.ts';
 import type { Events, LiveFilter, Source } from './contract.ts';
 import { HeldKeys, type HeldKeyLimits } from './held-keys.ts';
@@ -262,7 +263,7 @@ class FilteredSubscription {
   }
 
   #push(event: ChangeEvent): void {
-    if (!this.#hasFailed) this.queue.push({ create: () => event, size: 0 });
+    if (!this.#hasFailed) this.queue.push({ create: () => event, size: eventSize(event) });
   }
 
   #cursor(): string {

@@ -7,7 +7,7 @@ import type { FeedCursor } from '../resume/feed-cursor.ts';
 import { gapReasons } from '../resume/replica-progress.ts';
 import {
   catchUpOverloaded,
-  messageSize,
+  toQueueItem,
   type FeedMessage,
   type SubscriptionOptions,
 } from '../subscription/contract.ts';
@@ -52,7 +52,7 @@ export class LiveQuery<T> implements Subscriber {
     this.#toEvent = toEvent;
     this.selector = options.selector;
     const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
-    this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close());
+    this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
   }
 
   /**
@@ -169,11 +169,14 @@ export class LiveQuery<T> implements Subscriber {
       const { matches, next, isPartial } = await run.readPage(page);
       if (after === undefined) this.#open(run, plan);
       if (isPartial) this.#missed = { page, isPartial };
+      const cells = matches.map(({ cell }) => cell);
+      this.queue.holding?.add(cells);
       for (const match of matches) {
         await this.queue.waitForCapacity();
         if (this.queue.closed) return;
         run.emit(run.results.seed(match, true));
       }
+      this.queue.holding?.remove(cells);
       after = next;
     } while (after !== undefined);
     await this.queue.waitForCapacity();
@@ -197,7 +200,7 @@ export class LiveQuery<T> implements Subscriber {
 
   #emit(message: FeedMessage): void {
     const seenMs = this.#options.clock.monotonicMs();
-    const item = { create: () => this.#toEvent(message, seenMs), size: messageSize(message) };
+    const item = toQueueItem(message, () => this.#toEvent(message, seenMs));
     if (!this.queue.push(item)) this.#restart('slow');
   }
 

@@ -158,6 +158,7 @@ export class ResultSet {
   close(): void {
     this.#reads.close();
     this.#expiries.close();
+    this.#seen.close();
   }
 
   /** A lock cannot make a key enter, but it can confirm an earlier report or show that the report's round lost. */

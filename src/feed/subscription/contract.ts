@@ -4,6 +4,9 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { Log } from '../../runtime/log.ts';
 import type { BookmarkScheduler } from './bookmarks.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
+import type { ChangeEvent } from '../change-event.ts';
+import type { FeedMemory } from '../feed-memory.ts';
+import type { QueueItem } from './event-queue.ts';
 import type { Hub } from '../hub/hub.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
 import type { Selector } from '../selector.ts';
@@ -35,6 +38,7 @@ export type FeedMessage =
 /** The options of both a subscription to keys and a live query. */
 export interface CommonOptions {
   readonly hub: Hub;
+  readonly memory?: FeedMemory;
   readonly clock: Clock;
   readonly log: Log;
   readonly bookmarks: BookmarkScheduler;
@@ -64,8 +68,8 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly toEvent: (message: FeedMessage, seenMs?: number) => T;
   /** Reads a key's current state. `isComplete` is true if every replica that may hold it responded. */
   readonly lookup: (key: string) => Promise<{ readonly cell: Cell; readonly isComplete: boolean }>;
-  /** Yields the entries to send first. Undefined if no snapshot was requested. */
-  readonly snapshot: (() => AsyncIterable<SnapshotEntry>) | undefined;
+  /** Yields the entries to send first, in pages. Undefined if no snapshot was requested. */
+  readonly snapshot: (() => AsyncIterable<readonly SnapshotEntry[]>) | undefined;
 }
 
 export interface SubscriptionLimits {
@@ -88,13 +92,18 @@ export interface SnapshotEntry {
 
 const overhead = 100;
 
-/** Estimates a message's memory use, in UTF-16 code units. */
-export function messageSize(message: FeedMessage): number {
-  if (message.kind === 'changed') return cellSize(message.cell);
-  return message.kind === 'left' && message.skipped ? cellSize(message.skipped) : overhead;
+export function toQueueItem<T>(message: FeedMessage, create: () => T): QueueItem<T> {
+  const cell =
+    message.kind === 'changed' ? message.cell : message.kind === 'left' && message.skipped;
+  return cell ? { create, size: cellSize(cell), cells: [cell] } : { create, size: overhead };
 }
 
-export function cellSize({ siblings }: Cell): number {
+export function eventSize(event: ChangeEvent): number {
+  return event.__typename === 'EntryChanged' ? cellSize({ siblings: event.entry.live }) : overhead;
+}
+
+/** Estimates a cell's memory use, in UTF-16 code units. */
+export function cellSize({ siblings }: Pick<Cell, 'siblings'>): number {
   return siblings.reduce((sum, { value }) => sum + (value?.length ?? 0), overhead);
 }
 

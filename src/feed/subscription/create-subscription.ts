@@ -17,6 +17,7 @@ import {
   servingLevel,
   staysLocal,
 } from './regional-scope.ts';
+import type { FeedMemory } from '../feed-memory.ts';
 import type { FeedDeps, FeedSettings } from '../feed-options.ts';
 import { verifyFeedCursor } from '../keyspaces/generations.ts';
 import type { Hub } from '../hub/hub.ts';
@@ -43,6 +44,7 @@ import type { CommonOptions, SubscriptionOptions } from './contract.ts';
 export interface SharedFeedState {
   readonly deps: FeedDeps;
   readonly settings: FeedSettings;
+  readonly memory: FeedMemory;
   readonly hub: Hub;
   /** Tails only this region's replicas, so that no event waits for a read of a distant log. */
   readonly localHub: Hub;
@@ -79,6 +81,7 @@ export function createSubscription(
   const latest = (): Keyspace => generation.keyspace;
   const common: CommonOptions = {
     hub,
+    memory: shared.memory,
     bookmarks,
     clock,
     log,
@@ -107,7 +110,7 @@ export function createSubscription(
 }
 
 function createSeen(
-  { deps, settings }: SharedFeedState,
+  { deps, settings, memory }: SharedFeedState,
   { keyspace, level, latest }: Parts,
   ignoreBeforeUs: number,
 ): SeenKeys {
@@ -121,6 +124,7 @@ function createSeen(
     holders: (key) => deps.replicasOf(latest(), key),
     groups: confirmingGroups(deps, latest, level),
     isMoving: (key) => deps.isMoving?.(latest(), key) === true,
+    memory,
     maxKeys: settings.maxKeys,
     maxChars: settings.maxChars,
     ignoreBeforeUs,

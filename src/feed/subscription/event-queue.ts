@@ -1,8 +1,16 @@
+import type { Cell } from '../../causality/cell.ts';
+import { StoreError } from '../../errors.ts';
+import type { FeedMemory, Holding } from '../feed-memory.ts';
+
+/** A producer that can wait, such as a snapshot, stays no further ahead than this. */
+const maxSizeAhead = 262_144;
+
 /** `create` runs only when the item is consumed, so dropped items cost nothing to build. */
 export interface QueueItem<T> {
   readonly create: () => T;
   /** Approximate memory use, in UTF-16 code units. */
   readonly size: number;
+  readonly cells?: readonly Cell[];
 }
 
 /**
@@ -12,6 +20,8 @@ export interface QueueItem<T> {
  * would outlive its socket. Here `return()` ends a pending `next()` and calls `onClose` immediately.
  */
 export class EventQueue<T> implements AsyncIterableIterator<T> {
+  /** Counts the queued cells, and those that the producer keeps. If the gateway needs them back, the queue fails. */
+  readonly holding: Holding | undefined;
   readonly #limits: { readonly maxLength: number; readonly maxSize: number };
   readonly #onClose: () => void;
   #items: QueueItem<T>[] = [];
@@ -25,7 +35,9 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
   constructor(
     limits: { readonly maxLength: number; readonly maxSize: number },
     onClose: () => void,
+    memory?: FeedMemory,
   ) {
+    this.holding = memory?.open(() => this.#abort());
     this.#limits = limits;
     this.#onClose = onClose;
   }
@@ -50,11 +62,13 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
     if (this.#items.length > 0 && this.#size + item.size > this.#limits.maxSize) return false;
     this.#items.push(item);
     this.#size += item.size;
+    this.holding?.add(item.cells ?? []);
     return true;
   }
 
   /** Discards all queued items and queues `item` instead. */
   replace(item: QueueItem<T>): void {
+    this.holding?.remove(this.#items.flatMap(({ cells = [] }) => cells));
     this.#items = [];
     this.#size = 0;
     this.push(item);
@@ -80,6 +94,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
     const item = this.#items.shift();
     if (item) {
       this.#size -= item.size;
+      this.holding?.remove(item.cells ?? []);
       if (this.#hasCapacity()) this.#wakeProducers();
       return Promise.resolve({ value: item.create(), done: false });
     }
@@ -107,10 +122,17 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
     return this;
   }
 
+  /** Drops the queued items. The cursor of the last consumed one still covers them. */
+  #abort(): void {
+    const message =
+      'The gateway has too little memory for this subscription. Subscribe again with your last cursor as "after".';
+    this.fail(new StoreError('OVERLOADED', message, { retryAfterMs: 1_000 }));
+    this.#close();
+  }
+
   #hasCapacity(): boolean {
-    return (
-      this.#items.length <= this.#limits.maxLength / 2 && this.#size <= this.#limits.maxSize / 2
-    );
+    const { maxLength, maxSize } = this.#limits;
+    return this.#items.length <= maxLength / 2 && this.#size <= Math.min(maxSize / 2, maxSizeAhead);
   }
 
   #wakeProducers(): void {
@@ -122,6 +144,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
   #close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.holding?.close();
     this.#items = [];
     this.#size = 0;
     const consumers = this.#consumers;

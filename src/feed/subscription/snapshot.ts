@@ -24,13 +24,15 @@ const keysPerRead = 16;
  * Reads from a quorum; otherwise an acknowledged write could be missing from both the snapshot and the feed. A
  * listed key is yielded even if it is absent, so that the subscriber always gets an initial state.
  */
-export async function* readSnapshot(options: SnapshotOptions): AsyncGenerator<SnapshotEntry> {
+export async function* readSnapshot(
+  options: SnapshotOptions,
+): AsyncGenerator<readonly SnapshotEntry[]> {
   const { store, caller, args, level, selector } = options;
   const { storageName, keys } = selector;
   const { keyspace, key, prefix, from, to } = args;
   if (typeof key === 'string') {
     const { entry, receipt } = await store.get(caller, { keyspace, key }, readOptions(level));
-    yield { key, cell: cellOfGeneration(storageName, entry), confirmedBy: receipt.answered };
+    yield [{ key, cell: cellOfGeneration(storageName, entry), confirmedBy: receipt.answered }];
     return;
   }
   if (keys) {
@@ -46,12 +48,11 @@ export async function* readSnapshot(options: SnapshotOptions): AsyncGenerator<Sn
   };
   for (let after: string | undefined, more = true; more;) {
     const page = await store.range(caller, { ...bounds, after }, readOptions(level));
-    for (const { entry } of page.edges)
-      yield {
-        key: entry.key,
-        cell: cellOfGeneration(storageName, entry),
-        confirmedBy: page.receipt.answered,
-      };
+    yield page.edges.map(({ entry }) => ({
+      key: entry.key,
+      cell: cellOfGeneration(storageName, entry),
+      confirmedBy: page.receipt.answered,
+    }));
     after = page.endCursor ?? page.edges.at(-1)?.cursor;
     more = page.hasNextPage && after !== undefined;
   }
@@ -60,7 +61,7 @@ export async function* readSnapshot(options: SnapshotOptions): AsyncGenerator<Sn
 async function* readKeys(
   { store, caller, args: { keyspace }, level, selector }: SnapshotOptions,
   listed: readonly string[],
-): AsyncGenerator<SnapshotEntry> {
+): AsyncGenerator<readonly SnapshotEntry[]> {
   for (let start = 0; start < listed.length; start += keysPerRead) {
     const keys = listed.slice(start, start + keysPerRead);
     const { entries, receipt } = await store.getMany(
@@ -68,9 +69,10 @@ async function* readKeys(
       { keyspace, keys },
       readOptions(level),
     );
-    for (const entry of entries) {
-      const cell = cellOfGeneration(selector.storageName, entry);
-      yield { key: entry.key, cell, confirmedBy: receipt.required };
-    }
+    yield entries.map((entry) => ({
+      key: entry.key,
+      cell: cellOfGeneration(selector.storageName, entry),
+      confirmedBy: receipt.required,
+    }));
   }
 }

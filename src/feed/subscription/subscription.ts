@@ -15,10 +15,12 @@ import { SkippedStates } from '../live/skipped-states.ts';
 import type { Selector } from '../selector.ts';
 import {
   catchUpOverloaded,
-  messageSize,
+  toQueueItem,
   type SubscriptionOptions,
   type FeedMessage,
 } from './contract.ts';
+
+const cellsIn = (step: FeedStep) => (step.kind === 'change' ? [step.change.cell] : []);
 
 /**
  * One subscription to one generation of a keyspace. It catches up on each replica's log, switches to the tail without
@@ -54,7 +56,7 @@ export class Subscription<T> implements Subscriber {
     this.selector = options.selector;
     this.#progress = new ProgressTracker(options.after, options.clock.nowMs());
     const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
-    this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close());
+    this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
     this.#catchUp = new CatchUp(options, this.#progress, () => this.queue.closed);
   }
 
@@ -92,7 +94,7 @@ export class Subscription<T> implements Subscriber {
       ? this.#progress.get(replica)
       : this.#progress.startAt(replica, position);
     this.#isCoveredByGap = false;
-    this.#buffered = this.#buffered.filter((step) => step.replica !== replica);
+    this.#takeBuffered((step) => step.replica === replica);
     Object.assign(progress, { state: 'catching', target: position, overflowed: false });
     if (this.#started) void this.#catchUpWith([replica], false);
   }
@@ -121,8 +123,17 @@ export class Subscription<T> implements Subscriber {
       if (this.#inbox.length >= this.#options.limits.queueEvents) this.#overflow();
       this.#inbox.push(step);
       this.#pump();
-    } else if (this.#buffered.length < this.#options.limits.queueEvents) this.#buffered.push(step);
-    else progress.overflowed = true;
+    } else if (this.#buffered.length < this.#options.limits.queueEvents) {
+      this.#buffered.push(step);
+      this.queue.holding?.add(cellsIn(step));
+    } else progress.overflowed = true;
+  }
+
+  #takeBuffered(isTaken: (step: FeedStep) => boolean): readonly FeedStep[] {
+    const taken = this.#buffered.filter(isTaken);
+    this.#buffered = this.#buffered.filter((step) => !isTaken(step));
+    this.queue.holding?.remove(taken.flatMap(cellsIn));
+    return taken;
   }
 
   /** Reads each replica's log from its resume point to its tail, then switches to the tail. */
@@ -161,8 +172,7 @@ export class Subscription<T> implements Subscriber {
     }
     const gap = readers.find((reader) => reader.gap !== undefined)?.gap;
     if (gap !== undefined) this.#emitGap(gap);
-    this.#inbox.push(...this.#buffered.filter((step) => released.has(step.replica)));
-    this.#buffered = this.#buffered.filter((step) => !released.has(step.replica));
+    this.#inbox.push(...this.#takeBuffered((step) => released.has(step.replica)));
     this.#pump();
   }
 
@@ -188,13 +198,18 @@ export class Subscription<T> implements Subscriber {
     const { snapshot, seen, isDropped } = this.#options;
     if (!snapshot) return;
     try {
-      for await (const { key, cell, confirmedBy } of snapshot()) {
-        await this.queue.waitForCapacity();
-        if (this.queue.closed) return;
-        seen.recordRead(key, cell);
-        this.#progress.raiseHorizon(newestTimeUs(cell));
-        const state = { key, cell: seen.lastEmitted(key) ?? cell, confirmedBy };
-        this.#emit({ kind: 'changed', cursor: this.#cursor(), ...state });
+      for await (const page of snapshot()) {
+        const cells = page.map(({ cell }) => cell);
+        this.queue.holding?.add(cells);
+        for (const { key, cell, confirmedBy } of page) {
+          await this.queue.waitForCapacity();
+          if (this.queue.closed) return;
+          seen.recordRead(key, cell);
+          this.#progress.raiseHorizon(newestTimeUs(cell));
+          const state = { key, cell: seen.lastEmitted(key) ?? cell, confirmedBy };
+          this.#emit({ kind: 'changed', cursor: this.#cursor(), ...state });
+        }
+        this.queue.holding?.remove(cells);
       }
       this.#hasSentSnapshot = true;
       if (!this.queue.closed) this.#emit({ kind: 'bookmark', cursor: this.#cursor() });
@@ -291,11 +306,7 @@ export class Subscription<T> implements Subscriber {
 
   #emit(message: FeedMessage): void {
     const seenMs = this.#options.clock.monotonicMs();
-    const isQueued = this.queue.push({
-      create: () => this.#toEvent(message, seenMs),
-      size: messageSize(message),
-    });
-    if (!isQueued) this.#overflow();
+    if (!this.queue.push(toQueueItem(message, () => this.#toEvent(message)))) this.#overflow();
   }
 
   #toEvent(message: FeedMessage, seenMs?: number): T {
@@ -323,7 +334,7 @@ export class Subscription<T> implements Subscriber {
     this.#resetSeen();
     const cursor = this.#lastDeliveredCursor ?? this.#cursor();
     const message: FeedMessage = { kind: 'gap', cursor, reason: gapReasons['slow'] ?? '' };
-    this.queue.replace({ create: () => this.#toEvent(message), size: messageSize(message) });
+    this.queue.replace(toQueueItem(message, () => this.#toEvent(message)));
   }
 
   #scheduleBookmark(): void {
@@ -340,6 +351,8 @@ export class Subscription<T> implements Subscriber {
   #close(): void {
     this.#cancelBookmark?.();
     this.#options.hub.detach(this);
+    this.#options.seen.close();
+    [this.#inbox, this.#buffered] = [[], []];
   }
 
   /**

@@ -66,6 +66,8 @@ async function run(
     const { operationName, variables = {}, extensions, variablesSource } = operationRequest;
     const source = engine.admit(operationRequest, principal);
     if (source === undefined) throw missingQueryError();
+    const turn = engine.turnToParse(source);
+    if (turn) await turn;
     const document = engine.parse(source);
     const selection = engine.selectSchema(document, principal, { api });
     const models = selection instanceof Promise ? await selection : selection;

@@ -47,6 +47,8 @@ export interface PreparedOperation {
 
 export type Prepared = PreparedOperation | { readonly errors: readonly GraphQLError[] };
 
+const maxWaitingChars = 131_072;
+
 interface Message {
   readonly source: AdmittedSource;
   readonly payload: SubscribePayload;
@@ -56,7 +58,7 @@ interface Message {
 
 /**
  * Parses and validates the operation of a `subscribe` message. Returns validation errors; throws admission and parse
- * errors. Returns a promise only if the tenant's schema must be read.
+ * errors. Returns a promise only if it must wait for the tenant's schema or for its turn.
  */
 export function prepareOperation(
   { connectionParams, extra }: { connectionParams?: Record<string, unknown>; extra: Connection },
@@ -83,9 +85,13 @@ export function prepareOperation(
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),
   };
   const api = apiAt(pathOf(request.url), deps.yoga.graphqlEndpoint);
-  const prepared = deps.extensions
-    ? prepareInYoga({ source, payload, options, api }, { connectionParams, req: request }, deps)
-    : prepareInEngine({ source, payload, options, api }, deps);
+  const prepare = () =>
+    deps.extensions
+      ? prepareInYoga({ source, payload, options, api }, { connectionParams, req: request }, deps)
+      : prepareInEngine({ source, payload, options, api }, deps);
+  // A message is not charged while it waits, so a large one does not. Few of those arrive at once.
+  const turn = message.length <= maxWaitingChars ? deps.engine.turnToParse(source) : undefined;
+  const prepared = turn ? turn.then(prepare) : prepare();
   return prepared instanceof Promise
     ? prepared.then((loaded) => checkOperationName(loaded, payload))
     : checkOperationName(prepared, payload);

@@ -34,6 +34,10 @@ export function createTenantSchemas(engine: Engine) {
     return undefined;
   }
 
+  const selectInTurn: typeof select = (context, source) =>
+    engine.turnToParse(source as AdmittedSource)?.then(() => select(context, source)) ??
+    select(context, source);
+
   const wrap = (getEnveloped: GetEnveloped): GetEnveloped =>
     Object.assign((context?: never) => {
       const enveloped = getEnveloped(context);
@@ -48,7 +52,7 @@ export function createTenantSchemas(engine: Engine) {
     onSchemaChange: ({ schema }) => void (base = schema as GraphQLSchema),
     // This hook also runs if a plugin has supplied the result, whose response must name the schema's version too.
     onParams: ({ params, context, setParamsHandler }) =>
-      select(context, params.query ?? '')?.catch((error: unknown) =>
+      selectInTurn(context, params.query ?? '')?.catch((error: unknown) =>
         setParamsHandler(() => ({ errors: [engine.publicError(error)] })),
       ),
   };

@@ -13,8 +13,9 @@ import {
   type ValidationRule,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import { badInput } from '../../errors.ts';
+import { badInput, withoutStack } from '../../errors.ts';
 import { rangeScalars } from '../../models/index-arguments.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 import { memoize } from '../../runtime/memoize.ts';
 import { measureDocument, type DocumentMetrics } from './document-metrics.ts';
 import { minimumSizing } from './field-sizes.ts';
@@ -39,6 +40,8 @@ export interface DocumentLimits {
  * rule.
  */
 export interface Documents {
+  /** Estimates the time to parse and validate a document. It is 0 for a short or a cached one. */
+  estimateMs(source: AdmittedSource): number;
   /** Throws a `StoreError` if the document exceeds a limit, or a `GraphQLError` for a syntax error. */
   parse(source: AdmittedSource): DocumentNode;
   /** `schema` is for a schema that a plugin has replaced. */
@@ -62,13 +65,24 @@ export interface Measurer {
 
 const maxCachedDocuments = 500;
 const maxCachedSourceLength = 8_192;
+/** The memory of a cached document: its errors, and for each token its nodes and its plan. Comments are kept too. */
+const cachedBytes = { base: 30_000, perToken: 600, perChar: 40 };
+/** A document's time is at most about 1 ms for this many characters, and at most `maxMs`. */
+const documentTime = { minChars: 512, charsPerMs: 100, maxMs: 30 };
+/** graphql-js counts the lines for each location in an error, so the errors of a longer document have none. */
+const maxLocatedLines = 2_000;
 
 const rules: readonly ValidationRule[] = specifiedRules.map((rule) =>
   rule === ValuesOfCorrectTypeRule ? valuesOfCorrectType : rule,
 );
 
 export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): Documents {
-  const cache = new LRUCache<string, DocumentNode>({ max: maxCachedDocuments });
+  const cache = new LRUCache<string, DocumentNode>({
+    max: maxCachedDocuments,
+    maxSize: Math.floor(heapShareBytes() / 2),
+    sizeCalculation: ({ tokenCount = 0 }, { length }) =>
+      cachedBytes.base + cachedBytes.perToken * tokenCount + cachedBytes.perChar * length,
+  });
   const metrics = new WeakMap<DocumentNode, DocumentMetrics>();
   const validatorFor = memoize((target: GraphQLSchema) =>
     memoize((document: DocumentNode) => validateDocument(target, document)),
@@ -82,6 +96,11 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
   );
 
   return {
+    estimateMs(source) {
+      const { minChars, charsPerMs, maxMs } = documentTime;
+      if (source.length < minChars || cache.has(source)) return 0;
+      return Math.min(maxMs, source.length / charsPerMs);
+    },
     parse(source) {
       const cached = cache.get(source);
       if (cached) return cached;
@@ -115,7 +134,10 @@ function parseWithLimits(source: string, limits: DocumentLimits): DocumentNode {
   const bytes = Buffer.byteLength(source);
   if (bytes > limits.documentBytes) throw tooLargeError('bytes', limits.documentBytes, bytes);
   try {
-    return parse(source, { maxTokens: limits.tokens });
+    const noLocation =
+      bytes > maxLocatedLines &&
+      source.split(/\r\n?|\n/, maxLocatedLines).length === maxLocatedLines;
+    return parse(source, { maxTokens: limits.tokens, noLocation });
   } catch (error) {
     if (error instanceof RangeError) throw tooLargeError('depth', limits.depth, undefined);
     if (!(error instanceof GraphQLError)) throw error;
@@ -158,11 +180,16 @@ export function validateDocument(
   document: DocumentNode,
   selectedRules = rules,
 ): readonly GraphQLError[] {
-  return validate(schema, document, selectedRules, { maxErrors: maxValidationErrors })
-    .map(explainAbort)
-    .map((error) =>
-      error.extensions['code'] === undefined ? withCode(error, 'GRAPHQL_VALIDATION_FAILED') : error,
-    );
+  // The errors are cached, and a stack would keep the megabytes that validation has used.
+  return withoutStack(() =>
+    validate(schema, document, selectedRules, { maxErrors: maxValidationErrors })
+      .map(explainAbort)
+      .map((error) =>
+        error.extensions['code'] === undefined
+          ? withCode(error, 'GRAPHQL_VALIDATION_FAILED')
+          : error,
+      ),
+  );
 }
 
 /** Applies the rules that plugins have added. They may depend on the request, so the result is not cached. */

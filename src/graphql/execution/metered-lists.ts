@@ -23,6 +23,8 @@ type Resolver = GraphQLFieldResolver<unknown, unknown>;
 const [bytesPerValue, msPerValue] = [8, 0.001];
 /** A result takes turns with other requests once it has this many values, and completes as many at a time. */
 const valuesPerStep = 10_000;
+/** A list of objects with more values pauses between its items. Each then needs promises, which take this many bytes. */
+const [maxValuesAtOnce, bytesPerPromise] = [100_000, 100];
 
 /**
  * Charges the lists of one execution of graphql-js before it completes their items. A document's cost does not bound
@@ -46,17 +48,19 @@ export class ListMeter {
     let perItem = 0;
     for (const { selectionSet } of fieldNodes)
       perItem += selectionSet ? 2 + this.#sizeOf(selectionSet, fragments) : 1 / 2;
+    const isSplit = fieldNodes[0]?.selectionSet && list.length * perItem > maxValuesAtOnce;
+    const itemBytes = perItem * bytesPerValue + (isSplit ? bytesPerPromise : 0);
     try {
-      if (!this.refusal) this.#output.addOutput(list.length * perItem * bytesPerValue);
+      if (!this.refusal) this.#output.addOutput(list.length * itemBytes);
     } catch (error) {
       this.refusal = error as Error;
     }
     if (this.refusal) return [];
     this.#values += list.length * perItem;
     if (this.#values <= valuesPerStep) return list;
-    const step = Math.ceil(valuesPerStep / perItem);
-    let turn = takeSlice(this.#clock, Math.min(step, list.length) * perItem * msPerValue);
-    if (list.length <= step) return turn ? turn.then(() => list as unknown) : list;
+    const step = isSplit ? Math.ceil(valuesPerStep / perItem) : list.length;
+    let turn = takeSlice(this.#clock, step * perItem * msPerValue);
+    if (!isSplit) return turn ? turn.then(() => list as unknown) : list;
     return list.map((item: unknown, at) => {
       if (at > 0 && at % step === 0) turn = takeSlice(this.#clock, valuesPerStep * msPerValue);
       return turn ? turn.then(() => item) : item;

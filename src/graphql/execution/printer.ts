@@ -22,7 +22,7 @@ export function markPrintable(type: GraphQLNamedType): void {
 }
 
 /** What an item of a list counts beside its text: a comma, and the memory of joining it. */
-export const itemChars = 6;
+export const itemChars = 8;
 /** The approximate length of an error's text, without its path. */
 export const errorChars = 500;
 
@@ -98,6 +98,8 @@ function nonNullPrinter(plan: ValuePlan): Printer | undefined {
       return (items, scope) => {
         if (!Array.isArray(items)) throw new Error('a list field did not resolve to an array');
         scope.count(itemChars * items.length);
+        if (items.length > itemsPerChunk)
+          return `[${joinInChunks(items, (item) => print(item, scope))}]`;
         let text = '';
         for (const item of items)
           text += text === '' ? print(item, scope) : `,${print(item, scope)}`;
@@ -105,4 +107,19 @@ function nonNullPrinter(plan: ValuePlan): Printer | undefined {
       };
     }
   }
+}
+
+const itemsPerChunk = 1_024;
+
+/** A concatenation keeps all its parts for the garbage collector to trace, and `join` copies them into one string. */
+function joinInChunks(items: readonly unknown[], print: (item: unknown) => string): string {
+  const chunks: string[] = [];
+  for (let at = 0; at < items.length; at += itemsPerChunk)
+    chunks.push(
+      items
+        .slice(at, at + itemsPerChunk)
+        .map(print)
+        .join(','),
+    );
+  return chunks.join(',');
 }

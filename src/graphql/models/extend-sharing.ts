@@ -34,6 +34,7 @@ import {
   type TypeNode,
 } from 'graphql';
 import { memoize } from '../../runtime/memoize.ts';
+import type { Steps } from '../../runtime/time-slices.ts';
 import { rootTypeNames } from '../field-rules.ts';
 
 /**
@@ -43,11 +44,11 @@ import { rootTypeNames } from '../field-rules.ts';
  * It does not validate the document, which the push has done. `common` names the types that have the same definition in
  * every document, and refer only to types of `base`. They are built once.
  */
-export function extendSharing(
+export function* extendSharing(
   base: GraphQLSchema,
   document: DocumentNode,
   common: ReadonlySet<string> = new Set(),
-): GraphQLSchema {
+): Steps<GraphQLSchema> {
   if (refersToRoots(base)) return extendSchema(base, document, { assumeValid: true });
   const types = new Map(Object.entries(base.getTypeMap()));
   const builder = new Builder(types);
@@ -56,6 +57,10 @@ export function extendSharing(
     const isCommon = isTypeDefinitionNode(node) && common.has(node.name.value);
     const type = isCommon ? commonType(base, node) : builder.namedType(node);
     if (type) types.set(type.name, type);
+  }
+  for (const type of types.values()) {
+    if ('getFields' in type) type.getFields();
+    yield;
   }
   const directives = definitions.flatMap((node) => builder.directive(node) ?? []);
   const rootOf = (name: string) => assertObjectType(types.get(name));
@@ -99,7 +104,7 @@ const refersToRoots = memoize((schema: GraphQLSchema) =>
     .some(({ name }) => rootTypeNames.includes(name)),
 );
 
-/** Fields are built lazily, when the schema collects its types, so definitions can come in any order. */
+/** Fields are built lazily, once all types exist, so definitions can come in any order. */
 class Builder {
   readonly #types: ReadonlyMap<string, GraphQLNamedType>;
   /** Wrappers such as `String!`, which would otherwise be allocated for each use. */

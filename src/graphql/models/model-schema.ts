@@ -43,6 +43,7 @@ import type { RootField } from './root-field.ts';
 import { typedApi } from './typed-api.ts';
 import { mutationResolvers } from './writes/mutation-resolvers.ts';
 import { payloadResolvers } from './writes/payload.ts';
+import { finish, type Steps } from '../../runtime/time-slices.ts';
 import { withAliases } from '../../models/aliases.ts';
 
 /**
@@ -52,11 +53,20 @@ import { withAliases } from '../../models/aliases.ts';
  * Throws if `base` has gained one of the tenant's names since the push.
  */
 export function createModelSchema(base: GraphQLSchema, stored: CompiledSchema): GraphQLSchema {
+  return finish(buildModelSchema(base, stored));
+}
+
+export function* buildModelSchema(
+  base: GraphQLSchema,
+  stored: CompiledSchema,
+): Steps<GraphQLSchema> {
   const compiled = withAliases(stored);
   if (compiled.models.length === 0) return base;
   const { document, common, lookups } = typedApi(compiled, base);
   checkNames(base, document);
-  const schema = extendSharing(base, document, common);
+  yield;
+  const schema = yield* extendSharing(base, document, common);
+  yield;
   const models = new Map(compiled.models.map((model) => [model.name, model]));
   for (const name of exactScalarsIn(compiled.models.map(({ shape }) => shape)))
     attachExactScalar(assertScalarType(schema.getType(name)), name);

@@ -1,15 +1,15 @@
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
+import type { Steps } from '../../runtime/time-slices.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import type { Api } from '../models/endpoints/served-api.ts';
-import { TenantSchema, type TenantSchemaOptions } from './tenant-schema.ts';
+import { TenantSchema, type Source, type TenantSchemaOptions } from './tenant-schema.ts';
 
 export const defaultSchemaCacheBytes = 256 * 1_048_576;
 const maxEvictedTenants = 20_000;
 
 /**
- * Keeps the built schemas of the most recently active tenants, for each endpoint. Building is synchronous, so
- * concurrent requests of a cold tenant share one build.
+ * Keeps the built schemas of the most recently active tenants, for each endpoint.
  */
 export class SchemaCache {
   readonly #entries: LRUCache<string, { readonly built: TenantSchema; pushed: PushedSchema }>;
@@ -36,18 +36,33 @@ export class SchemaCache {
 
   /** Returns the executable form of `pushed`, and builds it if necessary. */
   get(tenant: string, pushed: PushedSchema, base: GraphQLSchema, api: Api = 'main'): TenantSchema {
-    const key = keyOf({ tenant, api });
-    const entry = this.#entries.get(key);
+    const source = { tenant, api, base, pushed };
+    return this.#find(source) ?? this.#keep(source, new TenantSchema(source, this.#options));
+  }
+
+  /** Builds the schema ahead of `get`, which cannot pause. Returns undefined if it is cached. */
+  prepare(source: Source): Steps<void> | undefined {
+    return this.#find(source) ? undefined : this.#build(source);
+  }
+
+  *#build(source: Source): Steps<void> {
+    this.#keep(source, yield* TenantSchema.build(source, this.#options));
+  }
+
+  #find(source: Source): TenantSchema | undefined {
+    const { base, pushed } = source;
+    const entry = this.#entries.get(keyOf(source));
     if (entry?.built.base === base && isSameSchema(entry.pushed, pushed)) {
       entry.pushed = pushed; // makes the next comparison one of identity
       return entry.built;
     }
-    const held = this.#evicted.get(key)?.deref();
-    const built =
-      held?.base === base && isSameSchema(held.pushed, pushed)
-        ? held
-        : new TenantSchema({ tenant, api, base, pushed }, this.#options);
-    this.#entries.set(key, { built, pushed });
+    const held = this.#evicted.get(keyOf(source))?.deref();
+    const isUsable = held?.base === base && isSameSchema(held.pushed, pushed);
+    return isUsable ? this.#keep(source, held) : undefined;
+  }
+
+  #keep(source: Source, built: TenantSchema): TenantSchema {
+    this.#entries.set(keyOf(source), { built, pushed: source.pushed });
     return built;
   }
 

@@ -1,6 +1,8 @@
 import { GraphQLError, type DocumentNode, type GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { noModels } from '../../models/empty-schema.ts';
+import { finishInSlices, type Steps } from '../../runtime/time-slices.ts';
+import type { Role } from '../../tenancy/principal.ts';
 import { TokenBucket } from '../../runtime/token-bucket.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import { isBuiltInName } from '../built-in-names.ts';
@@ -31,6 +33,11 @@ interface Reloads {
 const reloadRate = { perSecond: 2, burst: 10 };
 const maxReloadingTenants = 10_000;
 
+/** A schema with a longer API takes more than some 30 ms to build. */
+const maxSmallChars = 200_000;
+
+const isLarge = ({ compiled }: PushedSchema): boolean => compiled.typeDefs.length > maxSmallChars;
+
 /** Stands for the record of a tenant that has pushed nothing. */
 const neverPushed: PushedSchema = { version: 0, sdl: '', compiled: noModels };
 
@@ -38,34 +45,43 @@ const neverPushed: PushedSchema = { version: 0, sdl: '', compiled: noModels };
 export class SchemaSelector {
   readonly #deps: Deps;
   readonly #reloads = new LRUCache<string, Reloads>({ max: maxReloadingTenants });
+  /** The last build in the queue. They run one at a time, because each takes tens of megabytes. */
+  #building: Promise<unknown> = Promise.resolve();
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
   /**
-   * Returns a promise only if the schema record must be read. At `/graphql`, a document that is valid without the
+   * Returns a promise only if the schema record must be read, or a large schema built. At `/graphql`, a document that is valid without the
    * tenant's types never looks at that record, so it neither waits for it nor fails with it.
    */
-  select(document: DocumentNode, target: Target): Selection | Promise<Selection> {
+  select(document: DocumentNode, target: Target, role: Role): Selection | Promise<Selection> {
     const { documents, schemas } = this.#deps;
     const { tenant, api, base } = target;
-    if (isIntrospective(document)) return this.#load(document, target);
+    if (isIntrospective(document)) return this.#loadForRole(document, target, role);
     if (api === 'main' && documents.isValid(document, base)) return undefined;
     const pushed = schemas.getFresh(tenant);
-    const fresh = pushed === undefined ? undefined : this.#buildFor(document, target, pushed);
-    return fresh?.validate(document).length === 0 ? fresh : this.#load(document, target);
+    const isCold = pushed && isLarge(pushed) && this.#deps.cache.prepare({ ...target, pushed });
+    const fresh =
+      pushed === undefined || isCold ? undefined : this.#buildFor(document, target, pushed);
+    return fresh?.validate(document).length === 0
+      ? fresh
+      : this.#loadForRole(document, target, role);
   }
 
   /** Returns the tenant's current schema. Rejects if it is not cached and cannot be read. */
   async current(target: Target): Promise<Selection> {
-    return this.#build(target, await this.#find(target.tenant));
+    const pushed = await this.#find(target.tenant);
+    if (pushed && isLarge(pushed)) await this.#prepare(target, pushed);
+    return this.#build(target, pushed);
   }
 
   /** Returns a schema that another gateway has pushed since `known`, if the rate limit allows a reload. */
   async newerThan(known: TenantSchema): Promise<Selection> {
     const pushed = await this.#reload(known.tenant);
     if (!pushed || pushed.version === known.pushed.version) return undefined;
+    if (isLarge(pushed)) await this.#prepare(known, pushed);
     return this.#build(known, pushed);
   }
 
@@ -74,6 +90,30 @@ export class SchemaSelector {
     if (selected.base === base) return selected;
     const rebased = this.#deps.cache.get(selected.tenant, selected.pushed, base, selected.api);
     return (selected.isFallback ? rebased.fallback : undefined) ?? rebased;
+  }
+
+  /** Introspection and the errors of an invalid document need the role's schema too. */
+  async #loadForRole(document: DocumentNode, target: Target, role: Role): Promise<Selection> {
+    const selected = await this.#load(document, target);
+    if (!selected || !isLarge(selected.pushed)) return selected;
+    if (isIntrospective(document) || selected.validate(document).length > 0)
+      await this.#queueBuild(() => selected.visible.prepare(selected.schema, role));
+    return selected;
+  }
+
+  #prepare({ tenant, api, base }: Target, pushed: PushedSchema): Promise<void> {
+    return this.#queueBuild(() => this.#deps.cache.prepare({ tenant, api, base, pushed }));
+  }
+
+  /** `start` returns undefined if there is nothing to build, as after an earlier request for the same schema. */
+  async #queueBuild(start: () => Steps<void> | undefined): Promise<void> {
+    if (!start()) return;
+    const built = this.#building.then(() => {
+      const steps = start();
+      return steps && finishInSlices(this.#deps.clock, steps);
+    });
+    this.#building = built.catch(() => undefined);
+    await built;
   }
 
   async #load(document: DocumentNode, target: Target): Promise<Selection> {
@@ -89,11 +129,14 @@ export class SchemaSelector {
       return this.#withoutModels(target);
     }
     if (!introspects) {
+      if (pushed && isLarge(pushed)) await this.#prepare(target, pushed);
       const known = this.#buildFor(document, target, pushed);
       if (known?.validate(document).length === 0) return known;
     }
-    const latest = await this.#reload(tenant);
-    const selected = this.#buildFor(document, target, latest === undefined ? pushed : latest);
+    const reloaded = await this.#reload(tenant);
+    const latest = reloaded === undefined ? pushed : reloaded;
+    if (latest && isLarge(latest)) await this.#prepare(target, latest);
+    const selected = this.#buildFor(document, target, latest);
     const isEmpty = api === 'app' && selected?.pushed.compiled.models.length === 0;
     if (isEmpty && (isTyped() || (introspects && !hasCustomFields(base)))) throw noSchemaError();
     return selected;

@@ -1,4 +1,5 @@
 import type { DocumentNode, GraphQLError, GraphQLSchema } from 'graphql';
+import type { Steps } from '../../runtime/time-slices.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import { measureDocument, type DocumentMetrics } from '../documents/document-metrics.ts';
 import { validateDocument } from '../documents/documents.ts';
@@ -6,7 +7,7 @@ import { typedSizing, type Sizing } from '../documents/field-sizes.ts';
 import { createRunner, type Runner } from '../execution/runner.ts';
 import { acceptHostContext } from '../extensions/host-context.ts';
 import { servedApi, type Api, type ServedApi } from '../models/endpoints/served-api.ts';
-import { createModelSchema } from '../models/model-schema.ts';
+import { buildModelSchema, createModelSchema } from '../models/model-schema.ts';
 import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts';
 import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
 import { meterListRelations } from './list-relations.ts';
@@ -25,13 +26,13 @@ export interface TenantSchemaOptions {
   readonly onResize: (resized: TenantSchema) => void;
 }
 
+export type Source = Pick<TenantSchema, 'tenant' | 'api' | 'base' | 'pushed'>;
+
 /** The results that are derived from a schema on demand. They are dropped together. */
 interface Derived {
-  readonly visible: VisibleSchemas;
   readonly runner: Runner;
   readonly errors: WeakMap<DocumentNode, readonly GraphQLError[]>;
   readonly metrics: WeakMap<DocumentNode, DocumentMetrics>;
-  roleBytes: number;
   documentBytes: number;
 }
 
@@ -54,17 +55,19 @@ export class TenantSchema {
   readonly served: ServedApi;
   readonly schema: GraphQLSchema;
   readonly isFallback: boolean;
+  readonly visible: VisibleSchemas;
   readonly #options: TenantSchemaOptions;
   readonly #sizing: Sizing;
   readonly #schemaBytes: number;
+  #roleBytes = 0;
   #derived: Derived;
   /** The variant of `withFormerRelations`, once it is needed. Null if there is none. */
   #fallback: TenantSchema | null | undefined;
 
   constructor(
-    source: Pick<TenantSchema, 'tenant' | 'api' | 'base' | 'pushed'>,
+    source: Source,
     options: TenantSchemaOptions,
-    variant?: ServedApi,
+    parts: Partial<Pick<TenantSchema, 'served' | 'schema' | 'isFallback'>> = {},
   ) {
     const { pushed } = source;
     this.tenant = source.tenant;
@@ -72,10 +75,10 @@ export class TenantSchema {
     this.base = source.base;
     this.pushed = pushed;
     this.#options = options;
-    this.served = variant ?? servedApi(this.api, this.base, pushed.compiled);
-    this.isFallback = variant !== undefined;
+    this.served = parts.served ?? servedApi(this.api, this.base, pushed.compiled);
+    this.isFallback = parts.isFallback ?? false;
     const { base, compiled } = this.served;
-    this.schema = createModelSchema(base, compiled);
+    this.schema = parts.schema ?? createModelSchema(base, compiled);
     this.#sizing = typedSizing(this.schema, base, compiled);
     meterListRelations(this.schema, compiled, {
       sizing: this.#sizing,
@@ -83,17 +86,26 @@ export class TenantSchema {
     });
     if (options.isExtended) acceptHostContext(this.schema, base);
     this.#schemaBytes = estimateSchemaBytes(this.schema, base, pushed);
+    this.visible = createVisibleSchemas(options.introspection, (roleSchema) => {
+      this.#roleBytes += estimateRoleBytes(roleSchema);
+      options.onResize(this);
+    });
     this.#derived = this.#createDerived();
+  }
+
+  /** Like the constructor, but can pause. */
+  static *build(source: Source, options: TenantSchemaOptions): Steps<TenantSchema> {
+    const served = servedApi(source.api, source.base, source.pushed.compiled);
+    yield;
+    const schema = yield* buildModelSchema(served.base, served.compiled);
+    yield;
+    return new TenantSchema(source, options, { served, schema });
   }
 
   /** The estimated memory use. It never shrinks when a document is garbage collected, so it errs on the high side. */
   get bytes(): number {
-    const { roleBytes, documentBytes } = this.#derived;
-    return this.#schemaBytes + roleBytes + documentBytes + (this.#fallback?.bytes ?? 0);
-  }
-
-  get visible(): VisibleSchemas {
-    return this.#derived.visible;
+    const { documentBytes } = this.#derived;
+    return this.#schemaBytes + this.#roleBytes + documentBytes + (this.#fallback?.bytes ?? 0);
   }
 
   get runner(): Runner {
@@ -111,7 +123,10 @@ export class TenantSchema {
       const compiled = withFormerRelations(this.served.compiled);
       const options = { ...this.#options, onResize: () => this.#options.onResize(this) };
       this.#fallback = compiled
-        ? new TenantSchema(this, options, { ...this.served, compiled })
+        ? new TenantSchema(this, options, {
+            served: { ...this.served, compiled },
+            isFallback: true,
+          })
         : null;
     }
     return this.#fallback ?? undefined;
@@ -137,19 +152,12 @@ export class TenantSchema {
   }
 
   #createDerived(): Derived {
-    const { introspection, compiled, onResize } = this.#options;
-    const visible = createVisibleSchemas(introspection, (roleSchema) => {
-      derived.roleBytes += estimateRoleBytes(roleSchema);
-      onResize(this);
-    });
-    const derived: Derived = {
-      visible,
-      runner: createRunner(visible, this.schema, compiled),
+    this.visible.clear();
+    return {
+      runner: createRunner(this.visible, this.schema, this.#options.compiled),
       errors: new WeakMap(),
       metrics: new WeakMap(),
-      roleBytes: 0,
       documentBytes: 0,
     };
-    return derived;
   }
 }

@@ -1,7 +1,10 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { executeSync, getIntrospectionQuery, parse } from 'graphql';
+import { validateDocument } from '../../../src/graphql/documents/documents.ts';
 import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
+import { decodeValues } from '../../../src/graphql/models/reads/decode-values.ts';
 import { createExecutableSchema } from '../../../src/graphql/schema.ts';
+import { TenantSchema } from '../../../src/graphql/tenant-schemas/tenant-schema.ts';
 import { Admission } from '../../../src/quotas/admission.ts';
 import { defaultBudgetLimits, GatewayBudget } from '../../../src/quotas/gateway-budget.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
@@ -66,6 +69,64 @@ describe.each([
       { extensions: { code: 'LIMIT_EXCEEDED', outcome: 'UNKNOWN', retryable: false } },
     ]);
   });
+});
+
+test.each([
+  ['repeat too many bytes', 'JSON', `[${times(100, () => '$v')}]`, 'x'.repeat(20_000)],
+  ['have too many input objects', 'CreateOrderInput', '', { lines: times(100_000, () => ({})) }],
+])('variables that %s are refused before anything runs', async (problem, type, value, v) => {
+  const { ask } = await start({ bytes: 4_000_000 });
+  const field = value
+    ? `put(keyspace: "Order", key: "2", value: ${value}) { writeId }`
+    : 'createOrder(input: $v) { id }';
+  const { errors } = await ask('a', `mutation($v: ${type}!) { ${field} }`, { v });
+  expect(errors).toMatchObject([
+    { message: expect.stringContaining(problem), extensions: { outcome: 'NONE' } },
+  ]);
+});
+
+test('the errors that are cached with a document keep no stack, and many lines are not counted', async () => {
+  const schema = createExecutableSchema({});
+  const [error] = validateDocument(schema, parse('{ unknown }'));
+  expect(error.stack).not.toContain(' at ');
+  const { ask } = await start({});
+  const [near, far] = await Promise.all(
+    [10, 5_000].map((lines) => ask('a', `${'\n'.repeat(lines)}{ unknown }`)),
+  );
+  expect(near.errors[0].locations).toEqual([{ line: 11, column: 3 }]);
+  expect([far.code, far.errors[0].locations]).toEqual(['GRAPHQL_VALIDATION_FAILED', undefined]);
+});
+
+test('an embedded value takes no memory for the fields that it lacks', async () => {
+  const fields = times(100, (n) => `f${n}: Int`).join(' ');
+  const wide = `type Wide { ${fields} size: Int! @default(value: 3) name: String! }
+    type Box @model { id: ID! items: [Wide] }`;
+  const { shape } = pushedSchema(wide).compiled.models[0];
+  const { items } = decodeValues(
+    shape,
+    JSON.stringify({ items: [{ name: 'a', f1: 1, other: 2 }] }),
+  );
+  expect(Object.keys(items[0])).toEqual(['name', 'f1']);
+  expect([items[0].f1, items[0].f2, items[0].size]).toEqual([1, null, 3]);
+  expect(() => decodeValues(shape, '{"items":[{}]}')).toThrow('is required');
+});
+
+test('a large schema is built in slices, once for concurrent requests', async () => {
+  const fields = times(10, (n) => `f${n}: Int`).join(' ');
+  const large = times(50, (n) => `type M${n}x @model { id: ID! ${fields} }`).join('\n');
+  const { ask } = await startModels({ a: large }, { mode: 'production' });
+  const build = jest.spyOn(TenantSchema, 'build');
+  const queries = ['{ m1x(id: "1") { id } }', '{ __type(name: "M1x") { name } }', '{ m1x }'];
+  const replies = await Promise.all(queries.map((query) => ask('a', query)));
+  expect(replies.map(({ code }) => code)).toEqual([
+    undefined,
+    undefined,
+    'GRAPHQL_VALIDATION_FAILED',
+  ]);
+  expect(build).toHaveBeenCalledTimes(1);
+  const [source, options] = build.mock.calls[0];
+  build.mockRestore();
+  expect([...TenantSchema.build(source, options)].length).toBeGreaterThan(500);
 });
 
 describe('an event of a subscription', () => {

@@ -9,6 +9,7 @@ import type {
 } from '../../../models/model.ts';
 import { modelNames } from '../../../models/names.ts';
 import { removedNamesAfter } from '../evolution/removed-names.ts';
+import { finish, type Steps } from '../../../runtime/time-slices.ts';
 import { printApi } from './api/print-api.ts';
 import { withCascades } from './cascades.ts';
 import { warnOfPatterns } from './checks.ts';
@@ -49,11 +50,15 @@ interface CompileOptions {
  * Compiles a tenant's schema file, or returns its problems in the order of the file. `baseSchema` is the API that the
  * result extends, including the operator's extensions. `previous` is the tenant's schema, whose stored names it keeps.
  */
-export function compileSchema(
+export function compileSchema(...args: Parameters<typeof compileInSteps>): CompileResult {
+  return finish(compileInSteps(...args));
+}
+
+export function* compileInSteps(
   sdl: string,
   baseSchema: GraphQLSchema,
   { allowsEmpty = false, previous, restored }: CompileOptions = {},
-): CompileResult {
+): Steps<CompileResult> {
   const source = withoutBom(sdl);
   const problems = new Problems(source);
   if (!checkText(source, problems, { allowsEmpty })) return { problems: problems.list() };
@@ -62,8 +67,10 @@ export function compileSchema(
   try {
     const document = parseSource(source, problems);
     if (document && checkSize(document, problems)) {
+      yield;
       const declarations = readDeclarations(document, problems);
       const declared = readModels(declarations, baseSchema, problems);
+      yield;
       checkForgottenModels(declared, declarations, problems);
       const naming = readNaming(
         declarations,
@@ -74,7 +81,9 @@ export function compileSchema(
       const stored = problems.count === 0 ? withStoredNames(declared, deps) : [];
       if (problems.count === 0) {
         const models = withQueriedDefaults(stored.map(({ model }) => model));
+        yield;
         const api = printApi(stored, declarations);
+        yield;
         const compiled = keepNames(withTakenNames(models, api), naming.storedNames, previous);
         if (previous && !restored)
           checkRestoredFields(models, { previous, declarations, problems });

@@ -1,15 +1,19 @@
 import type { GraphQLSchema } from 'graphql';
 import { StoreError } from '../../../errors.ts';
 import { typeNameOf } from '../../../models/names.ts';
+import { finishInSlices } from '../../../runtime/time-slices.ts';
 import { isSameJson } from '../../../service/schemas/model-state.ts';
 import { schemaRefused } from '../../../service/schemas/push-errors.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { MutationResolvers } from '../../resolver-types.generated.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
-import { compileSchema } from '../compile/compile-schema.ts';
+import { compileInSteps } from '../compile/compile-schema.ts';
 import { locateModel } from '../compile/locate-model.ts';
 import { readEarlierSchemas } from './earlier-schemas.ts';
 import { reviewSchema } from './review.ts';
+
+/** Budget bytes for each character of a schema file. The generated API is some twenty times as long. */
+const bytesPerChar = 20;
 
 /** `baseSchema` returns the API without any tenant's models, which `info.schema` may have. */
 export function pushMutations(
@@ -24,7 +28,12 @@ export function pushMutations(
       for (const { name } of published?.compiled.models ?? []) authorizeKeyspace(principal, name);
       const fromVersion = orUndefined(args.fromVersion);
       const earlier = await readEarlierSchemas(context, published, { sdl, fromVersion });
-      const result = compileSchema(sdl, baseSchema(), { allowsEmpty: force, ...earlier });
+      // It is held until the request ends, because the push keeps the compiled schema.
+      context.reservation.growWithin(
+        Math.min(context.admission.budget.maxWorkBytes, bytesPerChar * sdl.length),
+      );
+      const steps = compileInSteps(sdl, baseSchema(), { allowsEmpty: force, ...earlier });
+      const result = await finishInSlices(context.clock, steps);
       if ('problems' in result) throw schemaRefused(result.problems);
       const { compiled, warnings } = result;
       if (force && !dryRun) await marker?.before(principal, 'a forced push');

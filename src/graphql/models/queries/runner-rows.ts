@@ -28,8 +28,8 @@ export function decodedBytes(value: unknown): number {
   if (typeof value === 'string') return 24 + 2 * value.length;
   if (typeof value !== 'object' || value === null) return 16;
   let bytes = 32;
-  if (Array.isArray(value)) for (const item of value) bytes += decodedBytes(item);
-  else for (const name in value) bytes += decodedBytes((value as Row['values'])[name]);
+  for (const member of Array.isArray(value) ? value : Object.values(value))
+    bytes += decodedBytes(member);
   return bytes;
 }
 

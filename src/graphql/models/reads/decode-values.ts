@@ -11,7 +11,7 @@ import { memoize } from '../../../runtime/memoize.ts';
 import { elementSpans, memberSpans, rootSource, type JsonSource } from '../../../json/source.ts';
 import { RawJson } from '../../../json/raw.ts';
 
-/** The fields of a record or an embedded object, as GraphQL serializes them. Every field of the type is present. */
+/** The fields of a record or an embedded object, as GraphQL serializes them. Every field of the type is present, but an embedded object may inherit those that are not stored. */
 export type Values = Readonly<Record<string, unknown>>;
 
 /** A stored value that does not fit its type. The message continues a sentence whose subject is the field. */
@@ -47,12 +47,47 @@ function parseStored(shape: RecordShape, text: string): Stored {
   return { value: JSON.parse(text), source: hasJsonFields(shape) ? rootSource(text) : undefined };
 }
 
-function decodeObject(shape: RecordShape, fields: readonly Field[], stored: Stored): Values {
+/** An embedded type's fields by name, its required ones, and the values of the others if they are not stored. */
+const blanksOf = memoize((shape: RecordShape) =>
+  memoize((fields: readonly Field[]) => {
+    const required = fields.filter((one) => one.isRequired && one.defaultValue === undefined);
+    const optional = fields.filter((field) => !required.includes(field));
+    const blank = { ...decodeObject(shape, optional, { value: {}, source: undefined }) };
+    return { byName: new Map(fields.map((field) => [field.name, field])), required, blank };
+  }),
+);
+
+/** A list of 80,000 empty objects fits in one record, so the work must not grow with the fields of their type. */
+function decodeEmbedded(shape: RecordShape, fields: readonly Field[], stored: Stored): Values {
+  const names =
+    fields.length > maxDenseFields && isObject(stored.value) && Object.keys(stored.value);
+  if (!names || 4 * names.length + maxDenseFields >= fields.length)
+    return decodeObject(shape, fields, stored);
+  const { byName, required, blank } = blanksOf(shape)(fields);
+  const given = names.flatMap((name) => byName.get(name) ?? []);
+  return decodeObject(
+    shape,
+    [...new Set([...required, ...given])],
+    stored,
+    Object.create(blank) as Record<string, unknown>,
+  );
+}
+
+const maxDenseFields = 8;
+
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function decodeObject(
+  shape: RecordShape,
+  fields: readonly Field[],
+  stored: Stored,
+  values: Record<string, unknown> = {},
+): Values {
   const { value, source } = stored;
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw mismatch('an object', value);
+  if (!isObject(value)) throw mismatch('an object', value);
   const spans = source && memberSpans(source.text, source.span);
-  const values: Record<string, unknown> = {};
   for (const field of fields) {
     const { name } = field;
     const span = spans?.get(name);
@@ -93,7 +128,7 @@ function decodeNullable(
       if (shape.enums[type.name]?.includes(value as string)) return value;
       throw mismatch(`a value of the enum ${type.name}`, value);
     case 'object':
-      return decodeObject(shape, shape.objects[type.name] ?? [], stored);
+      return decodeEmbedded(shape, shape.objects[type.name] ?? [], stored);
     case 'list':
       return Object.freeze(
         decodeList(shape, { type: type.item, isRequired: type.isItemRequired }, stored),

@@ -29,6 +29,12 @@ export function parsePage(text: string | null, shared: SharedPages = new SharedP
   return Object.assign(shared, { text: isLarge ? '' : text, rows, cells }).cells;
 }
 
+/** Keys are often kept longer than their values. */
+function keyOf(quoted: string, row: string): string {
+  const key = quoted.slice(1, -1);
+  return row.length > 512 ? detached(key) : key;
+}
+
 function parseRow(row: string): Cells[number] {
   const fields = new FieldReader(row);
   const digest = BigInt(fields.next());
@@ -37,7 +43,7 @@ function parseRow(row: string): Cells[number] {
   const quoted = fields.next();
   const stored = { cell: fields.cell(), digest, promised };
   return {
-    key: quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1),
+    key: quoted.includes('\\') ? (JSON.parse(quoted) as string) : keyOf(quoted, row),
     stored: emptied === 0 ? stored : { ...stored, emptied },
   };
 }
