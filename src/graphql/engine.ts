@@ -239,6 +239,8 @@ function createExecution(
     try {
       const entering = quotaGate.enter(operation);
       release = entering instanceof Promise ? await entering : entering;
+      const turn = turnToRun(original);
+      if (turn) await turn;
       const context = hasMultipleSessions(original)
         ? await mergeIncomingSessions(original)
         : original;
@@ -256,6 +258,17 @@ function createExecution(
       release?.();
     }
   };
+}
+
+/** A request of fewer bytes is not worth a turn. A larger one takes up to 1 ms for this many, to validate and merge. */
+const largeRequest = { minBytes: 65_536, bytesPerMs: 8_192 };
+
+/** Keeps large requests that arrive together from running in one turn of the event loop. */
+function turnToRun({ reservation, unreservedBytes, clock }: Operation['context']) {
+  const bytes = reservation.bytes + unreservedBytes;
+  return bytes < largeRequest.minBytes
+    ? undefined
+    : takeSlice(clock, bytes / largeRequest.bytesPerMs);
 }
 
 /** Tracks open subscriptions so that shutdown can end them. */
