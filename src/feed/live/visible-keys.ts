@@ -1,4 +1,30 @@
 import { compareKeys } from '../../placement/key-order.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
+
+/** The memory of the keys of all subscriptions. */
+export interface KeyPool {
+  bytes: number;
+  readonly maxBytes: number;
+}
+
+const processPool: KeyPool = { bytes: 0, maxBytes: heapShareBytes() / 2 };
+/** Keys up to this size are part of what a subscription is charged when it opens. */
+const freeBytes = 8_192;
+const bytesOf = (key: string): number => 64 + 2 * key.length;
+
+/** The owners replace their keys on every seed and have no moment at which they close them. */
+const collected = new FinalizationRegistry<Usage>((usage) => resize(usage, -usage.bytes));
+
+interface Usage {
+  readonly pool: KeyPool;
+  bytes: number;
+}
+
+function resize(usage: Usage, change: number): void {
+  const before = Math.max(usage.bytes, freeBytes);
+  usage.bytes += change;
+  usage.pool.bytes += Math.max(usage.bytes, freeBytes) - before;
+}
 
 /**
  * Tracks which keys a subscriber can currently see. A change carries only the new state, so this is how the feed tells
@@ -7,11 +33,14 @@ import { compareKeys } from '../../placement/key-order.ts';
 export class VisibleKeys {
   readonly #isVisible = new Map<string, boolean>();
   readonly #maxKeys: number;
+  readonly #usage: Usage;
   /** Every visible key up to this one is tracked. Undefined means all keys. */
   #completeUpTo: string | undefined;
 
-  /** Past `maxKeys`, every key becomes unknown. */
-  constructor(maxKeys = 10_000) {
+  /** Past `maxKeys`, or if the pool has no room for another, every key becomes unknown. */
+  constructor(maxKeys = 10_000, pool = processPool) {
+    this.#usage = { pool, bytes: 0 };
+    collected.register(this, this.#usage);
     this.#maxKeys = maxKeys;
   }
 
@@ -25,9 +54,14 @@ export class VisibleKeys {
   }
 
   record(key: string, isVisible: boolean): void {
-    if (this.#isVisible.size >= this.#maxKeys) this.forget();
+    const { pool, bytes } = this.#usage;
+    const grows = isVisible ? !this.#isVisible.has(key) : !this.#covers(key);
+    const isFull = grows && bytes > freeBytes && pool.bytes >= pool.maxBytes;
+    if (isFull || this.#isVisible.size >= this.#maxKeys) this.forget();
+    const { size } = this.#isVisible;
     if (!isVisible && this.#covers(key)) this.#isVisible.delete(key);
     else this.#isVisible.set(key, isVisible);
+    resize(this.#usage, (this.#isVisible.size - size) * bytesOf(key));
   }
 
   /** Returns false if either side does not know all of its keys. */
@@ -44,6 +78,7 @@ export class VisibleKeys {
 
   forget(): void {
     this.#isVisible.clear();
+    resize(this.#usage, -this.#usage.bytes);
     this.#completeUpTo = '';
   }
 
