@@ -18,6 +18,8 @@ export interface DocumentSchema {
   readonly fixedFields?: readonly string[];
   /** The fields that a gateway sets to the time of the write. */
   readonly timeFields?: readonly string[];
+  /** If true, the write deletes the record that `checkBefore` has found, even if its first read missed it. */
+  readonly deletesRecord?: boolean;
   /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */
   checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];

@@ -238,7 +238,7 @@ function applyToRecord(
   const { by } = step;
   schema.checkBefore(previous, by.once !== undefined && by.hasRecord(by.once));
   const edits = step.edits === 'PUT' ? step.edits : schema.completeEdits(previous, step.edits);
-  const basis = previous === null ? undefined : step.basis;
+  const basis = previous === null || schema.deletesRecord ? undefined : step.basis;
   const after = applyChange(before, { ...step, edits, basis });
   return hasRoot(after) ? after : clearDocument(after, by);
 }

@@ -37,6 +37,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
   const { ref, shape, action } = change;
   return {
     fixedFields: fixedFieldsOf(shape),
+    deletesRecord: action === 'delete',
     timeFields: timeFieldsOf(shape),
     checkBefore(before, isRetry) {
       // Another attempt of this write may be what created or deleted the record.

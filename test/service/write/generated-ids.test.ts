@@ -251,6 +251,19 @@ test('anti-entropy marks a version whose gateway could not, so that a cut-off re
   expect(JSON.parse(entry.live[0].value)).toMatchObject({ owner: 'bob', title: 'second' });
 });
 
+test.each(['eu-1', 'eu-2', 'eu-3'])(
+  'a deletion at ONE removes a record that %s lacks',
+  async (id) => {
+    const { bench, send, heal, read } = await open();
+    bench.replica(id).only('swap', 'refuse');
+    await send('eu', creation, 'QUORUM');
+    await bench.clock.advance(1_000);
+    await heal();
+    await send('eu', deletion, 'ONE');
+    expect(await read()).toBeUndefined();
+  },
+);
+
 test('a write that needs consensus finds the record that its session has created', async () => {
   const { bench, placed, send, cellAt } = await open();
   const [holder, ...others] = placed.targets
