@@ -1,10 +1,12 @@
-import { ordinaryPart, registerOf, type Cell, type Sibling } from '../causality/cell.ts';
+import { ordinaryPart, pastOf, registerOf, type Cell, type Sibling } from '../causality/cell.ts';
+import { PI } from '../causality/dot.ts';
+import { creationDot } from '../merging/document.ts';
 import { mergedVersions } from '../merging/merged-cell.ts';
 import { memoize } from '../runtime/memoize.ts';
 import { committedView } from '../transactions/committed-view.ts';
 import type { IndexCatalog } from './definition.ts';
 import { parseValue } from './encoding.ts';
-import { termsOf, type TermsOf } from './terms.ts';
+import { mergedTermsOf, termsOf, type TermsOf } from './terms.ts';
 
 /**
  * Returns the distinct terms under which a replica lists a cell, sorted. They depend only on the catalog and the cell,
@@ -17,25 +19,38 @@ import { termsOf, type TermsOf } from './terms.ts';
 export function termsOfCell(
   catalog: IndexCatalog,
   cell: Cell,
-  compute: TermsOf = termsOf,
+  compute?: TermsOf,
 ): readonly string[] {
   if (catalog.indexes.length === 0) return [];
   const cached = cacheOf(cell);
   const fingerprint = fingerprintOf(catalog);
   if (cached.fingerprint === fingerprint && cached.compute === compute) return cached.terms;
   const terms = new Set<string>();
+  const termsFor = compute ?? storedTermsOf(catalog, cell);
   for (const { value } of listedVersions(catalog, cell)) {
     if (value === null) continue;
     const parsed = parseValue(value);
-    for (const index of catalog.indexes) for (const term of compute(index, parsed)) terms.add(term);
+    for (const index of catalog.indexes)
+      for (const term of termsFor(index, parsed)) terms.add(term);
   }
   return Object.assign(cached, { fingerprint, compute, terms: [...terms].sort() }).terms;
 }
 
+/**
+ * Concurrent additions can each keep a list within the limits, and pass them together. Every element that an actor has
+ * added was in that actor's latest version, so one allowance per actor covers the merged list.
+ */
+function storedTermsOf({ merges }: IndexCatalog, cell: Cell): TermsOf {
+  if (!merges) return termsOf;
+  const actors = [...pastOf(cell).keys()].filter((one) => one !== PI && one !== creationDot.actor);
+  return mergedTermsOf[Math.min(actors.length, mergedTermsOf.length) - 1] ?? termsOf;
+}
+
 /** The same cell is written to N replicas, and each has its own copy of the catalog. */
-const cacheOf = memoize<Cell, { fingerprint: string; compute: TermsOf; terms: readonly string[] }>(
-  () => ({ fingerprint: '', compute: termsOf, terms: [] }),
-);
+const cacheOf = memoize<
+  Cell,
+  { fingerprint: string; compute?: TermsOf | undefined; terms: readonly string[] }
+>(() => ({ fingerprint: '', terms: [] }));
 
 const fingerprintOf = memoize((catalog: IndexCatalog) => JSON.stringify(catalog));
 

@@ -65,6 +65,18 @@ export type TermsOf = (index: IndexDefinition, value: unknown) => readonly strin
  */
 export const termsOf: TermsOf = (index, value) => expandedTerms(index, value, indexLimits);
 
+/** Returns whether `termsOf` yields an overflow term. */
+export function overflows(index: IndexDefinition, value: unknown): boolean {
+  return termsOf(index, value).some((term) => isOverflowTerm(index, term));
+}
+
+/** At position n, `termsOf` for a document that has merged the lists of n + 1 writers, each within the limits. */
+export const mergedTermsOf = Array.from({ length: indexLimits.listWriters }, (_, more): TermsOf => {
+  const { listEntries, listChars } = indexLimits;
+  const limits = { listEntries: (more + 1) * listEntries, listChars: (more + 1) * listChars };
+  return (index, value) => expandedTerms(index, value, limits);
+});
+
 /** Like `termsOf`, for a list of any length. */
 export const allTermsOf: TermsOf = (index, value) =>
   expandedTerms(index, value, { listEntries: Infinity, listChars: Infinity });

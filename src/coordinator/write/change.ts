@@ -43,6 +43,8 @@ export interface MergingChange {
   readonly found?: Cell;
   /** If set, the document exists only while its root object does. See `hasRoot`. */
   readonly schema?: DocumentSchema;
+  /** Like `DocumentSchema.checkResult`, for a limit of the writer's role. */
+  readonly checkLists?: DocumentSchema['checkResult'] | undefined;
   readonly maxValueBytes: number;
   readonly keyspace: string;
 }

@@ -280,6 +280,7 @@ function checkDocument(
   checkSize(value, merging);
   checkPathChars(parts.reduce((sum, { at }) => sum + at.length, 0));
   merging.schema?.checkResult(previous, value);
+  merging.checkLists?.(previous, value);
 }
 
 function checkSize(value: string, { keyspace, maxValueBytes: limit }: MergingChange): void {

@@ -87,10 +87,10 @@ export class FieldChecker {
     const result = compilePattern(source);
     if (!('pattern' in result)) throw new Error(`a stored pattern does not compile: ${source}`);
     const { size, test } = result.pattern;
-    const maxLength = Math.floor(this.#stepsLeft / size);
+    const maxLength = Math.floor(this.#stepsLeft / size) - 1;
     if (value.length > maxLength)
-      return `Is too long to match against its pattern (limit ${maxLength} characters in this write).`;
-    this.#stepsLeft -= value.length * size;
+      return `Is too long to match against its pattern (limit ${Math.max(0, maxLength)} characters in this write).`;
+    this.#stepsLeft -= (value.length + 1) * size;
     return test(value) ? undefined : (message ?? `Must match the pattern ${source}.`);
   }
 }

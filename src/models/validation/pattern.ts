@@ -7,7 +7,7 @@ export const patternLimits = {
   length: 500,
   /** Instructions of the compiled program. A repetition such as `{100}` multiplies them. */
   size: 1_000,
-  /** Per write. Each character that a pattern reads costs as many steps as the pattern has instructions. */
+  /** Per write. Each character of a value, and its end, costs as many steps as the pattern has instructions. */
   steps: 2_000_000,
 } as const;
 

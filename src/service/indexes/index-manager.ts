@@ -1,4 +1,4 @@
-import { StoreError } from '../../errors.ts';
+import { badInput, StoreError } from '../../errors.ts';
 import { checkIndex } from '../../indexing/definition.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
 import type { Directory } from '../keyspaces/directory.ts';
@@ -7,6 +7,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { checkNotModelIndex } from '../keyspaces/model-guards.ts';
 import { fenceOlderGateways } from '../keyspaces/older-gateways.ts';
 import { requestTimes } from '../request/request-plan.ts';
+import { findMisfits } from '../schemas/stored-data.ts';
 import type { Caller, IndexAdministration } from '../store.ts';
 import type { ClaimBuilder } from '../unique/claim-builder.ts';
 import type { ClaimCleaner } from '../unique/claim-cleaner.ts';
@@ -22,6 +23,7 @@ import type { Index, IndexRef } from './index-api.ts';
 import type { IndexBuilder, IndexBuildSettings } from './index-builder.ts';
 import { findIndex, requireIndex } from './index-lookup.ts';
 import { countSkipped, readBuildStatus, type IndexRequest } from './index-status.ts';
+import { listLimits, storedListCheckOf } from './overflow-check.ts';
 import { verifyPage, type VerifyDeps } from './verify.ts';
 
 export interface IndexManagerDeps extends VerifyDeps {
@@ -47,7 +49,9 @@ export class IndexManager implements IndexAdministration {
   async createIndex({ tenant }: Caller, name: string, input: IndexInput): Promise<Index> {
     checkIndex(input);
     const { directory, builder, coordinator, settings } = this.#deps;
-    const keyspace = await this.add(await this.#reload(tenant, name), input);
+    const existing = await this.#reload(tenant, name);
+    await this.#checkStoredLists(existing, input);
+    const keyspace = await this.add(existing, input);
     const created = requireIndex(keyspace, input.name);
     const built = builder.build(keyspace).then(() => directory.reload(tenant, name));
     // The index exists now, so a failure to read its state must not fail the request.
@@ -55,6 +59,19 @@ export class IndexManager implements IndexAdministration {
       () => undefined,
     );
     return latest?.indexes?.find(({ id }) => id === created.id) ?? created;
+  }
+
+  /** Reads every key, but only if users can write the list. Throws BAD_USER_INPUT. */
+  async #checkStoredLists(keyspace: Keyspace, input: IndexInput): Promise<void> {
+    const check = storedListCheckOf(input, keyspace.rules);
+    if (!check) return;
+    checkCanAdd(keyspace.name, keyspace.indexes ?? [], input);
+    const deps = { ...this.#deps, onPage: () => Promise.resolve() };
+    const found = await findMisfits(deps, keyspace, check);
+    if (!found) return;
+    const keys = `${JSON.stringify(found.ids)}${found.hasMore ? ' and others' : ''}`;
+    const message = `Cannot create index "${input.name}": the keys ${keys} have lists that are too long for it (${listLimits}), so every query would read them. ${found.hint}`;
+    throw badInput(message, 'fields');
   }
 
   /**

@@ -1,4 +1,4 @@
-import { badInput } from '../../errors.ts';
+import { badInput, StoreError } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
 import { checkPointer } from '../../merging/path-checks.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -58,7 +58,7 @@ export function checkValue(keyspace: Keyspace, value: string): string {
 /** A typed mutation can also edit a plain value, by consensus, and may change nothing. */
 export function checkEdits(
   keyspace: Keyspace,
-  { changes, record }: Pick<UpdateArguments, 'changes' | 'record'>,
+  { key, changes, record }: Pick<UpdateArguments, 'key' | 'changes' | 'record'>,
 ): readonly Edit[] {
   const { merges, consensus } = policies[keyspace.conflicts];
   if (!(record ? consensus : merges)) {
@@ -67,12 +67,34 @@ export function checkEdits(
   }
   if (changes.length === 0 && !record)
     throw badInput('Argument "changes" must not be empty.', 'changes');
+  if (record && changes.length > maxBatchSize) throw tooManyChangesError(keyspace, key, changes);
   checkCount(changes.length, 'changes');
   for (const { path, min = -Infinity, max = Infinity } of changes) {
     checkPointer(path);
     if (min > max) throw badInput(`An increment's min ${min} is above its max ${max}.`, 'min');
   }
   return changes;
+}
+
+/** A typed mutation has no argument `changes`, so the error names the set that has most of them. */
+function tooManyChangesError(
+  { name }: Keyspace,
+  key: string,
+  changes: readonly Edit[],
+): StoreError {
+  const groups = [...Map.groupBy(changes, ({ path }) => path.slice(1))];
+  const [path] = groups.reduce((most, next) => (next[1].length > most[1].length ? next : most));
+  const message = `The update has too many changes, most of them to field "${path}": ${changes.length} (limit ${maxBatchSize}). Each added or removed element counts as one. Split them across several updates.`;
+  const fields = [{ path, message: `One update can make at most ${maxBatchSize} changes.` }];
+  const details = {
+    field: path,
+    fields,
+    keyspace: name,
+    key,
+    limit: maxBatchSize,
+    value: changes.length,
+  };
+  return new StoreError('BAD_USER_INPUT', message, details);
 }
 
 export function checkCount(count: number, field: string): void {

@@ -2,6 +2,7 @@ import { StoreError } from '../../errors.ts';
 import type { CompiledSchema } from '../../models/model.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { checkCanAdd } from '../indexes/catalog-changes.ts';
+import { storedListCheckOf } from '../indexes/overflow-check.ts';
 import { checkSettings } from '../keyspaces/keyspace-record.ts';
 import { checkLeaderRegion, checkRegions } from '../keyspaces/keyspace-regions.ts';
 import { findUnreachable, type PropagationDeps } from '../keyspaces/propagation.ts';
@@ -95,8 +96,11 @@ export async function findDataProblems(
       !published || !isSameJson(shapeToStore(published.shape, existing), existing.model);
     const check = review.recordCheckFor(model, isUnchecked);
     if (check) problems.push(await findMisfits(deps, existing, check));
-    for (const index of addedIndexes)
+    for (const index of addedIndexes) {
       if (index.unique) problems.push(await findDuplicates(deps, existing, index));
+      const checkLists = storedListCheckOf(index, existing.rules);
+      if (checkLists) problems.push(await findMisfits(deps, existing, checkLists));
+    }
   }
   return problems.filter((problem) => problem !== undefined);
 }

@@ -2,6 +2,7 @@ import { uncertainName } from '../../causality/write-id.ts';
 import { combineReceipts } from '../../coordinator/receipt.ts';
 import { StoreError } from '../../errors.ts';
 import { mapInSlices } from '../../runtime/time-slices.ts';
+import { inTurn } from '../records/validation-turns.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
@@ -87,7 +88,8 @@ async function runOnOneKey(
   key: TransactionKey & Retry,
 ): Promise<TransactionResult> {
   const { coordinator, intents } = deps;
-  const step = prepareStep(deps, scope, key);
+  const turn = inTurn(coordinator.clock, scope.keyspace, () => prepareStep(deps, scope, key));
+  const step = turn instanceof Promise ? await turn : turn;
   const { write, expect } = step;
   const transaction =
     key.idempotencyKey === undefined

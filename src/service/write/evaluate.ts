@@ -175,6 +175,8 @@ function decideChange(encounter: Encounter): Step {
   if (denial) return refuse(denial === 'stale' ? staleContextError(before) : guard.denial());
   const obstacle = findObstacle(encounter);
   if (obstacle) return obstacle;
+  const { value } = encounter.change;
+  if (value !== null) write.checkLists?.(before.live[0]?.value ?? null, value);
   const result = { applied: true, overwritten: countOverwritten(encounter) };
   const outcome = outcomeOf(write, result);
   return { kind: 'write', result, draft: outcome ? { ...draft(), outcome } : draft() };
@@ -277,7 +279,13 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
     ? checkReplacement(shape, { key, before: stored, value: change.value })
     : checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author);
   if (error) return refuse(error);
-  checkRecord(shape, declaredRecord(shape, change.value), key);
+  // The other fields have passed already, and their patterns can be costly.
+  const stamps = {
+    ...shape,
+    fields: shape.fields.filter(({ setTo }) => setTo),
+    queriedDefaults: [],
+  };
+  checkRecord(stamps, declaredRecord(stamps, change.value), key);
   return undefined;
 }
 

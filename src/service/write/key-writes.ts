@@ -2,6 +2,7 @@ import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer
 import { StoreError } from '../../errors.ts';
 import { mapInSlices } from '../../runtime/time-slices.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
+import { inTurn } from '../records/validation-turns.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import { withLevel } from '../request/request-plan.ts';
 import { failedItem, type RequestScope } from '../request/request-scope.ts';
@@ -39,7 +40,9 @@ export async function writeOne(
   write: Write,
 ): Promise<StoreWriteResult> {
   const scope = await deps.requests.startWrite(caller, write, options);
-  const { result, addTo } = await apply(deps, scope, write);
+  const { result, addTo } = await inTurn(deps.coordinator.clock, scope.keyspace, () =>
+    apply(deps, scope, write),
+  );
   return deps.requests.finish(scope, addTo(scope.session), result);
 }
 
@@ -119,7 +122,9 @@ export async function writeIfExpected(
   const scope = await requests.startWrite(caller, args, linearizable);
   const { keyspace, resolved, session } = scope;
   const value = args.value === undefined ? null : checkValue(keyspace, args.value);
-  const prepared = prepareWrite(deps, scope, { args, value, fingerprintExtras: [args.expect] });
+  const request = { args, value, fingerprintExtras: [args.expect] };
+  const turn = inTurn(deps.coordinator.clock, keyspace, () => prepareWrite(deps, scope, request));
+  const prepared = turn instanceof Promise ? await turn : turn;
   const expect = verifyExpectation(deps.signer, keyspace, args);
   const { keepChildren } = args;
   const writing = writeVersion(deps.coordinator, { ...prepared, expect, keepChildren });

@@ -15,6 +15,7 @@ import type { RequestScope } from '../request/request-scope.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { retryable, writeIdOf, type Retryable } from './idempotency.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { listCheckOf, type ListCheck } from '../indexes/overflow-check.ts';
 import { describeMinimum, levels, type Level } from '../levels.ts';
 import { verifyContext } from '../signing/signed-values.ts';
 import { policies } from '../policies.ts';
@@ -68,6 +69,8 @@ export interface PreparedWrite {
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   readonly protection: Protection | undefined;
+  /** Set if a plain value needs this check, and is complete only once a round has read the stored one. */
+  readonly checkLists?: ListCheck | undefined;
   /** Set once the record's fixed fields have turned out not to decide the guard, or an update found no record. */
   readonly isUndecided?: true;
   /** True if the write must reflect a version that its session has seen, and that a majority may lack. */
@@ -136,7 +139,10 @@ export function prepareWrite(
   const retry = retryIdentity({ keyspace, key }, request, name);
   const startedUs = coordinator.hybridClock.tick();
   const seen = verifyContext(signer, { keyspace, key }, args.context);
-  const merging = mergingChangeOf(keyspace, { args, seen, edits });
+  const checkLists = listCheckOf(scope, key);
+  const merging = mergingChangeOf(keyspace, { args, seen, edits, checkLists });
+  const isComplete = value !== null && (args.record !== undefined || !protection);
+  if (!merging && isComplete) checkLists?.(null, value);
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
@@ -167,6 +173,7 @@ export function prepareWrite(
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
     protection,
+    checkLists: merging || isComplete ? undefined : checkLists,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
@@ -250,10 +257,12 @@ function mergingChangeOf(
     args,
     seen,
     edits,
+    checkLists,
   }: {
     args: KeyRef & WriteOptions;
     seen: Seen & { fingerprints?: DocumentFingerprints };
     edits: readonly Edit[] | undefined;
+    checkLists: ListCheck | undefined;
   },
 ): MergingChange | undefined {
   if (!policies[keyspace.conflicts].merges) return undefined;
@@ -265,6 +274,7 @@ function mergingChangeOf(
     args.record?.action ?? (shape && edits && isProtected(shape) ? 'update' : undefined);
   return {
     ...(shape && { schema: recordSchema({ ref, shape, action, edits }) }),
+    checkLists,
     edits: edits ?? 'PUT',
     isOnlyCreation: createsGenerated(args.record) && args.idempotencyKey !== undefined,
     // Any other ID was created by consensus, so a majority knows of its record.

@@ -34,7 +34,7 @@ test.each([
     const live = await follow(events);
     await put('Person', 'ada', {});
     const input = { id: 'g', title, members: [...members, 'ada'] };
-    expect((await run(create, { as, variables: { input } })).errors).toBeUndefined();
+    expect((await run(create, { variables: { input } })).errors).toBeUndefined();
     const { data } = await run(
       `query ($title: String) {
         byTitle: groupsByMember(members: "ada", title: { eq: $title }) { nodes { id } }

@@ -166,4 +166,8 @@ test('the work of matching is limited for the whole write, and the excess is ref
   expect(findFieldErrors(shape, { a: [text, text] })).toEqual([
     { path: 'a[1]', message: expect.stringContaining('too long to match') },
   ]);
+  // Some patterns visit every instruction even for an empty string.
+  const optional = shapeOf('a: [String] @check(pattern: "^(?:a?){400}$")');
+  expect(findFieldErrors(optional, { a: Array(2_000).fill('') })).toEqual([]);
+  expect(findFieldErrors(optional, { a: Array(3_000).fill('') })).not.toEqual([]);
 });

@@ -1,6 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { failure, withGateways } from '../push/support.ts';
-import { user, withModels } from '../support.ts';
+import { admin, user, withModels } from '../support.ts';
 
 const team = (model = '') => `
   type Team @model${model} @allow(to: [READ, CREATE, UPDATE]) {
@@ -74,3 +74,118 @@ test('a push checks new limits against the stored records', () =>
     expect(await idsOf('@check(maxItems: 1)')).toEqual(['long']);
     expect(await idsOf('owners: [ID!]! @set @check(minItems: 1)')).toEqual(['long', 'short']);
   }));
+
+const words = (count, prefix = 'w') => Array.from({ length: count }, (_, n) => prefix + n);
+const open = '@allow(to: [READ, CREATE, UPDATE])';
+const post = (model, tags = '') => `
+  type Post @model${model} @index(name: "byTag", fields: ["title", "tags"]) ${open} {
+    id: ID!  title: String  tags: [String!]! ${tags}
+  }`;
+const update = 'mutation ($input: UpdatePostInput!) { updatePost(id: "p", input: $input) { id } }';
+const refused = [
+  { extensions: { code: 'BAD_USER_INPUT', outcome: 'NONE', fields: [{ path: 'tags' }] } },
+];
+
+test('too many changes in one update are blamed on their set, by its current name', () =>
+  withModels(post('', '@set @renamed(from: "labels")'), async ({ run }) => {
+    const input = { title: 't', tags: { add: words(500) } };
+    const { errors } = await run(update, { variables: { input } });
+    expect(errors).toMatchObject(refused);
+    expect(errors[0].message).toContain('field "tags": 501 (limit 500)');
+  }));
+
+describe('a list that is too long for its index', () => {
+  const create = 'mutation ($input: CreatePostInput!) { createPost(input: $input) { id } }';
+  const putValue = `mutation ($input: JSON!) { put(keyspace: "Post", key: "p", value: $input, overwrite: true) { session } }`;
+  const inTransaction = update.replace(
+    '!) {',
+    '!) @transaction { other: createPost(input: { tags: [] }) { id }',
+  );
+  const overflowing = [
+    { title: 't', tags: words(1_001) },
+    { title: 't'.repeat(1_000), tags: words(200) },
+  ];
+
+  test.each([
+    ['', [create, update, putValue]],
+    ['(conflicts: SIBLINGS)', [create, update, putValue]],
+    ['(conflicts: LAST_WRITE_WINS)', [create, update, putValue]],
+    ['(minimumWriteLevel: LINEARIZABLE)', [inTransaction]],
+  ])('is refused only for a user, in @model%s', (model, mutations) =>
+    withModels(post(model), async ({ run, put }) => {
+      await put('Post', 'p', { tags: [] });
+      const send = (mutation, input, as?) => run(mutation, { as, variables: { input } });
+      for (const mutation of mutations)
+        for (const input of overflowing)
+          expect((await send(mutation, input, as)).errors).toMatchObject(refused);
+      expect((await run('{ posts { nodes { tags } } }')).data.posts.nodes).toEqual([{ tags: [] }]);
+      const longest = { title: 't', tags: words(1_000) };
+      expect((await send(mutations[0], longest, as)).errors).toBeUndefined();
+      expect((await send(mutations[0], overflowing[0])).errors).toBeUndefined();
+    }),
+  );
+
+  test('cannot be reached in steps, and can only shrink', () =>
+    withModels(post('', '@set'), async ({ run, put }) => {
+      const errorsOf = async (input) => (await run(update, { as, variables: { input } })).errors;
+      await put('Post', 'p', { tags: words(1_000) });
+      expect(await errorsOf({ tags: { add: ['new'] } })).toMatchObject(refused);
+      expect(await errorsOf({ title: 't'.repeat(1_000) })).toMatchObject(refused);
+      await put('Post', 'p', { tags: words(1_005) });
+      expect(await errorsOf({ tags: { add: ['new'], remove: ['w0', 'w1'] } })).toMatchObject(
+        refused,
+      );
+      expect(await errorsOf({ title: 't', tags: { remove: ['w0'] } })).toBeUndefined();
+    }));
+
+  test('is refused in a keyspace without a model', () =>
+    withModels(post(''), async ({ run, world, store }) => {
+      const rules = [{ keys: '**', allow: ['READ', 'CREATE', 'UPDATE'] }];
+      await world.createKeyspace('t', 'plain', { rules });
+      const write = (key, as) =>
+        run(
+          `mutation ($value: JSON!) { put(keyspace: "plain", key: "${key}", value: $value) { session } }`,
+          {
+            as,
+            variables: { value: { a: { list: words(1_001) } } },
+          },
+        );
+      const index = { name: 'byItem', fields: ['/a/list/*'] };
+      await write('early', as);
+      const { message } = await failure(store.createIndex(admin, 'plain', index));
+      expect(message).toContain('["early"]');
+      await run('mutation { delete(keyspace: "plain", key: "early") { session } }');
+      await store.createIndex(admin, 'plain', index);
+      const { errors } = await write('late', as);
+      expect(errors[0].extensions.fields).toMatchObject([{ path: '/a/list' }]);
+    }));
+
+  test('refuses the push that would index it, if users can have written it', () =>
+    withGateways(async ({ here }) => {
+      const schema = (name, more) => `type ${name} @model ${more} { id: ID! tags: [ID!] }`;
+      const index = '@index(name: "byTag", fields: ["tags"])';
+      await here.push(schema('Open', open) + schema('Closed', ''));
+      for (const name of ['Open', 'Closed']) await here.put(name, 'long', { tags: words(1_001) });
+      const { details } = await failure(
+        here.push(schema('Open', open + index) + schema('Closed', index)),
+      );
+      expect(details.problems).toMatchObject([{ model: 'Open', ids: ['long'] }]);
+    }));
+
+  test('does not result from concurrent additions that each fit', () =>
+    withModels(post('', '@set'), async ({ run, there, put, store }) => {
+      await put('Post', 'p', { tags: words(600) });
+      const add = (send, level) =>
+        send(update.replace('$input)', `$input, consistency: ${level})`), {
+          as,
+          variables: { input: { tags: { add: words(400, level) } } },
+        });
+      await Promise.all([add(run, 'ONE'), add(there.run, 'LINEARIZABLE')]);
+      const { data } = await run('{ post(id: "p", consistency: ALL) { tags } }');
+      expect(data.post.tags).toHaveLength(1_400);
+      expect(
+        (await run(update, { as, variables: { input: { title: 't' } } })).errors,
+      ).toBeUndefined();
+      expect(await store.skippedCounts(admin, { keyspace: 'Post', index: 'byTag' })).toEqual([]);
+    }));
+});

@@ -1,0 +1,73 @@
+/** Keeps users from creating overflow entries, which every query of an index has to read. */
+import { StoreError } from '../../errors.ts';
+import {
+  indexLimits,
+  wildcard,
+  type IndexDefinition,
+  type IndexInput,
+} from '../../indexing/definition.ts';
+import { parseValue } from '../../indexing/encoding.ts';
+import { overflows, termPartsOf } from '../../indexing/terms.ts';
+import { namesIn } from '../../json/pointer.ts';
+import type { Rule } from '../../rules/rule.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
+import type { Credentials } from '../records/protected-write.ts';
+
+/** Takes the JSON text of a key before and after a write, and throws BAD_USER_INPUT to refuse the write. */
+export type ListCheck = (before: string | null, after: string) => void;
+
+/** Returns the names that lead to the index's list. A unique index has a lower limit, which applies to every role. */
+function listOf({ fields, unique }: IndexInput): readonly string[] | undefined {
+  const names = unique ? undefined : fields.map(namesIn).find((one) => one.includes(wildcard));
+  return names?.slice(0, names.indexOf(wildcard));
+}
+
+/** Returns the check of a USER's writes, if the keyspace needs one. A list that is too long already can only shrink. */
+export function listCheckOf(
+  { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Credentials },
+  key: string,
+): ListCheck | undefined {
+  if (caller.role !== 'USER') return undefined;
+  const indexes = keyspace.indexes?.filter(listOf) ?? [];
+  if (indexes.length === 0) return undefined;
+  return (before, after) => {
+    const value = parseValue(after);
+    for (const index of indexes)
+      if (overflows(index, value) && !isShrinking(index, before, value))
+        throw tooLongError(keyspace, key, index);
+  };
+}
+
+function isShrinking(index: IndexDefinition, before: string | null, value: unknown): boolean {
+  const previous = parseValue(before ?? 'null');
+  if (!overflows(index, previous)) return false;
+  const known = new Set(termPartsOf(index, previous).elements);
+  return termPartsOf(index, value).elements.every((element) => known.has(element));
+}
+
+export const listLimits = `limit ${indexLimits.listEntries} distinct items, with ${indexLimits.listChars} characters of indexed values in all`;
+
+/** It gives no count, because the writer may be unable to read the key. */
+function tooLongError({ name, model }: Keyspace, key: string, index: IndexInput): StoreError {
+  const pointer = index.fields.find((field) => namesIn(field).includes(wildcard)) ?? '';
+  const path = model ? (listOf(index) ?? []).join('.') : pointer.replace(/\/\*(\/.*)?$/, '');
+  return new StoreError(
+    'BAD_USER_INPUT',
+    `Cannot write to keyspace "${name}": the list in field "${path}" would be too long for index "${index.name}" (${listLimits}). Shorten it, or store one record per item.`,
+    { field: path, fields: [{ path, message: 'Has too many items.' }], keyspace: name, key },
+  );
+}
+
+/** Returns the check of the stored values, if users can have written lists that are too long for a new index. */
+export function storedListCheckOf(input: IndexInput, rules: readonly Rule[] = []) {
+  const isWritable = rules.some(
+    ({ allow }) => allow.includes('CREATE') || allow.includes('UPDATE'),
+  );
+  if (!isWritable || !listOf(input)) return undefined;
+  const index = { ...input, id: '' };
+  const problem = {
+    message: `a list is too long for index "${index.name}" (${listLimits}), so every query of the index would read it.`,
+    hint: 'Shorten these lists or delete their records first.',
+  };
+  return (json: string) => (overflows(index, parseValue(json)) ? problem : undefined);
+}
