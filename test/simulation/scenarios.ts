@@ -1,4 +1,5 @@
 import type { Scenario } from './scenario.ts';
+import { application } from './workloads/application/scenario.ts';
 import { availability } from './workloads/availability.ts';
 import { causal } from './workloads/causal.ts';
 import { changes, changesMoved, changesOfKeys } from './workloads/changes.ts';
@@ -128,4 +129,5 @@ export const scenarios: readonly Scenario[] = [
   pushes,
   userWrites,
   validatedReads,
+  application,
 ];

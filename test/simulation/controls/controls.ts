@@ -63,6 +63,7 @@ import {
   withWholeTokens,
 } from './stores.ts';
 import { accessControls } from './access.ts';
+import { applicationControls } from './application.ts';
 import { attemptControls } from './attempts.ts';
 import { indexControls } from './indexes.ts';
 import { lossControls } from './losses.ts';
@@ -536,6 +537,7 @@ export const controls: readonly Control[] = [
   ...validatedReadControls,
   ...pushControls,
   ...userWriteControls,
+  ...applicationControls,
 ];
 
 function ruleAOff(): Defects {

@@ -30,7 +30,9 @@ function countingHits(world: World): typeof metrics {
   const inc = ({ result }: { result: string }, count = 1): void => {
     if (result === 'validated' || result === 'hit') world.cacheHits += count;
   };
-  return { ...metrics, readCacheLookups: { inc } as unknown as typeof metrics.readCacheLookups };
+  const readCacheLookups = { inc } as unknown as typeof metrics.readCacheLookups;
+  // The shared set would keep every world in memory, because no gateway is closed.
+  return { ...metrics, readCacheLookups, readCacheSizes: new Set() };
 }
 
 /**

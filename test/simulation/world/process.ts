@@ -26,7 +26,7 @@ export class Process {
         if (this.#alive) task();
       });
     this.clock = {
-      nowMs: () => epochMs + this.skewMs + schedule.nowMs,
+      nowMs: () => epochMs + this.skewMs + schedule.skippedMs + schedule.nowMs,
       monotonicMs: () => this.originMs + schedule.nowMs,
       after,
       sleep: (delayMs) => new Promise((resolve) => after(delayMs, resolve)),

@@ -15,6 +15,8 @@ export class Stuck extends Error {}
  * language defines microtask order, so runs are deterministic.
  */
 export class Schedule {
+  /** Added to every wall clock. A scenario raises it to let time pass without running that time's events. */
+  skippedMs = 0;
   #nowMs = 0;
   #sequence = 0;
   #events = 0;

@@ -1,0 +1,156 @@
+import type { Cell, Sibling } from '../../../src/causality/cell.ts';
+import { formatDot } from '../../../src/causality/dot.ts';
+import { decodeDocument, encodeDocument } from '../../../src/merging/stored-document.ts';
+import { toEntry } from '../../../src/service/entry.ts';
+import type { Caller, Store } from '../../../src/service/store.ts';
+import type { World } from '../world/world.ts';
+import type { Control } from './controls.ts';
+import type { Defects } from './defects.ts';
+import { withOverrides } from './stores.ts';
+
+/** Replaces methods of the store below the access rules, which lookups and cascades use too. */
+function overriding(methods: (store: Store, world: World) => Partial<Store>): () => Defects {
+  return () => ({ store: ({ store }, world) => withOverrides(store, methods(store, world)) });
+}
+
+/** Where the attempts of several retried writes meet, drops the values that they set. */
+function withoutCrossedAttempts(cell: Cell): Cell {
+  const retried = [...(cell.outcomes?.values() ?? [])].filter(({ edited }) => edited?.[1]);
+  if (cell.siblings.length < 2 || retried.length < 2) return cell;
+  const attempts = new Set(
+    retried.flatMap(({ edited }) =>
+      edited!.map(([actor, counter]) => formatDot({ actor, counter })),
+    ),
+  );
+  const undo = (version: Sibling): Sibling => {
+    const parts = decodeDocument(version).parts.filter(
+      ({ kind, dot }) => kind !== 'leaf' || !attempts.has(formatDot(dot)),
+    );
+    return { ...version, ...encodeDocument({ parts }, version.dot) };
+  };
+  return { ...cell, siblings: cell.siblings.map(undo) };
+}
+
+function undoingCrossedRetries(): Defects {
+  return {
+    link: (link) =>
+      withOverrides(link, {
+        swap(ref, request, options) {
+          // Boards have no index, whose terms would have to change too.
+          if (ref.storageName !== 'Board') return link.swap(ref, request, options);
+          return link.swap(
+            ref,
+            { ...request, next: withoutCrossedAttempts(request.next) },
+            options,
+          );
+        },
+      }),
+  };
+}
+
+/** Users and the server have a role, and cascades do not. */
+const isCascade = ({ role }: Caller): boolean => role === undefined;
+
+/** Makes a cascade's writes unconditional, which has the effect of a move that consensus does not order. */
+const overwritingMoves = overriding((store) => {
+  const unconditional = (caller, args) =>
+    isCascade(caller) ? { ...args, context: undefined } : args;
+  return {
+    update: (caller, args, options) => store.update(caller, unconditional(caller, args), options),
+    delete: (caller, args, options) => store.delete(caller, unconditional(caller, args), options),
+  };
+});
+
+/** Brings a task back after its cascade if one replica had it on another board. */
+const writingMovesBack = overriding((store, world) => ({
+  async delete(caller, args, options) {
+    const { keyspace, key } = args;
+    if (!isCascade(caller) || keyspace !== 'Task') return store.delete(caller, args, options);
+    const { entry } = await store.get(caller, args, { level: 'QUORUM' });
+    const { boardId } = JSON.parse(entry.live[0]?.value ?? '{}');
+    const value = world.servers
+      .flatMap(({ replica }) => replica.snapshot().get(`${caller.tenant}\0Task\0${key}`) ?? [])
+      .flatMap(({ cell }) => cell.siblings.map((version) => version.value))
+      .find((text) => text && JSON.parse(text).boardId !== boardId);
+    const writeBack = () => store.put(caller, { keyspace, key, value, overwrite: true }, options);
+    if (value)
+      void world
+        .sleep(2_000)
+        .then(writeBack)
+        .catch(() => undefined);
+    return store.delete(caller, args, options);
+  },
+}));
+
+const waitingForAll = overriding((store) => ({
+  findEach: (caller, args, options) =>
+    store.findEach(caller, args, isCascade(caller) ? { ...options, level: 'ALL' } : options),
+}));
+
+const reusingLookups = overriding((store, { schedule }) => {
+  const recent = new Map<string, { untilMs: number; result }>();
+  return {
+    async getMany(caller, args, options) {
+      if (!options.isLookup) return store.getMany(caller, args, options);
+      const name = JSON.stringify(args);
+      if ((recent.get(name)?.untilMs ?? 0) <= schedule.nowMs) {
+        const untilMs = schedule.nowMs + 1_000;
+        recent.set(name, { untilMs, result: await store.getMany(caller, args, options) });
+      }
+      return recent.get(name)!.result;
+    },
+  };
+});
+
+function listingStoredValues(): Defects {
+  return {
+    access(guard, store) {
+      const guarded = guard(store);
+      return withOverrides(guarded, {
+        async range(caller, args, options) {
+          const page = await guarded.range(caller, args, options);
+          const edges = page.edges.map(({ entry, ...edge }) => {
+            const { live } = toEntry(entry.keyspace, entry.key, { cell: entry.cell, nowMs: 0 });
+            return { ...edge, entry: { ...entry, live } };
+          });
+          return { ...page, edges };
+        },
+      });
+    },
+  };
+}
+
+const scenario = 'application';
+
+export const applicationControls: readonly Control[] = [
+  {
+    name: 'retried edits undo each other',
+    ...{ scenario, within: 10, violation: /lacks title, which no write set/ },
+    defects: undoingCrossedRetries,
+  },
+  {
+    name: 'a cascade undoes an acknowledged move',
+    ...{ scenario, within: 10, violation: /(is missing|has lost its reference), although/ },
+    defects: overwritingMoves,
+  },
+  {
+    name: 'a cascade deletes a moved task and writes it back',
+    ...{ scenario, within: 10, violation: /^Comment .* is gone .* survives/ },
+    defects: writingMovesBack,
+  },
+  {
+    name: 'a cascade waits for every replica',
+    ...{ scenario, within: 10, violation: /outlives .* with a replica down/ },
+    defects: waitingForAll,
+  },
+  {
+    name: 'a lookup is older than the record that it reveals',
+    ...{ scenario, within: 10, violation: /when that user was no member/ },
+    defects: reusingLookups,
+  },
+  {
+    name: 'a user gets the members that a model does not declare',
+    ...{ scenario, within: 10, violation: /reveals the removed field/ },
+    defects: listingStoredValues,
+  },
+];

@@ -1,0 +1,178 @@
+import type { Keyspace } from '../../../../src/service/keyspaces/keyspace.ts';
+import { activityOf, checkApplication } from '../../checkers/application/application.ts';
+import {
+  modelNames,
+  server,
+  type Fields,
+  type Subject,
+} from '../../checkers/application/history.ts';
+import type { Scenario } from '../../scenario.ts';
+import { AntiEntropy } from '../../world/anti-entropy.ts';
+import { Nemesis, type Faults } from '../../world/nemesis.ts';
+import type { World } from '../../world/world.ts';
+import { geographyOf, initialCopies } from '../regions/geography.ts';
+import { Application } from './application.ts';
+import { crossRetries, raceCascade, strandMove } from './episodes.ts';
+import { addKeepsake, importOf, readInEveryWay, work } from './operations.ts';
+import type { Stage } from './schema.ts';
+import { SimulatedDriver, tenant } from './simulated-driver.ts';
+import { Team } from './team.ts';
+import { trapsOf } from './traps.ts';
+
+/** Longer than a model with `@generated` IDs keeps a tombstone. */
+const skipMs = 32 * 86_400_000;
+const stepsPerPhase = 10;
+
+interface Run {
+  readonly app: Application;
+  /** The team that works in the first phase. */
+  readonly team: Team;
+  /** A task that nobody changes, so that it keeps the field that a push removes. */
+  readonly keepsake: Subject;
+  /** The team's records, from before that phase. */
+  readonly backup: ReadonlyMap<Subject, Fields>;
+  /** The number of tombstones that were purged. */
+  purged: number;
+}
+
+const runs = new WeakMap<World, Run>();
+
+/** Each combination of these occurs within 20 successive seeds. */
+function traitsOf(seed: number) {
+  return {
+    minimumWriteLevel: seed % 2 === 0 ? 'QUORUM' : 'ONE',
+    hasRegions: seed % 5 === 0,
+    losesDisks: seed % 4 >= 2,
+  } as const;
+}
+
+/** Users work on shared boards through the GraphQL engine, in two phases with faults. Tombstones age in between. */
+export const application: Scenario = {
+  name: 'application',
+  guarantee: 'a typed application loses and leaks nothing',
+  checker:
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown',
+  setting: {
+    weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
+    requestMs: 600,
+    identity: { settleMs: 1_000, callMs: 400 },
+    link: (link, { world, process }) => trapsOf(world).wrap(link, process),
+  },
+  vary: (seed) => ({
+    ...(traitsOf(seed).hasRegions && geographyOf({ eu: 3, us: 2 })),
+    withoutHints: seed % 3 === 0,
+  }),
+  withoutAntiEntropy: true,
+  setup,
+  async clients(world) {
+    const { app, team } = runs.get(world)!;
+    await withFaults(world, [work(team, stepsPerPhase), pushSoon(app, 'withRank')]);
+    for (const episode of [crossRetries, strandMove, raceCascade]) {
+      await recover(world);
+      if (world.admit()) await episode(app, world);
+    }
+    await recover(world);
+    await app.insistOnPush('withoutDraft');
+  },
+  async afterwards(world) {
+    const run = runs.get(world)!;
+    const { app } = run;
+    app.confirmRemoval();
+    await readInEveryWay(app, run.keepsake);
+    run.purged = await purgeTombstones(world, app);
+    const next = new Team(app);
+    await next.fill(1);
+    await withFaults(world, [work(next, stepsPerPhase), restore(run)]);
+    await recover(world);
+    await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
+  },
+  check(world) {
+    const { app, purged } = runs.get(world)!;
+    const idle = [...activityOf(app.history), ['purges', purged]].filter(
+      ([, count]) => count === 0,
+    );
+    return [...checkApplication(app.history), ...idle.map(([name]) => `too few ${name}`)];
+  },
+};
+
+async function setup(world: World): Promise<void> {
+  const { minimumWriteLevel, hasRegions, losesDisks } = traitsOf(world.options.seed);
+  const app = new Application(new SimulatedDriver(world), world.randomFor('application'), {
+    ...{ minimumWriteLevel, hasRegions, draftField: 'draft' },
+    regions: hasRegions ? initialCopies(world).regions : undefined,
+  });
+  app.history.mayLoseDisks = losesDisks;
+  await app.insistOnPush('first');
+  const [{ assembled }] = world.gateways;
+  for (const name of modelNames)
+    world.keyspaces.push(await assembled.directory.reload(tenant, name));
+  const team = new Team(app);
+  await team.fill(2);
+  const backup = new Map<Subject, Fields>();
+  for (const subject of team.subjects) {
+    const record = await app.client.read({ user: server, level: 'ALL' }, subject, 'get');
+    if (record) backup.set(subject, record);
+  }
+  runs.set(world, { app, team, backup, purged: 0, keepsake: (await addKeepsake(app))! });
+}
+
+async function withFaults(world: World, activities: readonly Promise<unknown>[]): Promise<void> {
+  const { hasRegions, losesDisks } = traitsOf(world.options.seed);
+  const faults: Faults = {
+    ...{ crash: 1, freeze: 1, isolate: 1, strand: 3, oneWay: 1, gatewayCrash: 1 },
+    ...(hasRegions && { regionCut: 2, regionOneWay: 1 }),
+    ...(losesDisks && { newDisk: 3 }),
+    ...{ everyMs: 700, lastMs: 1_000 },
+  };
+  const nemesis = new Nemesis(world, faults, new AntiEntropy(world));
+  world.startFaults();
+  void nemesis.run();
+  await Promise.all(activities);
+  nemesis.stop();
+  world.stopFaults();
+}
+
+/** Waits until every gateway can read from every replica, so that the next fault is the only one. */
+async function recover(world: World): Promise<void> {
+  const readsAll = ({ store }) =>
+    store.get({ tenant }, { keyspace: 'Board', key: 'any' }, { level: 'ALL' }).then(
+      () => true,
+      () => false,
+    );
+  world.stopFaults();
+  for (const index of world.gateways.keys())
+    while (
+      !(await world.gateways[index]!.ask(() => readsAll(world.gateways[index])).catch(() => false))
+    )
+      await world.sleep(200);
+}
+
+async function pushSoon(app: Application, stage: Stage): Promise<void> {
+  await app.think(2_000);
+  await app.push(stage);
+}
+
+/** Lets every tombstone so far grow old, and purges those that no cascade needs. Returns their number. */
+async function purgeTombstones(world: World, app: Application): Promise<number> {
+  app.clearOutbox();
+  world.schedule.skippedMs += skipMs;
+  const { antiEntropy, reaper, viewOf } = app.pick(world.gateways).assembled.repair;
+  const purge = async (keyspace: Keyspace): Promise<number> => {
+    await antiEntropy.pass(viewOf(keyspace), {});
+    return (await reaper.reap(viewOf(keyspace))).collected;
+  };
+  const counts = await Promise.all(
+    world.keyspaces.filter((item) => item.tenant === tenant).map(purge),
+  );
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
+/** Imports the first team's backup, over whatever has become of its records. No child comes before its parent. */
+async function restore({ app, team, backup }: Run): Promise<void> {
+  for (const model of modelNames) {
+    const imports = [...backup]
+      .filter(([subject]) => subject.model === model)
+      .map(([subject, record]) => app.insist(importOf(team, subject, record)));
+    if ((await Promise.all(imports)).includes(false)) return;
+  }
+}

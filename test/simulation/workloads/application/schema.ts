@@ -1,0 +1,82 @@
+import type { RegionCopies } from '../../../../src/placement/regions.ts';
+import type { ModelName } from '../../checkers/application/history.ts';
+
+export interface SchemaOptions {
+  readonly minimumWriteLevel: 'ONE' | 'QUORUM';
+  /** Default: those of the cluster. */
+  readonly regions?: readonly RegionCopies[] | undefined;
+  /** The name of the field of a task that the last push removes. */
+  readonly draftField: string;
+}
+
+/** The schemas of a run, in the order of their pushes. */
+export const stages = ['first', 'withRank', 'withoutDraft'] as const;
+export type Stage = (typeof stages)[number];
+
+const common = ['serial', 'ownerId', 'title', 'note', 'labels', 'votes'];
+
+/** The fields that every stage has, apart from `id`. */
+export const fieldsOf: Readonly<Record<ModelName, readonly string[]>> = {
+  Board: [...common, 'members'],
+  Task: [...common, 'boardId'],
+  Comment: [...common, 'taskId'],
+  Pin: [...common, 'boardId'],
+};
+
+const commonFields = `
+  id: ID! @generated
+  serial: Int! @immutable
+  ownerId: ID! @createdBy
+  title: String!
+  note: String
+  labels: [String!]! @set
+  votes: Int! @counter`;
+
+const ownerRule = '@allow(to: [READ, UPDATE, DELETE], when: "value.ownerId == auth.sub")';
+
+/** `boardOf` gives the expression for the board's ID, in terms of `value` or `newValue`. */
+function memberRules(boardOf: (record: string) => string): string {
+  const isMember = (record: string) => `auth.sub in get('Board', ${boardOf(record)}).members`;
+  return `
+    @allow(to: [CREATE], when: "${isMember('newValue')}")
+    @allow(to: [READ, UPDATE, DELETE], when: "${isMember('value')}")`;
+}
+
+/**
+ * A board has tasks, which have comments, and pins, which outlive it. A record's owner can always use it, at any level.
+ * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
+ */
+export function schemaAt(stage: Stage, options: SchemaOptions): string {
+  const { minimumWriteLevel, regions, draftField } = options;
+  const copies = regions?.map(({ region, copies }) => `{ region: "${region}", copies: ${copies} }`);
+  const placement = copies ? `, regions: [${copies.join(', ')}]` : '';
+  const model = `@model(minimumWriteLevel: ${minimumWriteLevel}${placement}) ${ownerRule}`;
+  const onBoard = `${memberRules((record) => `${record}.boardId`)}
+    @index(name: "byBoard", fields: ["boardId"])`;
+  return `
+    type Board ${model}
+      @allow(to: [CREATE], when: "has(auth.sub)")
+      @allow(to: [READ], when: "auth.sub in value.members") {
+      ${commonFields}
+      members: [ID!]! @set
+    }
+    type Task ${model} ${onBoard} {
+      ${commonFields}
+      ${stage === 'first' ? '' : 'rank: Int! @default(value: 1)'}
+      ${stage === 'withoutDraft' ? '' : `${draftField}: String`}
+      boardId: ID!
+      board: Board @belongsTo(field: "boardId", onDelete: CASCADE)
+    }
+    type Comment ${model}
+      ${memberRules((record) => `get('Task', ${record}.taskId).boardId`)}
+      @index(name: "byTask", fields: ["taskId"]) {
+      ${commonFields}
+      taskId: ID! @immutable
+      task: Task @belongsTo(field: "taskId", onDelete: CASCADE)
+    }
+    type Pin ${model} ${onBoard} {
+      ${commonFields}
+      boardId: ID
+      board: Board @belongsTo(field: "boardId", onDelete: SET_NULL)
+    }`;
+}

@@ -1,0 +1,105 @@
+import { assembleAccess } from '../../../src/assembly/access.ts';
+import { startCascades } from '../../../src/assembly/cascades.ts';
+import { assembleSchemas } from '../../../src/assembly/schemas.ts';
+import type { AssembledStore } from '../../../src/assembly/store.ts';
+import { AuditLog } from '../../../src/audit/audit-log.ts';
+import { formatResult } from '../../../src/gateway/graphql-http/result-text.ts';
+import { createEngine, type Engine } from '../../../src/graphql/engine.ts';
+import { createRequestContext, type Services } from '../../../src/graphql/request-context.ts';
+import { rootSource } from '../../../src/json/source.ts';
+import { Admission } from '../../../src/quotas/admission.ts';
+import { noTracing } from '../../../src/runtime/tracing.ts';
+import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
+import type { Store } from '../../../src/service/store.ts';
+import type { Principal } from '../../../src/tenancy/principal.ts';
+import { defaultLimits } from '../../support/edge.ts';
+import { MemoryLog } from '../../support/memory-records.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
+import { changeSource } from './change-log.ts';
+import type { Gateway } from './gateway.ts';
+import { Link } from './link.ts';
+import type { World } from './world.ts';
+
+export interface GraphQLRequest {
+  readonly principal: Principal;
+  readonly document: string;
+  readonly variables: object;
+}
+
+/** A gateway's GraphQL engine, with the background work of typed models. Responses are what a client would parse. */
+export class Api {
+  readonly #services: Services;
+  readonly #engine: Engine;
+
+  constructor(world: World, gateway: Gateway) {
+    const { process, store } = gateway;
+    // Lookups and cascades use the assembled store, so a control must replace that too.
+    const assembled = { ...gateway.assembled, store } as AssembledStore;
+    const { deps, signer, jobs, timeouts } = assembled;
+    const accessTo = (inner: Store) =>
+      assembleAccess({ assembled, store: withSignedWriteIds(throughShorthands(inner), signer) });
+    const access = accessTo(store);
+    const guarded = world.options.defects.access?.((inner) => accessTo(inner).store, store);
+    const schemas = assembleSchemas(assembled);
+    schemas.startFinishing();
+    const sources = world.servers.map((server) =>
+      changeSource(process, server, new Link(world, process, server)),
+    );
+    startCascades(assembled, { sources: () => sources });
+    this.#services = {
+      ...{ ...deps, schemas, jobs, tracing: noTracing },
+      ...{
+        store: guarded ?? access.store,
+        changes: access.protectFeed(gateway.feed),
+        rules: access.rules,
+      },
+      admission: new Admission({ clock: deps.clock, timeouts, quotaOf: () => ({}) }),
+      audit: new AuditLog({ ...deps, signer, entries: new MemoryLog() }),
+      tenants: { getOwnTenant: ({ tenant }) => ({ storedName: tenant }) },
+    };
+    this.#engine = createEngine(this.#services, defaultLimits, {
+      introspection: 'everything',
+      policy: { trusted: 'off' },
+      compiled: true,
+    });
+  }
+
+  async execute(request: GraphQLRequest): Promise<object> {
+    const operation = await this.#prepare(request);
+    return parsed('errors' in operation ? operation : await this.#engine.execute(operation));
+  }
+
+  /** Returns a function that ends the subscription. */
+  subscribe(request: GraphQLRequest, onEvent: (event: object) => void): () => void {
+    const opening = this.#prepare(request).then((operation) =>
+      'errors' in operation ? operation : this.#engine.subscribe(operation),
+    );
+    void opening.then(async (events) => {
+      if (!(Symbol.asyncIterator in events)) return onEvent(parsed(events));
+      for await (const event of events) onEvent(parsed(event));
+    });
+    return () => void opening.then((events) => 'return' in events && events.return());
+  }
+
+  async #prepare({ principal, document: query, variables }: GraphQLRequest) {
+    const engine = this.#engine;
+    try {
+      const document = engine.parse(engine.admit({ query }, principal)!);
+      const models = await engine.selectSchema(document, principal);
+      const errors = engine.validate(document, principal, { models });
+      if (errors.length > 0) return { errors };
+      const text = JSON.stringify(variables);
+      const context = createRequestContext(this.#services, {
+        ...{ principal, transport: 'http', preferences: {} },
+        variablesSource: () => rootSource(text),
+      });
+      return { document, operationName: undefined, variables: JSON.parse(text), context, models };
+    } catch (error) {
+      return { errors: [engine.publicError(error)] };
+    }
+  }
+}
+
+function parsed(result: Parameters<typeof formatResult>[0]): object {
+  return JSON.parse(formatResult(result));
+}
