@@ -114,13 +114,23 @@ export class GraphQLClient {
     variables: object,
     apiKey?: string,
   ): Promise<Readonly<Record<string, unknown>>> {
-    const { status, body } = await this.#post(port, JSON.stringify({ query, variables }), apiKey);
-    const result = parse(status, body);
+    const result = await this.respond(port, query, variables, apiKey);
     const [error] = result.errors ?? [];
     if (error) throw new RequestRejected(error.message, error.extensions ?? {});
     if (!result.data)
-      throw new RequestRejected(`a response without data: HTTP ${status} ${body}`, {});
+      throw new RequestRejected(`a response without data: ${JSON.stringify(result)}`, {});
     return result.data;
+  }
+
+  /** Like `run`, but returns the errors of a response together with its data. */
+  async respond(
+    port: number,
+    query: string,
+    variables: object,
+    apiKey?: string,
+  ): Promise<GraphQLResult> {
+    const { status, body } = await this.#post(port, JSON.stringify({ query, variables }), apiKey);
+    return parse(status, body);
   }
 
   close(): void {

@@ -25,6 +25,8 @@ export interface SoakOptions {
   readonly slackMs: number;
   /** Adds end users on keyspaces with access rules. */
   readonly rules: boolean;
+  /** Adds the simulator's typed application. */
+  readonly application: boolean;
   /** Spreads the replicas and gateways over two regions. */
   readonly regions: boolean;
   /** Fails the run if any workload or kind of fault did nothing. */
@@ -47,8 +49,10 @@ export const usage = `npm run soak -- [options]
   --fast           run Postgres without fsync
   --faults A,B     inject only these faults (default: all): ${allFaultKinds.join(', ')}
   --rules          add end users on keyspaces with access rules
+  --application    add a typed application with rules, cascades, pushes and imports
   --regions        use two regions with three replicas each
-  --everything     use --rules, --regions and every fault; fail if any does nothing
+  --everything     use --rules, --application, --regions and every fault;
+                   fail if any does nothing
   --control        break the mover on purpose and check that this is detected;
                    with --rules, loosen the rules; with --regions, weaken EACH_QUORUM
   --quiet          print only the final report
@@ -69,6 +73,7 @@ export function readOptions(args: readonly string[]): SoakOptions {
       fast: { type: 'boolean', default: false },
       control: { type: 'boolean', default: false },
       rules: { type: 'boolean', default: false },
+      application: { type: 'boolean', default: false },
       regions: { type: 'boolean', default: false },
       everything: { type: 'boolean', default: false },
       faults: { type: 'string' },
@@ -90,6 +95,7 @@ export function readOptions(args: readonly string[]): SoakOptions {
     quiet,
     fast,
     ...parts,
+    application: everything || values.application,
     everything,
     control,
     slackMs: 1_500,

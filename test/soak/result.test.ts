@@ -16,8 +16,13 @@ function violatedIn(group: string): RoundResult {
   return { ...complete, verdicts: [verdict] };
 }
 
-test('--everything turns on rules, regions and every fault', () => {
-  expect(everything).toMatchObject({ rules: true, regions: true, kinds: allFaultKinds });
+test('--everything turns on rules, the application, regions and every fault', () => {
+  expect(everything).toMatchObject({
+    rules: true,
+    application: true,
+    regions: true,
+    kinds: allFaultKinds,
+  });
   expect(readOptions([]).kinds).not.toContain('region cut off');
   expect(() => readOptions(['--faults', 'region cut off'])).toThrow('requires --regions');
   expect(() => readOptions(['--everything', '--faults', 'topology'])).toThrow('cannot be combined');

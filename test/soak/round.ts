@@ -2,6 +2,7 @@ import { appendFileSync } from 'node:fs';
 import { seededRandom } from '../../src/runtime/random.ts';
 import { History, printHistory, type Operation } from '../simulation/history.ts';
 import type { TestCluster } from '../support/cluster.ts';
+import { ApplicationSoak } from './application/application.ts';
 import type { Archive } from './archive.ts';
 import { BackupSoak } from './backups.ts';
 import { BankSoak } from './bank.ts';
@@ -79,6 +80,7 @@ export async function runRound(
     new IndexSoak(arena, round, options.regions),
   ];
   if (options.rules) parts.push(new RulesSoak(arena, round, options.control === 'rules'));
+  if (options.application) parts.push(new ApplicationSoak(arena, round, options.regions));
   if (options.regions) parts.push(new RegionSoak(arena, round));
   await Promise.all(parts.map((part) => part.prepare()));
 
