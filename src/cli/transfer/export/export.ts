@@ -36,8 +36,7 @@ export async function exportCommand(
   // Each page is a complete gzip member (RFC 1952, 2.2), so --resume can append after any page.
   const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));
   const client = createRetryingClient(flags, ctx);
-  const { keyspace, model } = await resolveSource(flags, client, source);
-  const shape = flags['columns'] === true ? model : undefined;
+  const { keyspace, model, shape } = await resolveSource(flags, client, source);
   const prune = withoutReusedNames(model);
   const format = formatFor(shape);
   const isResumed = flags['resume'] === true;
@@ -79,15 +78,15 @@ export async function exportCommand(
   return exitCodes.conflict;
 }
 
-/** Returns the keyspace that a name stands for, and its model, which `--columns` requires. */
+/** Returns the keyspace that a name stands for, and its model. With `--columns`, that is also the `shape` of a row. */
 async function resolveSource(
   flags: Flags,
   client: DataClient,
   name: string,
-): Promise<{ keyspace: string; model?: RecordShape }> {
+): Promise<{ keyspace: string; model?: RecordShape | undefined; shape?: RecordShape }> {
   const model = await fetchShape(client, name);
-  if (model) return { keyspace: model.name, model };
-  if (flags['columns'] !== true) return { keyspace: name };
+  if (flags['columns'] !== true) return { keyspace: model?.name ?? name, model };
+  if (model) return { keyspace: model.name, model, shape: model };
   const problem = `--columns applies only to a model, and none is named "${name}".`;
   const advice = await suggestModel(client, name);
   throw new UsageError(advice ? `${problem} ${advice}` : problem);

@@ -72,11 +72,8 @@ export function* compileInSteps(
       const declared = readModels(declarations, baseSchema, problems);
       yield;
       checkForgottenModels(declared, declarations, problems);
-      const naming = readNaming(
-        declarations,
-        restored ? withNamesOf(restored, previous) : previous,
-        problems,
-      );
+      const earlier = restored ? withNamesOf(restored, previous) : previous;
+      const naming = readNaming(declarations, earlier, problems);
       const deps = { baseSchema, declarations, naming, previous, problems };
       const stored = problems.count === 0 ? withStoredNames(declared, deps) : [];
       if (problems.count === 0) {
@@ -85,8 +82,7 @@ export function* compileInSteps(
         const api = printApi(stored, declarations);
         yield;
         const compiled = keepNames(withTakenNames(models, api), naming.storedNames, previous);
-        if (previous && !restored)
-          checkRestoredFields(models, { previous, declarations, problems });
+        checkRestoredFields(models, { previous: earlier, declarations, problems });
         const warnings = new Problems(source);
         reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {

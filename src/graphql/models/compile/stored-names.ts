@@ -37,6 +37,7 @@ interface Scope {
 type Previous = Pick<CompiledSchema, 'models' | 'storedNames' | 'removedNames'>;
 
 const maxFormerNames = 4;
+const noPrevious: Previous = { models: [] };
 
 /** Returns the aliases from `@renamed`, newest first. */
 export function formerNames(declared: Declared): readonly string[] {
@@ -65,8 +66,8 @@ export function readNaming(
   previous: Previous | undefined,
   problems: Problems,
 ): Naming {
-  const known = new Map(Object.entries(previous?.storedNames ?? {}));
-  const { models: before = [], removedNames = [] } = previous ?? {};
+  const { models: before, storedNames = {}, removedNames = [] } = previous ?? noPrevious;
+  const known = new Map(Object.entries(storedNames));
   const models = new Map([...objects].filter(([, { model }]) => model));
   checkFormerNames(models, { taken: objects, pattern: /^[A-Z]\w*$/, problems });
   const keyspaces = assign(
@@ -218,9 +219,9 @@ function checkSources(
 /** Refuses a field that would get the values of a removed one because an object has been given another embedded type. */
 export function checkRestoredFields(
   models: readonly Model[],
-  deps: { previous: Previous; declarations: Declarations; problems: Problems },
+  deps: { previous: Previous | undefined; declarations: Declarations; problems: Problems },
 ): void {
-  for (const { kind, type, field } of findRemovals(deps.previous, models)) {
+  for (const { kind, type, field } of findRemovals(deps.previous ?? noPrevious, models)) {
     const declared = deps.declarations.objects.get(type)?.fields.get(field ?? '');
     if (kind !== 'restored' || !declared || sourcesOf(declared).length > 0) continue;
     const { name } = declared.node;
