@@ -25,7 +25,7 @@ export const defaultBudgetLimits: BudgetLimits = {
 const baselineHeapBytes = 134_217_728;
 
 /** The memory that one byte of the budget stands for. */
-const memoryPerByte = 8;
+export const memoryPerByte = 8;
 
 /**
  * Derives the default byte budget from the heap limit.

@@ -18,7 +18,7 @@ import { LRUCache } from 'lru-cache';
 import { StoreError } from '../../errors.ts';
 import { stringifyResult } from '../../json/raw.ts';
 import type { Workspace } from '../../quotas/gateway-budget.ts';
-import { heapLimitBytes } from '../../runtime/heap.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 import { memoize } from '../../runtime/memoize.ts';
 import { repeatInSlices } from '../../runtime/time-slices.ts';
 import { abandonedError } from '../../service/request/request-plan.ts';
@@ -32,10 +32,12 @@ export const metaFields = new Map<string, Field>(
   [SchemaMetaFieldDef, TypeMetaFieldDef].map((field) => [field.name, field]),
 );
 
+const maxCachedBytes = Math.floor(heapShareBytes() / 2);
 /** Results by schema and selection. Each role has its own schema. */
 const results = new LRUCache<string, string>({
-  maxSize: Math.floor(heapLimitBytes() / 16),
-  sizeCalculation: (text) => 200 + 2 * text.length,
+  maxSize: maxCachedBytes,
+  // The largest result displaces all others, because it is the one that most needs the cache.
+  sizeCalculation: (text) => Math.min(maxCachedBytes, 200 + 2 * text.length),
 });
 const running = new Map<string, Promise<unknown>>();
 let schemaCount = 0;

@@ -2,10 +2,13 @@ import type { Sibling } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import { printFieldType } from '../../models/field-types.ts';
 import type { RecordShape } from '../../models/model.ts';
+import { memoryPerByte } from '../../quotas/gateway-budget.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { memoize } from '../../runtime/memoize.ts';
+import { mapInSlices } from '../../runtime/time-slices.ts';
 import { currentVersion } from '../../service/entry.ts';
 import type { ConsistencyOptions, Entry } from '../../service/store.ts';
-import { decodeValues, Misfit, type Values } from './reads/decode-values.ts';
+import { decodedBytes, decodeValues, Misfit, type Values } from './reads/decode-values.ts';
 
 /** The options that a record was read or written with, which its relations inherit. */
 export interface RecordOptions extends ConsistencyOptions {
@@ -36,6 +39,31 @@ export function toRecord(
   if (!version || version.value === null) return null;
   const values = toValues(shape, entry, version);
   return values instanceof StoreError ? values : { __typename: shape.name, entry, values, options };
+}
+
+/** Less text is decoded within a few milliseconds, and cannot take much memory. */
+const maxUnslicedChars = 65_536;
+
+/**
+ * Decodes large results in slices, so that `toRecord` need not, and charges the memory that their text has not paid
+ * for. Returns a promise only if it has to wait.
+ */
+export function decodeAhead(
+  shape: RecordShape,
+  edges: readonly { readonly entry: Entry }[],
+  { clock, options }: { clock: Clock; options: ConsistencyOptions },
+): Promise<unknown> | undefined {
+  let chars = 0;
+  for (const { entry } of edges) chars += entry.live[0]?.value?.length ?? 0;
+  if (chars <= maxUnslicedChars) return undefined;
+  const decoding = mapInSlices(clock, edges, ({ entry }) => {
+    const record = toRecord(shape, entry, options);
+    if (!record || record instanceof StoreError) return;
+    const bytes = Math.floor(decodedBytes(record.values) / memoryPerByte);
+    const unpaid = bytes - (entry.live[0]?.value?.length ?? 0);
+    if (unpaid > 0) options.responseSize?.add(unpaid);
+  });
+  return decoding instanceof Promise ? decoding : undefined;
 }
 
 /** A cached version is shared between requests. It keeps only its latest decoding, which the cache's size includes. */

@@ -97,6 +97,16 @@ test('the errors that are cached with a document keep no stack, and many lines a
   expect([far.code, far.errors[0].locations]).toEqual(['GRAPHQL_VALIDATION_FAILED', undefined]);
 });
 
+test('a record is charged for its decoded size, if that is far above its text', async () => {
+  const { ask, put } = await start({ answerBytes: 400_000 });
+  await put('a', 'Order', '2', { note: 'x'.repeat(150_000) });
+  await put('a', 'Order', '3', { lines: times(50_000, () => ({})) });
+  const replies = await Promise.all(
+    ['2', '3'].map((id) => ask('a', `{ ${aliases(2, `order(id: "${id}") { id }`)} }`)),
+  );
+  expect(replies.map(({ code }) => code)).toEqual([undefined, 'LIMIT_EXCEEDED']);
+});
+
 test('an embedded value takes no memory for the fields that it lacks', async () => {
   const fields = times(100, (n) => `f${n}: Int`).join(' ');
   const wide = `type Wide { ${fields} size: Int! @default(value: 3) name: String! }

@@ -25,9 +25,10 @@ import type { Clock } from '../../../runtime/clock.ts';
 import { mapInSlices } from '../../../runtime/time-slices.ts';
 import { maxBatchSize } from '../../../service/request/validation.ts';
 import type { Entry } from '../../../service/store.ts';
+import { decodedBytes } from '../reads/decode-values.ts';
 import { Exhausted, hold, type ScanBudget } from './runner-budget.ts';
 import { lengthOf, type QueryReads } from './runner-reads.ts';
-import { decodedBytes, toRow } from './runner-rows.ts';
+import { toRow } from './runner-rows.ts';
 import { OpenScan } from './runner-scan.ts';
 
 export interface PlanReport {

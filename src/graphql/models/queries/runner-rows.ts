@@ -23,16 +23,6 @@ export function toRow(shape: RecordShape, entry: Entry): Row {
   return { id, values: Object.fromEntries(fields) };
 }
 
-/** Estimates the memory of decoded values. A list of small objects takes many times the size of its text. */
-export function decodedBytes(value: unknown): number {
-  if (typeof value === 'string') return 24 + 2 * value.length;
-  if (typeof value !== 'object' || value === null) return 16;
-  let bytes = 32;
-  for (const member of Array.isArray(value) ? value : Object.values(value))
-    bytes += decodedBytes(member);
-  return bytes;
-}
-
 function salvage(shape: RecordShape, field: Field, text: string): unknown {
   try {
     return decodeValues({ ...shape, fields: [field] }, text)[field.name];

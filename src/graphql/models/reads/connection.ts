@@ -16,7 +16,7 @@ import { runnerOf } from '../queries/operation-runner.ts';
 import { groupListName, selectionOf, toGroupBy } from '../queries/summaries.ts';
 import { toGroupList, toSummaryView } from '../queries/summaries.ts';
 import type { Selection, SummaryView } from '../queries/summaries.ts';
-import { toRecord, type RecordOptions } from '../record.ts';
+import { decodeAhead, toRecord, type RecordOptions } from '../record.ts';
 import type { Filtered } from '../typed-api.ts';
 import { checkIndexVariables, type Arguments } from './index-conditions.ts';
 import type { FieldResolvers } from './record-fields.ts';
@@ -166,6 +166,8 @@ export async function readConnection(
 ): Promise<Connection> {
   const { values, sessions } = await readMatches([own], request, read);
   const session = await joinTokens(read.context.store, read.context.principal, sessions);
+  const { context, options } = read;
+  await decodeAhead(shape, values[0]?.page?.edges ?? [], { clock: context.clock, options });
   return toConnection(shape, selected(values[0]), { ...read.options, session });
 }
 

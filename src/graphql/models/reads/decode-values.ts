@@ -35,6 +35,16 @@ export function decodeLeaf(shape: RecordShape, type: FieldType, value: unknown):
   return decodeNullable(shape, { type, isRequired: true }, { value, source: undefined });
 }
 
+/** Estimates the memory of decoded values. A list of small objects takes many times the size of its text. */
+export function decodedBytes(value: unknown): number {
+  if (typeof value === 'string') return 24 + 2 * value.length;
+  if (typeof value !== 'object' || value === null) return 16;
+  let bytes = 64;
+  for (const member of Array.isArray(value) ? value : Object.values(value))
+    bytes += decodedBytes(member);
+  return bytes;
+}
+
 const hasJsonFields = memoize(({ fields, objects }: RecordShape) =>
   [fields, ...Object.values(objects)].flat().some(({ type }) => isJson(type)),
 );

@@ -5,7 +5,7 @@ import { everything, type Filter, type Query } from '../../../queries/query.ts';
 import type { ConsistencyOptions, RangeResult } from '../../../service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { indexQuery } from '../queries/index-query.ts';
-import { toRecord } from '../record.ts';
+import { decodeAhead, toRecord } from '../record.ts';
 import type { RootField } from '../root-field.ts';
 import type { Filtered, Lookup } from '../typed-api.ts';
 import {
@@ -31,9 +31,11 @@ function getField(model: Model): RootField {
     name: rootFields(model).get,
     kind: 'get',
     model: keyspace,
-    async run(consistency, args, { reads }) {
+    async run(consistency, args, { reads, clock }) {
       const key = args['id'] as string;
       const { entry, receipt, session } = await reads.load({ keyspace, key, consistency });
+      const decoding = decodeAhead(shape, [{ entry }], { clock, options: consistency });
+      if (decoding) await decoding;
       return { record: toRecord(shape, entry, { ...consistency, session }), receipt, session };
     },
     present: ({ record }: { record: unknown }) => record,
@@ -128,7 +130,9 @@ function connectionResolver(
     const request = parse(args, context, info);
     if (!request) {
       const page = await readPage(options, args, context);
-      const { receipt, session } = page;
+      const { edges, receipt, session } = page;
+      const decoding = decodeAhead(model.shape, edges, { clock: context.clock, options });
+      if (decoding) await decoding;
       return toConnection(model.shape, { page, receipt }, { ...options, session });
     }
     const readPlain = async () => {

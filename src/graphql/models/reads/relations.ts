@@ -8,7 +8,7 @@ import { batched } from '../../execution/resolver-inputs.ts';
 import { requestContextOf } from '../../extensions/host-context.ts';
 import { authorizeKeyspace } from '../../guard.ts';
 import type { RequestContext } from '../../request-context.ts';
-import { toRecord, type ModelRecord, type RecordOptions } from '../record.ts';
+import { decodeAhead, toRecord, type ModelRecord, type RecordOptions } from '../record.ts';
 import { pageArguments, requestParser, toConnection, type Models } from './connection.ts';
 import { toConditions, type Arguments } from './index-conditions.ts';
 import type { FieldResolvers } from './record-fields.ts';
@@ -115,6 +115,8 @@ export async function loadRecords(
   if (items.length === 0) return keys.map(() => null);
   const { entries } = relationLoadersOf(context);
   const { values, session } = await entries.load({ keyspace, items, options, recordsSession });
+  const found = values.flatMap((entry) => (!entry || entry instanceof Error ? [] : { entry }));
+  await decodeAhead(shape, found, { clock: context.clock, options });
   const inherited = { ...options, session };
   let next = 0;
   return keys.map((key) => {
@@ -154,6 +156,10 @@ function hasMany(target: Model, index: string, models: Models): ReadRelation {
     const { values, session } = await (request
       ? matches.load({ ...source, field: { target, definition, request, models, info } })
       : pages.load(source));
+    const edges = values.flatMap((value) =>
+      value instanceof Error ? [] : (('edges' in value ? value : value.page)?.edges ?? []),
+    );
+    await decodeAhead(shape, edges, { clock: context.clock, options });
     const inherited = { ...options, session };
     return values.map((value) => {
       if (value instanceof Error) return value;
