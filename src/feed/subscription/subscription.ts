@@ -306,7 +306,8 @@ export class Subscription<T> implements Subscriber {
 
   #emit(message: FeedMessage): void {
     const seenMs = this.#options.clock.monotonicMs();
-    if (!this.queue.push(toQueueItem(message, () => this.#toEvent(message)))) this.#overflow();
+    const item = toQueueItem(message, () => this.#toEvent(message, seenMs));
+    if (!this.queue.push(item)) this.#overflow();
   }
 
   #toEvent(message: FeedMessage, seenMs?: number): T {

@@ -1,14 +1,13 @@
 import {
-  getNullableType,
   isInputObjectType,
   isListType,
+  isNonNullType,
   Kind,
   typeFromAST,
   visit,
   type DocumentNode,
   type GraphQLInputObjectType,
   type GraphQLSchema,
-  type GraphQLType,
   type OperationDefinitionNode,
 } from 'graphql';
 import { StoreError } from '../../errors.ts';
@@ -35,15 +34,16 @@ export function coercedBytes(
 ): number {
   let objects = 0;
   // Not recursive, because nothing has limited the depth yet.
-  const open: [GraphQLType | undefined, object][] = [];
-  const add = (type: GraphQLType | undefined, value: unknown): void => {
+  const open: [type: unknown, value: object][] = [];
+  const add = (type: unknown, value: unknown): void => {
     if (typeof value === 'object' && value !== null) open.push([type, value]);
   };
   for (const { variable, type } of variableDefinitions)
     add(typeFromAST(schema, type), variables[variable.name.value]);
   for (let next = open.pop(); next; next = open.pop()) {
-    const [type, value] = [getNullableType(next[0]), next[1]];
-    if (isListType(type)) {
+    const [type, value] = next;
+    if (isNonNullType(type)) add(type.ofType, value);
+    else if (isListType(type)) {
       const items: readonly unknown[] = Array.isArray(value) ? value : [value];
       objects += items.length / 8;
       if (objects <= maxObjects) for (const item of items) add(type.ofType, item);

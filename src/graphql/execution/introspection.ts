@@ -1,17 +1,16 @@
 import { hash } from 'node:crypto';
 import {
   getArgumentValues,
-  getNullableType,
+  getNamedType,
   isLeafType,
-  isListType,
   isObjectType,
   print,
   SchemaMetaFieldDef,
   TypeMetaFieldDef,
   type FieldNode,
   type GraphQLField,
+  type GraphQLNamedType,
   type GraphQLObjectType,
-  type GraphQLOutputType,
   type GraphQLResolveInfo,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
@@ -74,7 +73,7 @@ export async function introspect(
 interface Selected {
   readonly label: string;
   readonly nodes: readonly FieldNode[];
-  readonly type: GraphQLOutputType | undefined;
+  readonly type: GraphQLNamedType | undefined;
   readonly resolve: (source: unknown) => unknown;
   fields?: readonly Selected[];
 }
@@ -97,12 +96,14 @@ async function printField(
 ): Promise<string> {
   const stack: Frame[] = [];
   /** Returns the start of a value's text, and leaves the rest on the stack. */
-  const open = (field: Selected, value: unknown, isItem = false): string => {
+  const open = (field: Selected, value: unknown): string => {
     if (value === null || value === undefined) return 'null';
-    const declared = getNullableType(field.type);
-    const type = isItem && isListType(declared) ? getNullableType(declared.ofType) : declared;
-    if (!type || isLeafType(type)) return JSON.stringify(type ? type.serialize(value) : value);
-    const members = isObjectType(type) ? (field.fields ??= select(type, field, scope)) : undefined;
+    const { type } = field;
+    const isList = Array.isArray(value);
+    if (!isList && !isObjectType(type))
+      return JSON.stringify(isLeafType(type) ? type.serialize(value) : value);
+    const members =
+      !isList && isObjectType(type) ? (field.fields ??= select(type, field, scope)) : undefined;
     stack.push({ field, value, members, at: 0 });
     return members ? '{' : '[';
   };
@@ -113,7 +114,7 @@ async function printField(
     const member = members?.[at];
     if (member) return separator + member.label + open(member, member.resolve(value));
     const items = members ? [] : (value as readonly unknown[]);
-    if (at < items.length) return separator + open(field, items[at], true);
+    if (at < items.length) return separator + open(field, items[at]);
     stack.pop();
     return members ? '}' : ']';
   };
@@ -159,7 +160,12 @@ function toSelected(
   // The resolvers of introspection use nothing of `info` but its schema.
   const resolve = (source: unknown): unknown =>
     field?.resolve?.(source, args, undefined, scope as GraphQLResolveInfo);
-  return { label: `${JSON.stringify(key)}:`, nodes, type: field?.type, resolve };
+  return {
+    label: `${JSON.stringify(key)}:`,
+    nodes,
+    type: field && getNamedType(field.type),
+    resolve,
+  };
 }
 
 function tooLargeError(limit: number): StoreError {

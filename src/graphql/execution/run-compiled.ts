@@ -278,8 +278,7 @@ function completeValue(plan: ValuePlan, value: unknown, fieldScope: FieldScope):
       return value;
     case 'leaf': {
       const serialized: unknown = plan.type.serialize(value);
-      const text = serialized instanceof RawJson ? serialized.text : serialized;
-      if (typeof text === 'string' && fieldScope.path.prev) fieldScope.execution.count(text.length);
+      countLeaf(serialized, fieldScope);
       if (serialized !== null && serialized !== undefined) return serialized;
       throw new Error(`Expected ${plan.type.name}.serialize to return a non-null value.`);
     }
@@ -295,6 +294,11 @@ function completeValue(plan: ValuePlan, value: unknown, fieldScope: FieldScope):
     case 'list':
       return completeList(plan.of, value, fieldScope);
   }
+}
+
+function countLeaf(value: unknown, { path, execution }: FieldScope): void {
+  const text = value instanceof RawJson ? value.text : value;
+  if (typeof text === 'string' && path.prev) execution.count(text.length);
 }
 
 /** Returns undefined if there is no printer or it throws; the object is then executed field by field. */

@@ -36,7 +36,9 @@ const maxReloadingTenants = 10_000;
 /** A schema with a longer API takes more than some 30 ms to build. */
 const maxSmallChars = 200_000;
 
-const isLarge = ({ compiled }: PushedSchema): boolean => compiled.typeDefs.length > maxSmallChars;
+function isLarge(pushed: PushedSchema | null | undefined): boolean {
+  return (pushed?.compiled.typeDefs.length ?? 0) > maxSmallChars;
+}
 
 /** Stands for the record of a tenant that has pushed nothing. */
 const neverPushed: PushedSchema = { version: 0, sdl: '', compiled: noModels };
@@ -73,7 +75,7 @@ export class SchemaSelector {
   /** Returns the tenant's current schema. Rejects if it is not cached and cannot be read. */
   async current(target: Target): Promise<Selection> {
     const pushed = await this.#find(target.tenant);
-    if (pushed && isLarge(pushed)) await this.#prepare(target, pushed);
+    if (isLarge(pushed)) await this.#prepare(target, pushed);
     return this.#build(target, pushed);
   }
 
@@ -101,8 +103,11 @@ export class SchemaSelector {
     return selected;
   }
 
-  #prepare({ tenant, api, base }: Target, pushed: PushedSchema): Promise<void> {
-    return this.#queueBuild(() => this.#deps.cache.prepare({ tenant, api, base, pushed }));
+  #prepare({ tenant, api, base }: Target, pushed: PushedSchema | null): Promise<void> {
+    const { cache } = this.#deps;
+    return this.#queueBuild(() =>
+      pushed ? cache.prepare({ tenant, api, base, pushed }) : undefined,
+    );
   }
 
   /** `start` returns undefined if there is nothing to build, as after an earlier request for the same schema. */
@@ -129,16 +134,16 @@ export class SchemaSelector {
       return this.#withoutModels(target);
     }
     if (!introspects) {
-      if (pushed && isLarge(pushed)) await this.#prepare(target, pushed);
+      if (isLarge(pushed)) await this.#prepare(target, pushed);
       const known = this.#buildFor(document, target, pushed);
       if (known?.validate(document).length === 0) return known;
     }
     const reloaded = await this.#reload(tenant);
     const latest = reloaded === undefined ? pushed : reloaded;
-    if (latest && isLarge(latest)) await this.#prepare(target, latest);
+    if (isLarge(latest)) await this.#prepare(target, latest);
     const selected = this.#buildFor(document, target, latest);
-    const isEmpty = api === 'app' && selected?.pushed.compiled.models.length === 0;
-    if (isEmpty && (isTyped() || (introspects && !hasCustomFields(base)))) throw noSchemaError();
+    if (isEmptyApp(selected) && (isTyped() || (introspects && !hasCustomFields(base))))
+      throw noSchemaError();
     return selected;
   }
 
@@ -187,6 +192,10 @@ export class SchemaSelector {
   #withoutModels({ tenant, api, base }: Target): Selection {
     return api === 'app' ? this.#deps.cache.get(tenant, neverPushed, base, api) : undefined;
   }
+}
+
+function isEmptyApp(selected: Selection): boolean {
+  return selected?.api === 'app' && selected.pushed.compiled.models.length === 0;
 }
 
 function hasCustomFields(base: GraphQLSchema): boolean {
