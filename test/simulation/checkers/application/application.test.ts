@@ -157,6 +157,14 @@ const cases: readonly (readonly [string, readonly unknown[][], RegExp | null])[]
     /has lost its reference/,
   ],
   [
+    'a pin that is imported without a board',
+    [
+      ['write', 'pin', 'import', { title: 'new', boardId: null }],
+      ['see', 'pin', { boardId: null }],
+    ],
+    null,
+  ],
+  [
     'a task that survives without its comment',
     [
       ['update', 'task', { boardId: 'b' }, unknown],

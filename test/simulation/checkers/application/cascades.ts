@@ -7,6 +7,7 @@ import {
   type Audit,
   type Subject,
   type View,
+  type Write,
 } from './history.ts';
 import type { Model } from './model.ts';
 
@@ -56,6 +57,8 @@ function findHarm(model: Model, subject: Subject, view: View): string | undefine
   const link = links[subject.model];
   if (view.record) {
     if (link?.onDelete !== 'SET_NULL' || view.record[link.field]) return undefined;
+    const clears = (write: Write): boolean => !model.valueOf(write, link.field);
+    if (model.candidates(subject, link.field, view).some(clears)) return undefined;
     if (model.mayBeOrphaned(subject, view)) return undefined;
   } else {
     // For anyone else, the record may only be hidden.
