@@ -175,11 +175,14 @@ function decideChange(encounter: Encounter): Step {
   if (denial) return refuse(denial === 'stale' ? staleContextError(before) : guard.denial());
   const obstacle = findObstacle(encounter);
   if (obstacle) return obstacle;
-  const { value } = encounter.change;
-  if (value !== null) write.checkLists?.(before.live[0]?.value ?? null, value);
+  checkLists(encounter);
   const result = { applied: true, overwritten: countOverwritten(encounter) };
   const outcome = outcomeOf(write, result);
   return { kind: 'write', result, draft: outcome ? { ...draft(), outcome } : draft() };
+}
+
+function checkLists({ write, change: { value }, before }: Encounter): void {
+  if (value !== null) write.checkLists?.(before.live[0]?.value ?? null, value);
 }
 
 /** Returns what stops a write that the rules allow. */

@@ -141,8 +141,7 @@ export function prepareWrite(
   const seen = verifyContext(signer, { keyspace, key }, args.context);
   const checkLists = listCheckOf(scope, key);
   const merging = mergingChangeOf(keyspace, { args, seen, edits, checkLists });
-  const isComplete = value !== null && (args.record !== undefined || !protection);
-  if (!merging && isComplete) checkLists?.(null, value);
+  const laterCheck = merging ? undefined : checkIfComplete(checkLists, args, { value, protection });
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
@@ -173,11 +172,22 @@ export function prepareWrite(
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
     protection,
-    checkLists: merging || isComplete ? undefined : checkLists,
+    checkLists: laterCheck,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
+}
+
+/** Checks a plain value now, or returns the check if a round has yet to complete the value. */
+function checkIfComplete(
+  check: ListCheck | undefined,
+  { record }: WriteOptions,
+  { value, protection }: { value: string | null; protection: Protection | undefined },
+): ListCheck | undefined {
+  if (value === null || (protection && !record)) return check;
+  check?.(null, value);
+  return undefined;
 }
 
 function prepareRecord(
