@@ -1,5 +1,6 @@
 import type { Deps } from '../../coordinator/deps.ts';
 import { StoreError } from '../../errors.ts';
+import type { RecordShape } from '../../models/model.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -79,8 +80,21 @@ export async function applyPlan(
   await waitForBuilds(deps, lease, await writeAll(deps, lease, steps));
   const isWaiting =
     steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
+  if (steps.some(showsUsersNewFields)) await deps.coordinator.clock.sleep(rulesCacheMs);
   if (isNewVersion) await deps.schemas.publish(lease, schema, author);
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
+}
+
+/** A gateway with the old model hides a new field from users, who would then save the record without its value. */
+function showsUsersNewFields({ existing, settings }: KeyspaceTarget): boolean {
+  if (!existing?.model || !existing.rules?.length) return false;
+  const known = new Set(membersOf(existing.model));
+  return membersOf(settings.model).some((member) => !known.has(member));
+}
+
+function membersOf(shape: RecordShape | undefined): readonly string[] {
+  const types = Object.entries({ '': shape?.fields ?? [], ...shape?.objects });
+  return types.flatMap(([type, fields]) => fields.map(({ name }) => `${type}.${name}`));
 }
 
 /**

@@ -3,7 +3,7 @@ import type { NameNode } from 'graphql';
 import { apiShapeOf, memberName, withAliasModels } from '../../../models/aliases.ts';
 import type { CompiledSchema, Field, Model, StoredNames } from '../../../models/model.ts';
 import { typeNameOf } from '../../../models/names.ts';
-import { findRemovals, membersIn } from '../evolution/removed-names.ts';
+import { findRemovals, findUncovered, membersIn } from '../evolution/removed-names.ts';
 import type { Declarations } from './declarations.ts';
 import { findDirective, type Directive } from './directives.ts';
 import { schemaLimits } from './limits.ts';
@@ -216,7 +216,7 @@ function checkSources(
   }
 }
 
-/** Refuses a field that would get the values of a removed one because an object has been given another embedded type. */
+/** Refuses a field that would get the values of a removed one because an object has been given another type. */
 export function checkRestoredFields(
   models: readonly Model[],
   deps: { previous: Previous | undefined; declarations: Declarations; problems: Problems },
@@ -228,5 +228,12 @@ export function checkRestoredFields(
     const message = `${type}.${name.value} would get the values of a removed field, from objects that had another type.`;
     const hint = `To start empty, use another name. To keep those values, add @renamed(from: "${name.value}").`;
     deps.problems.add(name, message, hint);
+  }
+  for (const { type, field, removed } of findUncovered(deps.previous ?? noPrevious, models)) {
+    const declared = deps.declarations.objects.get(type)?.fields.get(field);
+    if (!declared) continue;
+    const message = `${type}.${field} cannot become JSON, which would show the stored values of the removed field ${removed}.`;
+    const hint = 'Give the JSON field another name, or first bring the removed field back.';
+    deps.problems.add(declared.node.name, message, hint);
   }
 }

@@ -1,5 +1,6 @@
 /** Tracks the data that removed models and fields leave behind. See docs/internals/schema-pushes.md. */
 import { apiShapeOf, memberName } from '../../../models/aliases.ts';
+import { namedTypeOf } from '../../../models/field-types.ts';
 import type { CompiledSchema, Field, Model } from '../../../models/model.ts';
 import { typeNameOf } from '../../../models/names.ts';
 import { pairTypes } from './rename-changes.ts';
@@ -64,6 +65,23 @@ export function findRemovals(earlier: Earlier, models: readonly Model[]): readon
       add(returnOf(`${was}.`, field.name, memberName(field)), field);
   }
   return removals;
+}
+
+/** Returns the fields that stop being objects, and so stop hiding a removed member, which `removed` names. */
+export function findUncovered(earlier: Earlier, models: readonly Model[]) {
+  const { removedNames = [] } = earlier;
+  return typePairs(earlier.models, models).flatMap(({ keyspace, type, from, to }) =>
+    to.flatMap((field) => {
+      const old = from.find((one) => memberName(one) === memberName(field));
+      const { objects = {} } = earlier.models.find(({ name }) => name === keyspace)?.shape ?? {};
+      if (!old || namedTypeOf(field.type).name !== 'JSON') return [];
+      const inner = new Set([namedTypeOf(old.type).name]);
+      for (const name of inner)
+        for (const one of objects[name] ?? []) inner.add(namedTypeOf(one.type).name);
+      const removed = removedNames.find((name) => inner.has(name.split('.')[0] ?? ''));
+      return removed === undefined ? [] : { type, field: field.name, removed };
+    }),
+  );
 }
 
 export function describeRemoval({ kind, type, field, stored }: Removal): string {

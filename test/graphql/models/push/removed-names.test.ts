@@ -67,6 +67,21 @@ test.each([
     [boxed('Box', 'a: Int'), boxed('Box'), boxed('Bag', 'a: ID')],
     /would get the values/,
   ],
+  ['an object that becomes JSON', [boxed('Box'), task('box: JSON')], /Change the fields/],
+  [
+    'one that has lost a field',
+    [boxed('Box', 'a: Int'), boxed('Box'), task('box: JSON')],
+    /Task.box cannot become JSON.*Box.a/,
+  ],
+  [
+    'one whose inner object has',
+    [
+      `${boxed('Box', 'bags: [Bag]')} type Bag { n: Int a: Int }`,
+      `${boxed('Box', 'bags: [Bag]')} type Bag { n: Int }`,
+      task('box: JSON'),
+    ],
+    /Task.box cannot become JSON.*Bag.a/,
+  ],
 ])('%s', (_title, files, expected) => expect(outcomeOf(files)).toMatch(expected));
 
 const force = { force: true };
@@ -105,6 +120,16 @@ test('returning fields are empty in reads, filters, rules and unique values, unt
     await returnTo(here, file, 1);
     expect(await run(read, user('ada'))).toEqual(values);
     expect(await run(open)).toEqual({ totalCount: 1 });
+  }));
+
+test('every gateway shows users a new field before clients can write it', () =>
+  withGateways(async ({ here, there }) => {
+    const rules = '@allow(to: [READ])';
+    await here.push(task('', rules));
+    await there.directory.findRecent('t', 'Task');
+    await here.push(task('a: Int', rules));
+    const { model } = await there.directory.findRecent('t', 'Task');
+    expect(model.fields.map(({ name }) => name)).toContain('a');
   }));
 
 test('data that is asked for must fit', () =>
