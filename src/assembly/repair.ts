@@ -6,11 +6,11 @@ import { finishRound } from '../coordinator/finish-round.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
 import { mirroredKeyspaces } from '../service/keyspaces/mirrored-keyspaces.ts';
-import { fixableFields } from '../service/schemas/fixed-fields.ts';
 import type { PlanOverrides } from '../service/system/system-records.ts';
 import { RecordGuard } from '../service/transactions/sweeper/record-guard.ts';
 import { installCatalogs } from '../service/unique/install-catalogs.ts';
 import { maxCreationAgeMs } from '../service/write/generated-ids.ts';
+import { marksChosenVersions } from '../service/write/route.ts';
 import { AntiEntropy } from '../repair/anti-entropy/anti-entropy.ts';
 import type { RepairKeyspace } from '../repair/anti-entropy/repair-keyspace.ts';
 import { RepairLoop } from '../repair/anti-entropy/repair-loop.ts';
@@ -76,11 +76,12 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     const settle = (key: string, above: number) =>
       finishRound(deps, cluster.placeKey(keyspace, key), { above });
     const view = { ...cluster.repairView(keyspace), settle };
-    if (!keyspace.model?.isGenerated) return view;
     const markChosen = (key: string) => markLate(deps, cluster.placeKey(keyspace, key));
-    const isWrittenLocally =
-      view.regionLayouts !== undefined && fixableFields(keyspace) !== undefined;
-    return { ...view, extraGraceMs: maxCreationAgeMs, ...(isWrittenLocally && { markChosen }) };
+    return {
+      ...view,
+      ...(keyspace.model?.isGenerated && { extraGraceMs: maxCreationAgeMs }),
+      ...(view.regionLayouts && marksChosenVersions(keyspace) && { markChosen }),
+    };
   };
   const keyspaces = async (overrides?: PlanOverrides): Promise<readonly RepairKeyspace[]> =>
     (await directory.all(overrides)).map(toRepairKeyspace);

@@ -18,7 +18,7 @@ import { findLock, waitForLock, type Wait } from '../transactions/waiting-consen
 import { KnownCatalog } from '../unique/known-catalog.ts';
 import { needsClaims, withClaims, type UniqueDeps } from '../unique/unique-writes.ts';
 import { writeByQuorum, type QuorumDeps } from './by-quorum.ts';
-import { takesPartInCascades, type CascadeWriteDeps } from './cascade-writes.ts';
+import type { CascadeWriteDeps } from './cascade-writes.ts';
 import {
   evaluate,
   limitToState,
@@ -31,7 +31,7 @@ import {
   type Step,
 } from './evaluate.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
-import { ordinaryRouteOf, type Route } from './route.ts';
+import { marksChosenVersions, ordinaryRouteOf, type Route } from './route.ts';
 import { localMajority } from './write-quorums.ts';
 
 export interface WriterDeps extends QuorumDeps, CascadeWriteDeps {
@@ -74,18 +74,12 @@ export async function writeByConsensus(
     if (stored === 'undecided') throw new Error('a raised write was left to its fixed fields');
     return { ...stored, raisedTo: { plan } };
   }
-  if (written.applied && isWrittenLocally(write)) deps.marker.markSoon(key, written.cell);
+  if (written.applied && key.regions && marksChosenVersions(write.keyspace))
+    deps.marker.markSoon(key, written.cell);
   if (regionalPlan && written.applied)
     await confirmInRegions(deps, { ...write, plan: regionalPlan }, written);
   if (!raisedBy) return written;
   return { ...written, raisedTo: { plan, name: 'LINEARIZABLE', level: levels.LINEARIZABLE } };
-}
-
-/** Returns whether a region may have to build on the key's consensus version while it is cut off. */
-function isWrittenLocally(write: PreparedWrite): boolean {
-  const { keyspace, key, change } = write;
-  if (key.regions === undefined || key.isConsensusOnly || !change.merging) return false;
-  return keyspace.model?.isGenerated === true || takesPartInCascades(write);
 }
 
 /** Runs rounds until one of them settles the write. Most writes take one. */

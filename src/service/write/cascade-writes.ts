@@ -32,7 +32,7 @@ export function isReusableParent({ keyspace, record }: Write): boolean {
   return isReusable(keyspace.model) || isReusable(record?.shape);
 }
 
-export function takesPartInCascades(write: Write): boolean {
+function takesPartInCascades(write: Write): boolean {
   return referencesOf(write).length > 0 || isReusableParent(write);
 }
 

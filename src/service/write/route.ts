@@ -3,6 +3,7 @@ import { hasBound } from '../../merging/edit.ts';
 import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { levels } from '../levels.ts';
 import { policies } from '../policies.ts';
 import { editsBoundedField } from '../records/protected-write.ts';
 import { createsGenerated } from '../records/record-write.ts';
@@ -169,6 +170,12 @@ function raisedPlanOf({ keyspace, key, plan }: RoutedWrite): Plan {
 /** Reports whether every write that the keyspace accepts reaches a majority in each region. */
 export function hasRegionalMinimum({ minimumWriteLevel }: Keyspace): boolean {
   return minimumWriteLevel === 'EACH_QUORUM' || minimumWriteLevel === 'ALL';
+}
+
+/** Returns whether a region that is cut off may have to build an ordinary write on one of the consensus versions. */
+export function marksChosenVersions({ model, conflicts, minimumWriteLevel }: Keyspace): boolean {
+  const allowsOrdinary = levels[minimumWriteLevel].route !== 'consensus';
+  return model !== undefined && policies[conflicts].merges && allowsOrdinary;
 }
 
 export function needsState(write: RoutedWrite): boolean {
