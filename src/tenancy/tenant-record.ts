@@ -99,6 +99,7 @@ const cachePolicy: CachePolicy = {
   freshMs: 1_000,
   staleWhileRevalidateMs: 1_000,
   reloadWaitMs: 1_000,
+  failureTtlMs: 1_000,
   maxAgeMs: 300_000,
   negativeTtlMs: 1_000,
   maxEntries: 20_000,

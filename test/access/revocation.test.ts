@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { ada, admin, follow, withAccess } from './support.ts';
+import { ada, admin, codeOf, follow, withAccess } from './support.ts';
 import { withModels } from '../graphql/models/support.ts';
 
 const ref = { keyspace: 'app', key: 't1' };
@@ -150,3 +150,19 @@ test('a brief membership causes a gap, although the record does not return to it
       }
     },
   ));
+
+test('an idle gateway does not keep its rules because a reload failed long ago', () =>
+  withAccess(async ({ world, here, there }) => {
+    const read = () => codeOf(there.get(ada, 'users/ada/diary'));
+    expect(await read()).toBe('OK');
+    for (const { id } of world.servers) world.network.cut(world.gateways[1].name, id);
+    await world.sleep(1_100);
+    await read();
+    world.network.heal();
+    await world.sleep(10_000);
+    await here.store.updateKeyspace(admin, 'app', {
+      rules: [{ keys: 'open/**', allow: ['READ'] }],
+    });
+    await world.sleep(1_100);
+    expect(await read()).toBe('FORBIDDEN');
+  }));

@@ -61,6 +61,8 @@ const rulesPolicy: CachePolicy = {
   freshMs: 400,
   staleWhileRevalidateMs: 600,
   reloadWaitMs: 5_000,
+  // An older failure says nothing about now, and the rules may have changed since.
+  failureTtlMs: 600,
   maxAgeMs: 300_000,
 };
 

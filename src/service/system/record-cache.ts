@@ -151,7 +151,7 @@ export class RecordCache<R extends object> {
     if (!isUsable) return loading;
     const isTransient = this.#isTransient(entry.record);
     if (
-      this.#isUnreachable(entry, policy) ||
+      this.#isUnreachable(entry, readMs, policy) ||
       (staleMs <= policy.staleWhileRevalidateMs && !isTransient)
     ) {
       // No caller waits for this reload, so its error is ignored.
@@ -239,8 +239,9 @@ export class RecordCache<R extends object> {
     return maxAgeMs === Infinity ? maxAgeMs : (this.#mirror?.maxCutOffMs ?? maxAgeMs);
   }
 
-  #isUnreachable(entry: CacheEntry<R>, { failureTtlMs = Infinity }: CachePolicy): boolean {
-    const isRecent = this.#clock.monotonicMs() - entry.retryAtMs <= failureTtlMs;
+  /** `readMs` is the start of the current reload, which can take longer than `failureTtlMs` to fail as well. */
+  #isUnreachable(entry: CacheEntry<R>, readMs: number, policy: CachePolicy): boolean {
+    const isRecent = readMs - entry.retryAtMs <= (policy.failureTtlMs ?? Infinity);
     return (entry.lastLoadFailed && isRecent) || this.#mirror?.isCutOff === true;
   }
 

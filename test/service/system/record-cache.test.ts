@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { RecordCache } from '../../../src/service/system/record-cache.ts';
+import { tenantRecords } from '../../../src/tenancy/tenant-record.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 const policy = {
@@ -12,9 +13,9 @@ const policy = {
 };
 
 /** Creates a cache over a source that the test can change, delay and break. */
-function bench() {
+function bench(limits = policy) {
   const clock = new ManualClock();
-  const memory = new RecordCache<{ v: number }>(clock, policy);
+  const memory = new RecordCache<{ v: number }>(clock, limits);
   const source = { v: 1 as number | undefined, delayMs: 0, broken: false, reads: 0 };
   const load = async (): Promise<{ v: number } | undefined> => {
     source.reads += 1;
@@ -71,6 +72,24 @@ describe('RecordCache', () => {
     await expect(find()).rejects.toThrow('no majority');
     source.broken = false;
     expect(await find()).toBe(1);
+  });
+
+  test('serves credentials without waiting while loads fail, but not after a pause', async () => {
+    const { clock, source, find } = bench(tenantRecords.cache);
+    await find();
+    Object.assign(source, { broken: true, delayMs: 3_000 });
+    await clock.advance(3_000);
+    await find();
+    await clock.advance(2_500);
+    for (let request = 0; request < 20; request += 1) {
+      const startMs = clock.monotonicMs();
+      expect([await find(), clock.monotonicMs()]).toEqual([1, startMs]);
+      await clock.advance(500);
+    }
+    await clock.advance(3_000);
+    Object.assign(source, { broken: false, delayMs: 10, v: 2 });
+    await clock.advance(2_100);
+    expect(await find()).toBe(2);
   });
 
   test('waits only once for a slow load', async () => {
