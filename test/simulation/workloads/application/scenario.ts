@@ -8,6 +8,7 @@ import {
 } from '../../checkers/application/history.ts';
 import type { Scenario } from '../../scenario.ts';
 import { AntiEntropy } from '../../world/anti-entropy.ts';
+import type { Gateway } from '../../world/gateway.ts';
 import { Nemesis, type Faults } from '../../world/nemesis.ts';
 import type { World } from '../../world/world.ts';
 import { geographyOf, initialCopies } from '../regions/geography.ts';
@@ -134,17 +135,13 @@ async function withFaults(world: World, activities: readonly Promise<unknown>[])
 
 /** Waits until every gateway can read from every replica, so that the next fault is the only one. */
 async function recover(world: World): Promise<void> {
-  const readsAll = ({ store }) =>
-    store.get({ tenant }, { keyspace: 'Board', key: 'any' }, { level: 'ALL' }).then(
-      () => true,
-      () => false,
-    );
+  const readsAll = (gateway: Gateway): Promise<boolean> =>
+    gateway
+      .ask((store) => store.get({ tenant }, { keyspace: 'Board', key: 'any' }, { level: 'ALL' }))
+      .then(Boolean, () => false);
   world.stopFaults();
   for (const index of world.gateways.keys())
-    while (
-      !(await world.gateways[index]!.ask(() => readsAll(world.gateways[index])).catch(() => false))
-    )
-      await world.sleep(200);
+    while (!(await readsAll(world.gateways[index]!))) await world.sleep(200);
 }
 
 async function pushSoon(app: Application, stage: Stage): Promise<void> {
