@@ -393,7 +393,7 @@ function createDraft({ write, change: requested, before, time }: Encounter): Dra
  * otherwise it changes only what differs from what its writer read. Throws BAD_USER_INPUT if an edit does not fit the
  * document.
  */
-function createDocumentDraft(
+export function createDocumentDraft(
   state: Cell,
   { change, isWhole }: { change: DocumentChange; isWhole: boolean },
   { nowMs, stamp }: Time,
