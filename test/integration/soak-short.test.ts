@@ -41,6 +41,7 @@ describe('a short soak', () => {
         quiet: true,
         fast: true,
         rules: false,
+        application: true,
         regions: false,
         everything: false,
         control: undefined,
@@ -78,6 +79,10 @@ describe('a short soak', () => {
       result.verdicts.find(({ checker }) => checker === name)?.operations;
     expect(count('transfers are all or nothing')).toBeGreaterThan(0);
     expect(count('intents of killed gateways are finished')).toBeGreaterThan(0);
+  });
+
+  test('runs the typed application', () => {
+    expect(result.activity.get('application: updates')).toBeGreaterThan(0);
   });
 
   test('writes every operation down', () => {
