@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { StoreError } from '../../../src/errors.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
+import { withCascadeStarts } from '../../../src/service/cascades/link.ts';
 import { targetFor } from '../../../src/service/schemas/model-state.ts';
 import { fakeSchemas, pushedSchema } from '../../gateway/models/models-edge.ts';
 import { servicesOf } from '../../graphql/models/support.ts';
@@ -29,15 +30,17 @@ const assembled = openOverMemory({ requestMs: 20_000 });
 let edge;
 /** Returns the error of a key's write, or undefined to apply it. */
 let errorOf;
+/** The keys of each `putMany` as it starts, and null as it ends. */
+const sent = [];
 
 beforeAll(async () => {
   const admin = principalOf('ADMIN');
-  for (const model of pushedSchema(sdl).compiled.models)
-    await assembled.store.createKeyspace(
-      admin,
-      model.name,
-      targetFor(model, undefined, 3).settings,
-    );
+  for (const model of pushedSchema(sdl).compiled.models) {
+    const { settings, addedIndexes } = targetFor(model, undefined, 3);
+    const started = withCascadeStarts(settings, undefined, 0);
+    await assembled.store.createKeyspace(admin, model.name, started);
+    for (const index of addedIndexes) await assembled.store.createIndex(admin, model.name, index);
+  }
   await assembled.store.createKeyspace(admin, 'plain', {});
   const schemas = fakeSchemas();
   schemas.push('demo', sdl);
@@ -47,7 +50,9 @@ beforeAll(async () => {
     const items = input.items.filter((_, index) => !errors[index]);
     if (items.length === 0 && errors[0].outcome === 'UNKNOWN')
       throw new StoreError('WRITE_UNCERTAIN', 'lost', { retryAfterMs: 1 });
+    sent.push(items.map(({ key }) => key).join());
     const { results, ...more } = await store.putMany(caller, { ...input, items }, options);
+    sent.push(null);
     const applied = results.values();
     const resultOf = ({ key }, index) =>
       errors[index] ? { key, error: errors[index] } : applied.next().value;
@@ -236,6 +241,15 @@ describe('a row with a parent', () => {
   ])('%s', async (_name, rows, expected, options = []) => {
     const file = `id,venueId,mainId\n${rows}\n`;
     expect((await load('Gig', file, ['--dry-run', ...options])).message ?? '').toMatch(expected);
+  });
+
+  test('is written after the earlier row that restores it', async () => {
+    const file = 'id,mainId\ntop,\nmiddle,top\nside,top\nbottom,middle\n';
+    await load('Gig', file);
+    for (const id of ['bottom', 'side', 'middle', 'top']) await runAt(edge, ['delete', 'Gig', id]);
+    expect((await load('Gig', file)).counts).toMatchObject({ written: 4 });
+    expect(sent.slice(-6)).toEqual(['top', null, 'middle,side', null, 'bottom', null]);
+    expect((await load('Gig', file)).counts).toMatchObject({ written: 0, kept: 4 });
   });
 });
 

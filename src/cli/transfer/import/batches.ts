@@ -7,6 +7,8 @@ export interface Batch<T extends Row = Row> {
   readonly startRow: number;
   /** Index after the batch's last row. */
   readonly endRow: number;
+  /** If true, the earlier batches must be stored first. */
+  readonly waits: boolean;
 }
 
 const maxWrites = 500;
@@ -15,13 +17,18 @@ const maxBytes = 500_000;
 /** An estimate for the context, the idempotency key and the member names of one write. */
 const itemBytes = 200;
 
-/** Groups rows into batches. A row for whose index `isLeftOut` returns true is counted, but not included. */
+/**
+ * Groups rows into batches. A row for whose index `isLeftOut` returns true is counted, but not included. A row for which
+ * `mustWait` returns true starts a batch that waits.
+ */
 export async function* splitIntoBatches<T extends Row>(
   rows: AsyncIterable<T>,
   isLeftOut: (index: number) => boolean = () => false,
+  mustWait: (row: T) => boolean = () => false,
 ): AsyncGenerator<Batch<T>, void, void> {
   let batch: T[] = [];
   let [writes, bytes, startRow, count] = [0, 0, 0, 0];
+  let waits = false;
   for await (const row of rows) {
     if (isLeftOut(count++)) continue;
     const size = row.versions.reduce(
@@ -29,14 +36,15 @@ export async function* splitIntoBatches<T extends Row>(
       Buffer.byteLength(row.key),
     );
     const isFull = writes + row.versions.length > maxWrites || bytes + size > maxBytes;
-    if (batch.length > 0 && isFull) {
-      yield { rows: batch, startRow, endRow: count - 1 };
-      batch = [];
+    const isDependent = mustWait(row);
+    if (batch.length > 0 && (isFull || isDependent)) {
+      yield { rows: batch, startRow, endRow: count - 1, waits };
+      [batch, waits] = [[], isDependent];
       [writes, bytes, startRow] = [0, 0, count - 1];
     }
     batch.push(row);
     writes += row.versions.length;
     bytes += size;
   }
-  if (batch.length > 0) yield { rows: batch, startRow, endRow: count };
+  if (batch.length > 0) yield { rows: batch, startRow, endRow: count, waits };
 }

@@ -36,6 +36,8 @@ export class DeletedParents {
   readonly #clock: Clock;
   /** The deleted records that earlier rows create again, if the model is its own parent. */
   readonly #restored = new Set<string>();
+  /** Those of them whose writes may be in flight. */
+  readonly #restoring = new Set<string>();
 
   constructor(shape: RecordShape, client: DataClient, clock: Clock) {
     this.#shape = shape;
@@ -49,6 +51,22 @@ export class DeletedParents {
     for (const cascade of this.#shape.cascades ?? [])
       problems.push(...(await this.#checkCascade(cascade, rows)));
     return problems;
+  }
+
+  /**
+   * Takes each row that is written, in order. Returns true if it must wait for all earlier rows, because one of them may
+   * still be creating its parent again. That creation would apply the parent's deletion to this row.
+   */
+  mustWait({ key, versions }: Row): boolean {
+    const { name, cascades = [] } = this.#shape;
+    const isWaiting = (cascade: Cascade, json: string): boolean =>
+      cascade.parent === name && this.#restoring.has(parentIdOf(this.#shape, cascade, json) ?? '');
+    const mustWait =
+      this.#restoring.size > 0 &&
+      cascades.some((cascade) => versions.some((json) => isWaiting(cascade, json)));
+    if (mustWait) this.#restoring.clear();
+    if (this.#restored.has(key)) this.#restoring.add(key);
+    return mustWait;
   }
 
   async #checkCascade(cascade: Cascade, rows: readonly Row[]): Promise<readonly FileError[]> {

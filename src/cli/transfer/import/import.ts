@@ -41,11 +41,14 @@ export async function importCommand(
     return skipRows(skip, absent?.mark(rows) ?? rows);
   };
   const checksParents = shape?.cascades && flags['allow-orphans'] !== true;
-  const check = (to: Notices): Promise<CheckedFile> =>
+  const newParents = () =>
+    checksParents ? new DeletedParents(shape, client, ctx.clock) : undefined;
+  const parents = newParents();
+  const check = (to: Notices, deletedParents: DeletedParents | undefined): Promise<CheckedFile> =>
     checkFile(readRows(to.notify), {
       destination,
       rejectsDuplicates: duplicates === 'reject',
-      parents: checksParents ? new DeletedParents(shape, client, ctx.clock) : undefined,
+      parents: deletedParents,
       spool,
       clock: ctx.clock,
       notices: to,
@@ -54,14 +57,15 @@ export async function importCommand(
   try {
     // Reading is much faster than writing, so a first pass finds all file errors, including a bad gzip checksum, before
     // any write.
-    const checked = await check(notices);
+    const checked = await check(notices, parents);
     // The first rows were checked as if they kept a field that a later row names.
-    if (absent?.hasShrunk) await check(new Notices(() => undefined));
+    if (absent?.hasShrunk) await check(new Notices(() => undefined), newParents());
     if (flags['dry-run'] === true) {
       ctx.print(formatCheck(checked, notices, isHumanOutput(flags, ctx)));
       return exitCodes.ok;
     }
-    return await writeFile({ rows: readRows(), checked, skip, destination, notices }, flags, ctx);
+    const pass = { rows: readRows(), checked, parents, skip, destination, notices };
+    return await writeFile(pass, flags, ctx);
   } finally {
     notices.printTotals();
     spool.close();
@@ -71,6 +75,7 @@ export async function importCommand(
 interface WritePass {
   readonly rows: AsyncIterable<Row>;
   readonly checked: CheckedFile;
+  readonly parents: DeletedParents | undefined;
   readonly skip: number;
   readonly destination: Destination;
   readonly notices: Notices;
@@ -78,7 +83,7 @@ interface WritePass {
 
 /** Writes the rows and reports the counts, also if it fails or is interrupted. Returns the exit code. */
 async function writeFile(
-  { rows, checked, skip, destination, notices }: WritePass,
+  { rows, checked, parents, skip, destination, notices }: WritePass,
   flags: Flags,
   ctx: CliContext,
 ): Promise<number> {
@@ -90,7 +95,11 @@ async function writeFile(
     display.show({ rows: finishedRows, done: finishedRows / checked.rows });
   const clearsExpiry = flags['clear-expiry'] === true;
   const { error, ...progress } = await storeRows(
-    splitIntoBatches(rows, checked.duplicates.isSuperseded),
+    splitIntoBatches(
+      rows,
+      checked.duplicates.isSuperseded,
+      (row) => parents?.mustWait(row) ?? false,
+    ),
     { ...destination, clearsExpiry, clock, random, notify: notices.notify },
     { isStopped: stop.isStopped, onProgress },
   ).finally(stop.dispose);

@@ -50,7 +50,7 @@ export async function storeRows(
 
   try {
     for await (const batch of batches) {
-      while (errors.length === 0 && unfinished.size >= congestion.size)
+      while (errors.length === 0 && unfinished.size >= (batch.waits ? 1 : congestion.size))
         await Promise.race(unfinished.values());
       if (errors.length > 0 || isStopped()) break;
       unfinished.set(batch, store(batch));
