@@ -276,7 +276,7 @@ function findBase(state: Cell, cells: readonly Cell[]): Base {
  * proposal that is not yet chosen can still lose. Versions that an ordinary version hides also stay, because that
  * version may still be fenced (see paxos/settlement).
  */
-function withoutReplacedByChosen(state: Cell, { isChosen }: Base): Cell {
+export function withoutReplacedByChosen(state: Cell, { isChosen }: Pick<Base, 'isChosen'>): Cell {
   if (!isChosen) return state;
   const present = withoutReplacedAcrossRegister(state.siblings);
   const siblings = state.siblings.filter(

@@ -4,6 +4,7 @@ import { keepSiblings } from '../../src/causality/convergence.ts';
 import { settlementId } from '../../src/causality/outcomes.ts';
 import { TombstoneReaper } from '../../src/repair/anti-entropy/tombstone-reaper.ts';
 import { createMetrics } from '../../src/runtime/metrics.ts';
+import { simulated } from '../feed/simulated.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
@@ -55,3 +56,27 @@ test('a key with a fenced write is never purged', async () => {
   expect(await reap(deleted)).toBe(1);
   expect(await reap(fenced)).toBe(0);
 });
+
+test('a value that consensus deleted does not return from a replica that missed the purge', () =>
+  simulated(async (world) => {
+    const keyspace = await world.createKeyspace('t', 'k', {});
+    const { store, repair } = world.gateways[0].assembled;
+    const [caller, ref] = [{ tenant: 't' }, { keyspace: 'k', key: 'key' }];
+    await store.put(caller, { ...ref, value: '"old"' }, { level: 'ALL' });
+    await store.delete(caller, ref, { level: 'LINEARIZABLE' });
+    await world.sleep(1_000);
+    world.schedule.skippedMs += 2 * 86_400_000;
+    const [{ id, replica }] = world.servers;
+    replica.collect = () => Promise.resolve(false);
+    for (let pass = 0; pass < 2; pass += 1) await repair.reaper.reap(repair.viewOf(keyspace));
+    const isHeld = world.servers.map(
+      (server) => server.replica.snapshot().get('t\0k\0key')?.digest,
+    );
+    expect(isHeld.map(Boolean)).toEqual([true, false, false]);
+    world.network.cut(world.gateways[0].name, id);
+    await store.put(caller, { ...ref, value: '"new"' }, { level: 'LINEARIZABLE' });
+    world.network.heal();
+    await world.sleep(5_000);
+    const { entry } = await store.get(caller, ref, { level: 'ALL' });
+    expect(entry.live.map(({ value }) => value)).toEqual(['"new"']);
+  }));

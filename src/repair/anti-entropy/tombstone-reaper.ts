@@ -1,10 +1,12 @@
 import type { Cell } from '../../causality/cell.ts';
 import { deletedAtMs } from '../../causality/deleted-at.ts';
+import { withoutReplacedByChosen } from '../../paxos/proposer.ts';
 import type { Tombstone } from '../../replica/digest-source.ts';
 import type { CallOptions, CellRef, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Metrics } from '../../runtime/metrics.ts';
+import { joinInto } from '../join-into.ts';
 import { refIn, type RepairKeyspace } from './repair-keyspace.ts';
 
 export interface ReaperDeps {
@@ -96,6 +98,14 @@ export class TombstoneReaper {
       if (!first || states.some(({ digest }) => digest !== first.digest)) return false;
       if (!states.every(({ cell }) => this.#canPurge(keyspace, cell))) return false;
       if ((await this.#deps.isNeeded?.(ref)) || (await this.#deps.hasHint(ref))) return false;
+      const cell = withoutReplacedByChosen(first.cell, { isChosen: true });
+      if (cell !== first.cell) {
+        // After a partial purge, a new consensus version would displace the register without hiding these versions.
+        // They go first, and the tombstone in a later pass, when no repair can still carry them.
+        const request = { ref, cell, convergence: keyspace.convergence, guess: first };
+        await Promise.all(primaries.map((replica) => joinInto(replica, request, options)));
+        return false;
+      }
       const collected = await Promise.all(
         primaries.map((replica) => replica.collect(ref, first.digest, options)),
       );

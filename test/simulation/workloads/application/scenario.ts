@@ -156,7 +156,9 @@ async function purgeTombstones(world: World, app: Application): Promise<number> 
   const { antiEntropy, reaper, viewOf } = app.pick(world.gateways).assembled.repair;
   const purge = async (keyspace: Keyspace): Promise<number> => {
     await antiEntropy.pass(viewOf(keyspace), {});
-    return (await reaper.reap(viewOf(keyspace))).collected;
+    // A cascade's deletion can take two passes.
+    const passes = [await reaper.reap(viewOf(keyspace)), await reaper.reap(viewOf(keyspace))];
+    return passes.reduce((sum, { collected }) => sum + collected, 0);
   };
   const counts = await Promise.all(
     world.keyspaces.filter((item) => item.tenant === tenant).map(purge),
