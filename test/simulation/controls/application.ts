@@ -1,6 +1,7 @@
 import type { Cell, Sibling } from '../../../src/causality/cell.ts';
 import { formatDot } from '../../../src/causality/dot.ts';
 import { decodeDocument, encodeDocument } from '../../../src/merging/stored-document.ts';
+import { refIn } from '../../../src/repair/anti-entropy/repair-keyspace.ts';
 import { toEntry } from '../../../src/service/entry.ts';
 import type { Caller, Store } from '../../../src/service/store.ts';
 import type { World } from '../world/world.ts';
@@ -120,6 +121,48 @@ function listingStoredValues(): Defects {
   };
 }
 
+/** After a pause, briefly uses the rules and the model from before it. */
+function keepingRulesWhileIdle(): Defects {
+  return {
+    store({ store, directory }, { schedule }) {
+      const findRecent = directory.findRecent.bind(directory);
+      const used = new Map<string, { atMs: number; keyspace; keptUntilMs: number }>();
+      directory.findRecent = async (tenant, name) => {
+        const [last, atMs] = [used.get(name), schedule.nowMs];
+        if (last && atMs - last.atMs > 5_000)
+          Object.assign(last, { atMs, keptUntilMs: atMs + 300 });
+        if (last && atMs < last.keptUntilMs) return last.keyspace;
+        const keyspace = await findRecent(tenant, name);
+        used.set(name, { atMs, keyspace, keptUntilMs: 0 });
+        return keyspace;
+      };
+      return store;
+    },
+  };
+}
+
+/** Purges each tombstone with the versions that it hides, and misses one replica. */
+function purgingHiddenVersions(): Defects {
+  return {
+    store({ store, repair, deps }) {
+      repair.reaper.reap = async (keyspace) => {
+        const { tenant, storageName } = keyspace;
+        const options = { deadlineMs: deps.clock.monotonicMs() + 5_000 };
+        const request = { tenant, storageName, beforeMs: deps.clock.nowMs(), limit: 100 };
+        let collected = 0;
+        for (const replica of keyspace.primariesOf(0).slice(1))
+          for (const { key } of await replica.listTombstones(request, options)) {
+            const ref = refIn(keyspace, key);
+            const { digest } = await replica.read(ref, options);
+            if (await replica.collect(ref, digest, options)) collected += 1;
+          }
+        return { collected, kept: 0 };
+      };
+      return store;
+    },
+  };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -152,5 +195,15 @@ export const applicationControls: readonly Control[] = [
     name: 'a user gets the members that a model does not declare',
     ...{ scenario, within: 10, violation: /reveals the removed field/ },
     defects: listingStoredValues,
+  },
+  {
+    name: 'an idle gateway keeps its rules and its model',
+    ...{ scenario, within: 20, violation: /reveals the removed field/ },
+    defects: keepingRulesWhileIdle,
+  },
+  {
+    name: 'a partial purge leaves the versions that a deletion hid',
+    ...{ scenario, within: 60, violation: /final audit .* misses import/ },
+    defects: purgingHiddenVersions,
   },
 ];
