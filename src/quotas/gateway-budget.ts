@@ -148,10 +148,20 @@ export class GatewayBudget {
     const [tenantBytes, userBytes] = parent ? [parent.heldBytes, heldBytes] : [heldBytes, 0];
     const fits = userBytes + (parent ? adding : 0) < remaining;
     if (fits && tenantBytes + adding < maxShareRatio * remaining) return;
-    const { share, minBytes } = operatorReserve;
-    if (isOperator && remaining + Math.max(minBytes, bytes * share) > 0) return;
+    if (isOperator && remaining + this.#reserveBytes > 0) return;
     this.shed.bytes += 1;
     throw overloadedError();
+  }
+
+  /** Returns the size from which `checkBytes` refuses the holder even on an idle gateway. */
+  shareOf({ parent }: ByteHolder, isOperator: boolean): number {
+    const { bytes } = this.#limits;
+    if (isOperator) return bytes + this.#reserveBytes;
+    return parent ? bytes / 2 : (bytes * maxShareRatio) / (maxShareRatio + 1);
+  }
+
+  get #reserveBytes(): number {
+    return Math.max(operatorReserve.minBytes, this.#limits.bytes * operatorReserve.share);
   }
 
   addBytes(holder: ByteHolder, bytes: number): void {
@@ -178,6 +188,11 @@ export class Reservation {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The size at which no retry could help. */
+  get maxBytes(): number {
+    return this.#budget.shareOf(this.#holder, this.#isOperator);
   }
 
   /** Reserves the fixed per-request overhead. Throws OVERLOADED. */
@@ -310,8 +325,16 @@ export class ResponseMeter implements ResponseSizeMeter {
     const missing = Math.ceil(bytes - this.#chargedBytes);
     if (missing <= outputStepBytes) return;
     if (length <= this.#guaranteedBytes) this.#reservation.force(missing);
-    else this.#reservation.growWithin(missing);
+    else {
+      this.#checkShare(missing);
+      this.#reservation.growWithin(missing);
+    }
     this.#chargedBytes += missing;
+  }
+
+  #checkShare(adding: number): void {
+    const { bytes, maxBytes } = this.#reservation;
+    if (bytes + adding >= maxBytes) throw outputTooLargeError(Math.floor(maxBytes));
   }
 
   /**
@@ -322,6 +345,7 @@ export class ResponseMeter implements ResponseSizeMeter {
     const isFirst = this.#bytes === 0;
     if (!isFirst && this.#bytes + bytes > this.#maxBytes)
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
+    this.#checkShare(0);
     this.#reservation.grow(bytes);
     this.#bytes += bytes;
     this.#chargedBytes += 1.25 * bytes;

@@ -43,12 +43,16 @@ describe.each([
   ['a plugin', { extensions: { plugins: [{}] } }],
 ])('with %s, a result that repeats a stored value', (_name, changes) => {
   test.each([
-    ['LIMIT_EXCEEDED', { answerBytes: 1_000_000 }, amplifying],
-    ['OVERLOADED', { bytes: 1_000_000 }, [aliases(200, 'sizes')]],
-  ])('ends with one %s, and a plain one is complete', async (code, limits, selections) => {
+    ['LIMIT_EXCEEDED', 'too large', { answerBytes: 1_000_000 }, amplifying],
+    ['LIMIT_EXCEEDED', 'above the budget', { bytes: 1_000_000 }, [aliases(200, 'sizes')]],
+    ['OVERLOADED', 'crowded out', { bytes: 50_000_000, held: 49_000_000 }, [aliases(20, 'sizes')]],
+  ])('ends with one %s if %s, and a plain one is complete', async (code, _, limits, selections) => {
     const { ask, budget } = await start(limits, changes);
     for (const selection of selections) {
+      const other = budget.reserve();
+      other.force(limits.held ?? 0);
       const { errors, text } = await ask('a', `{ order(id: "1") { ${selection} } }`);
+      other.release();
       expect(errors.map(({ extensions }) => extensions.code)).toEqual([code]);
       expect(text.length).toBeLessThan(10_000);
       await until(() => budget.bytes === 0);
