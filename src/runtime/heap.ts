@@ -14,6 +14,11 @@ export function heapShareBytes(): number {
   return Math.floor(heapLimitBytes() / 8);
 }
 
+/** Returns the limit of a cache whose misses only cost a round trip. It is lower for a heap below about 1 GB. */
+export function smallCacheBytes(): number {
+  return Math.min(16_000_000, Math.floor(heapShareBytes() / 8));
+}
+
 export interface Heap {
   /** Resident set size. V8's heap statistics omit the free pages that it retains. */
   bytes(): number;

@@ -14,6 +14,7 @@ import { runProposal } from './run-proposal.ts';
 import type { ConsensusDeps, RunDeps } from './run.ts';
 import { holdUntilMs, isContended, ContentionScheduler, type RoundDelay } from './contention.ts';
 import { SlotMap } from '../../runtime/slots.ts';
+import { smallCacheBytes } from '../../runtime/heap.ts';
 
 interface KeyQueue {
   /** The key's placement in the latest epoch that any caller has seen. */
@@ -29,7 +30,7 @@ interface KeyQueue {
 }
 
 const maxGroupSize = 64;
-const reservationCacheBytes = 16_000_000;
+const reservationCacheBytes = smallCacheBytes();
 const yieldMs = 1;
 /** How long to wait for rejected clients to retry: `min` ms plus the duration of `rounds` rounds, up to `max` ms. */
 const clientReturnMs = { min: 10, rounds: 2, max: 100 } as const;

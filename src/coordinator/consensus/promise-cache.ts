@@ -4,6 +4,7 @@ import { encodeCell } from '../../causality/cell-codec.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { smallCacheBytes } from '../../runtime/heap.ts';
 import { cachedPromiseTtlMs } from '../../paxos/acceptor.ts';
 import { majorityOf, type PlacedKey } from '../plan.ts';
 
@@ -50,7 +51,7 @@ interface Entry extends Pick<PromiseOrigin, 'epoch' | 'atMs'> {
   isTaken: boolean;
 }
 
-const cacheLimits = { keys: 16_384, chars: 16_000_000 } as const;
+const cacheLimits = { keys: 16_384, chars: smallCacheBytes() } as const;
 /** After contention, no promise is requested for this long, because the other proposer would preempt it. */
 const contentionWindowMs = 1_000;
 

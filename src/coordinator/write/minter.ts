@@ -11,6 +11,7 @@ import type { Change } from './change.ts';
 import { compose } from './compose.ts';
 import { createMinted, type Minted } from './minted.ts';
 import { SlotMap } from '../../runtime/slots.ts';
+import { smallCacheBytes } from '../../runtime/heap.ts';
 
 /** The change may not take effect after `applyByMs`. The caller stops waiting at `deadlineMs`. */
 export interface MintDeadlines {
@@ -41,8 +42,8 @@ interface MintQueue {
 
 const maxGroupSize = 100;
 const maxDocumentCharsPerSwap = 200_000;
-/** About 15,000 small cells, or a minute or two of writes. */
-const cacheBytes = 16_000_000;
+/** At most about 15,000 small cells, or a minute or two of writes. */
+const cacheBytes = smallCacheBytes();
 
 /**
  * Mints dots by compare-and-swap, with one queue per key, replica and epoch.

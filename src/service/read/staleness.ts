@@ -2,6 +2,7 @@ import { LRUCache } from 'lru-cache';
 import type { Cell } from '../../causality/cell.ts';
 import { includes, type VersionVector } from '../../causality/version-vector.ts';
 import { refName, type CellRef } from '../../replica/cell-ref.ts';
+import { smallCacheBytes } from '../../runtime/heap.ts';
 
 /** At `atMs` (monotonic), no write of the key beyond `seen` had been acknowledged. */
 interface Confirmation {
@@ -9,7 +10,7 @@ interface Confirmation {
   readonly atMs: number;
 }
 
-const maxCacheBytes = 16_000_000;
+const maxCacheBytes = smallCacheBytes();
 
 /**
  * Bounds the staleness of follower reads in LEADER keyspaces.
