@@ -7,7 +7,14 @@ import { withLevel } from '../request/request-plan.ts';
 import { afterUnlistedReads } from '../request/request-scope.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
-import type { Call, Entry, KeyRef, SnapshotArguments, SnapshotResult } from '../store.ts';
+import type {
+  Call,
+  Entry,
+  KeyRef,
+  ResponseSizeMeter,
+  SnapshotArguments,
+  SnapshotResult,
+} from '../store.ts';
 import type { LockedKey } from './participant.ts';
 import type { Dependents } from './prepare.ts';
 import { runTransaction } from './run-transaction.ts';
@@ -17,6 +24,11 @@ import { prepareStep } from './transaction-step.ts';
 import { withHold, type TransactDeps } from './with-hold.ts';
 
 type SnapshotDeps = TransactDeps & { readonly sessions: SessionManager };
+
+interface SnapshotScope extends TransactionScope {
+  /** Returns a meter for one pass over the keys. */
+  readonly meterPass: () => ResponseSizeMeter | undefined;
+}
 
 type KeyState = { readonly cell: Cell; readonly receipt: Receipt };
 
@@ -41,17 +53,19 @@ export async function snapshot(
   checkKeyCount(args.keys.length, 'keys');
   if (args.keys.length === 0) throw badInput('Argument "keys" must not be empty.', 'keys');
   const keys = [...new Map(args.keys.map((ref) => [nameOf(ref, 'keys'), ref])).values()];
-  const scope = await startTransactionScope(deps, caller, { keys, options, path: 'read' });
+  const started = await startTransactionScope(deps, caller, { keys, options, path: 'read' });
+  const scope = { ...started, meterPass: passMeters(options) };
   const { pass, nowMs, ticket } =
     (await readAndHold(deps, scope, { ...args, keys, isAbandoned: options.isAbandoned })) ??
     (await withHold(deps, { scope, keys, ticket: args.ticket }, (held) =>
       readAtOneMoment(held, scope, keys),
     ));
+  const meter = scope.meterPass();
   const reads = args.keys.flatMap((ref) => {
     const found = pass.get(nameOf(ref, 'keys'));
     if (!found) return [];
     const { cell, receipt } = found;
-    if (!options.omitValues) options.responseSize?.add(valueBytes(cell));
+    meter?.add(valueBytes(cell));
     return { entry: toEntry(scope.of(ref.keyspace).keyspace, ref.key, { cell, nowMs }), receipt };
   });
   const session = await deps.requests.fitSession(scope, sessionAfter(deps, scope, reads));
@@ -63,10 +77,27 @@ export async function snapshot(
   });
 }
 
+/** Counts values as they arrive. The passes and the result have the same keys, so only the largest of them counts. */
+function passMeters({ responseSize, omitValues }: Call['options']): SnapshotScope['meterPass'] {
+  if (!responseSize || omitValues) return () => undefined;
+  let paid = 0;
+  return () => {
+    let total = 0;
+    return {
+      add(bytes) {
+        total += bytes;
+        if (total <= paid) return;
+        responseSize.add(total - paid);
+        paid = total;
+      },
+    };
+  };
+}
+
 /** Returns undefined if the caller wants no hold or gets none. Keys that are not held are read while the others are. */
 async function readAndHold(
   deps: SnapshotDeps,
-  scope: TransactionScope,
+  scope: SnapshotScope,
   request: SnapshotArguments & Pick<Call['options'], 'isAbandoned'>,
 ): Promise<Moment | undefined> {
   const { keys, hold = [], ticket, isAbandoned, stepAside } = request;
@@ -103,7 +134,7 @@ async function readAndHold(
 /** If two passes agree, no key changed between them. `nowMs` is then a time at which all keys had these versions. */
 async function readAtOneMoment(
   deps: SnapshotDeps,
-  scope: TransactionScope,
+  scope: SnapshotScope,
   keys: readonly KeyRef[],
 ): Promise<Moment> {
   const { clock } = deps.coordinator;
@@ -121,14 +152,15 @@ async function readAtOneMoment(
 
 async function readPass(
   { reader }: SnapshotDeps,
-  scope: TransactionScope,
+  scope: SnapshotScope,
   keys: readonly KeyRef[],
 ): Promise<Pass> {
+  const responseSize = scope.meterPass();
   const reading = [...Map.groupBy(keys, ({ keyspace }) => keyspace)].map(async ([name, refs]) => {
     const { keyspace, resolved, session } = scope.of(name);
     const found = await reader.readMany(
       { keyspace, keys: refs.map(({ key }) => key) },
-      { readOptions: { ...resolved, session } },
+      { readOptions: { ...resolved, session }, responseSize },
     );
     return [...found].map(
       ([key, { entry, receipt }]) =>
