@@ -5,6 +5,7 @@ import type { SessionManager } from '../service/sessions/session-manager.ts';
 import type { Signer } from '../service/signing/signer.ts';
 import type { Store, StoreLayer } from '../service/store.ts';
 import type { TransactionRecords } from '../service/transactions/transaction-records.ts';
+import type { OpenWorkspace } from './lookups/lookup-memory.ts';
 import type { LookupReader } from './lookups/lookup-reader.ts';
 
 export interface AccessDeps {
@@ -15,6 +16,8 @@ export interface AccessDeps {
   readonly directory: Pick<Directory, 'findRecent'>;
   readonly transactionRecords: Pick<TransactionRecords, 'read'>;
   readonly lookupReader: LookupReader;
+  /** Without it, the memory of lookups is not limited. */
+  readonly openWorkspace: OpenWorkspace | undefined;
   readonly sessions: SessionManager;
   readonly signer: Signer;
   readonly coordinator: Pick<Deps, 'clock' | 'hybridClock' | 'log' | 'pageBytes' | 'random'>;

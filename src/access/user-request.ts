@@ -11,6 +11,7 @@ import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
+import { LookupMemory } from './lookups/lookup-memory.ts';
 import { Lookups } from './lookups/lookups.ts';
 import { inputOfVersion } from './lookups/lookup-reader.ts';
 import type { EarlierWrites } from './lookups/write-results.ts';
@@ -25,6 +26,8 @@ const maxKeptChars = 131_072;
 interface RequestOptions {
   /** Without a limit, each read has the default timeout. */
   readonly limit?: TimeLimit;
+  /** Pays for the lookups until the request ends. Without it, they are charged only while they are read. */
+  readonly memory?: LookupMemory;
   /** If true, no decision rests on a cached lookup. */
   readonly refusesStale?: boolean | undefined;
   /** Set for a write of a transaction whose lookups see the writes before it. */
@@ -96,7 +99,10 @@ export class UserRequest implements Requester {
   }
 
   loadLookups(refusesStale = this.#options.refusesStale): Promise<void> {
-    const loading = this.lookups.load({ refusesStale, horizon: this.#horizon });
+    const memory = this.#options.memory ?? new LookupMemory(this.deps.openWorkspace, this.caller);
+    const loading = this.lookups.load({ refusesStale, horizon: this.#horizon, memory });
+    const release = (): void => memory.release();
+    if (!this.#options.memory) loading.then(release, release);
     return this.#options.limit?.wait(loading) ?? loading;
   }
 

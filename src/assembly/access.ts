@@ -20,6 +20,7 @@ export function assembleAccess(options: {
   readonly store: Store;
   /** Serves the reads that the rules need, without the tenant's quotas. Default: the assembled store. */
   readonly unlimitedStore?: AccessDeps['unlimitedStore'];
+  readonly openWorkspace?: AccessDeps['openWorkspace'];
   readonly explainsDenials?: boolean;
 }): AssembledAccess {
   const { assembled, store, explainsDenials = false } = options;
@@ -28,6 +29,7 @@ export function assembleAccess(options: {
   const deps: AccessDeps = {
     ...{ store, directory, signer, coordinator, timeouts, explainsDenials },
     unlimitedStore: options.unlimitedStore ?? assembled.store,
+    openWorkspace: options.openWorkspace,
     transactionRecords: assembled.intents.records,
     lookupReader: new LookupReader(assembled.store, coordinator.clock, (keyspace) =>
       sessions.quorums.hasLocalCopies(keyspace),

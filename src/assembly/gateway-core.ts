@@ -141,10 +141,12 @@ function openComponents(
   const { tenants, authenticator, audit } = tenancy;
   const gossipTables = () => connections.gossipTables;
   const quotas = openQuotas({ config, assembled, tenants, weights, gossipTables, idle: scheduler });
+  const { admission } = quotas.services;
   const access = assembleAccess({
     assembled,
     store: quotas.services.store,
     unlimitedStore: quotas.unlimitedStore,
+    openWorkspace: (caller) => admission.budget.openWorkspace(admission.holderOf(caller)),
     explainsDenials: mode === 'dev',
   });
   const outages = logOutages(() => assembled.cluster.members, { clock, log });

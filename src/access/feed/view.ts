@@ -5,6 +5,7 @@ import { VisibleKeys } from '../../feed/live/visible-keys.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Entry } from '../../service/store.ts';
+import { LookupMemory } from '../lookups/lookup-memory.ts';
 import type { Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
@@ -28,6 +29,8 @@ export interface Change {
 /** Beyond these limits a view stops tracking keys and lookups individually, and its subscriber gets gaps instead. */
 const maxSeedRows = 5_000;
 const maxLookups = 1_000;
+/** The part of a request's memory for lookups that a view may keep, beyond those of its plan. */
+const lookupShare = 1 / 8;
 /** An event is never withheld on an older lookup than this. */
 const maxLookupAgeMs = 1_000;
 
@@ -47,6 +50,8 @@ export class View {
   readonly #scheduled: ScheduledKeys;
   readonly #readsTime: boolean;
   readonly #looksUp: boolean;
+  readonly #planBytes: number;
+  readonly #maxLookupBytes: number;
   #isOutdated = false;
 
   /** Throws BAD_USER_INPUT if a list of keys needs too many lookups. */
@@ -76,6 +81,10 @@ export class View {
     this.#scheduled = new ScheduledKeys(request);
     this.#readsTime = request.rules.some(({ condition }) => condition?.variables.has('now'));
     this.#looksUp = request.rules.some(({ condition }) => !!condition?.lookups.length);
+    this.#planBytes = request.lookups.bytes;
+    const memory = new LookupMemory(request.deps.openWorkspace, request.caller);
+    this.#maxLookupBytes = lookupShare * memory.maxBytes;
+    memory.release();
   }
 
   /** The range to narrow the subscription to. Undefined if no key can be visible. */
@@ -112,6 +121,7 @@ export class View {
       if (!(error instanceof StoreError)) throw error;
       // A subscription at ONE keeps working without a quorum.
       this.#visible.forget();
+      if (this.#hasTooManyLookups(2)) await this.#dropLookups();
     }
   }
 
@@ -183,7 +193,7 @@ export class View {
   async verify(keyspace: Keyspace, change: Change): Promise<void> {
     const { deps, caller, lookups } = this.request;
     // Its lookups would otherwise grow, and be reread, without bound.
-    if (lookups.size > 2 * maxLookups) this.#isOutdated = true;
+    if (this.#hasTooManyLookups(2)) this.#isOutdated = true;
     const nowMs = deps.coordinator.clock.monotonicMs();
     const { seenMs = nowMs } = change;
     const revealing = this.#looksUp ? await this.#lookupsRevealing(change) : [];
@@ -242,11 +252,16 @@ export class View {
         else this.#schedule(entry);
       scanned += entries.length;
       lastKey = entries.at(-1)?.key ?? lastKey;
-      if (request.lookups.size > scale * maxLookups) return this.#dropLookups();
+      if (this.#hasTooManyLookups(scale)) return this.#dropLookups();
       if (scanned < scale * maxSeedRows) continue;
       if (isIndex || !isLast) this.#visible.truncateAfter(isIndex ? '' : lastKey);
       return;
     }
+  }
+
+  #hasTooManyLookups(scale: number): boolean {
+    const { size, bytes } = this.request.lookups;
+    return size > scale * maxLookups || bytes - this.#planBytes > scale * this.#maxLookupBytes;
   }
 
   /** Keeps only the lookups that the plan itself needs. */

@@ -49,10 +49,15 @@ function ruleLevelOf(keyspace: Keyspace, hasLocalCopies: HasLocalCopies): LevelN
 
 type HasLocalCopies = (keyspace: Keyspace) => boolean;
 
-interface Freshness {
-  readonly boundMs: number;
+interface ReadOptions {
   /** With it, the result need only be as recent as the other reads of its query. */
-  readonly horizon: ReadHorizon | undefined;
+  readonly horizon?: ReadHorizon | undefined;
+  /** Counts the values as they arrive, and stops the read by throwing. */
+  readonly meter?: ConsistencyOptions['responseSize'];
+}
+
+interface Freshness extends ReadOptions {
+  readonly boundMs: number;
 }
 
 interface Flight {
@@ -98,14 +103,14 @@ export class LookupReader {
   getOrRead(
     tenant: string,
     refs: Iterable<KeyRef>,
-    horizon?: ReadHorizon,
+    options?: ReadOptions,
   ): Promise<readonly Lookup[]> {
-    return this.#read(tenant, refs, { boundMs: maxAgeMs, horizon });
+    return this.#read(tenant, refs, { ...options, boundMs: maxAgeMs });
   }
 
   /** Reads the keys in batches. Rejects with the read's error, so that an outage is not reported as a denial. */
-  read(tenant: string, refs: Iterable<KeyRef>, horizon?: ReadHorizon): Promise<readonly Lookup[]> {
-    return this.#read(tenant, refs, { boundMs: 0, horizon });
+  read(tenant: string, refs: Iterable<KeyRef>, options?: ReadOptions): Promise<readonly Lookup[]> {
+    return this.#read(tenant, refs, { ...options, boundMs: 0 });
   }
 
   /**
@@ -167,7 +172,7 @@ export class LookupReader {
     tenant: string,
     name: string,
     keys: readonly string[],
-    { boundMs, horizon }: Freshness,
+    { boundMs, horizon, meter }: Freshness,
   ): Promise<Lookup[]> {
     const readMs = this.#clock.monotonicMs();
     const failed = (key: string, error: string): Lookup => {
@@ -186,6 +191,7 @@ export class LookupReader {
       horizon: horizon && { ...horizon },
       // Outside a query, no other read shares the poll, which costs more than reading a few keys.
       bypassesCache: !horizon,
+      responseSize: meter,
     };
     while (remaining.length > 0) {
       const batch = { keyspace: name, keys: remaining.splice(0, batchSize) };

@@ -1,7 +1,12 @@
 import type { LookupResult } from '../../rules/scope.ts';
 import type { ConsistencyOptions, KeyRef } from '../../service/store.ts';
+import { heapBytesOf, type LookupMemory } from './lookup-memory.ts';
 import { lookupId, type Lookup, type LookupReader } from './lookup-reader.ts';
 import type { EarlierWrites } from './write-results.ts';
+
+interface LoadOptions extends Pick<ConsistencyOptions, 'refusesStale' | 'horizon'> {
+  readonly memory?: LookupMemory;
+}
 
 /**
  * The lookups of one request or subscription. Each key keeps its first result, so that all decisions agree. Evaluation
@@ -21,6 +26,7 @@ export class Lookups {
   #expired = new Set<string>();
   #used: Set<Lookup> | undefined;
   #version = 0;
+  #bytes = 0;
 
   /** A key in `earlier` is never read or kept. It has the result of its write in the transaction's current attempt. */
   constructor(reader: LookupReader, tenant: string, earlier?: EarlierWrites) {
@@ -31,6 +37,11 @@ export class Lookups {
 
   get size(): number {
     return this.#results.size;
+  }
+
+  /** The estimated memory of the results. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Grows whenever `load` changes a result. */
@@ -61,7 +72,7 @@ export class Lookups {
     const found = known ?? this.#reader.get(this.#tenant, ref);
     if (!found) return void this.#missing.push(ref);
     if (!known || this.#expired.delete(id)) this.#fromCache.set(id, ref);
-    if (!known) this.#results.set(id, found);
+    if (!known) this.#keep(id, found);
     this.#used?.add(found);
     return found.result;
   }
@@ -83,9 +94,12 @@ export class Lookups {
     }
   }
 
-  /** Reads the missing keys or, if there are none, the keys that came from the cache. `refusesStale` reads both. */
-  async load(options: Pick<ConsistencyOptions, 'refusesStale' | 'horizon'> = {}): Promise<void> {
-    const { refusesStale = false, horizon } = options;
+  /**
+   * Reads the missing keys or, if there are none, the keys that came from the cache. `refusesStale` reads both. Keeps
+   * nothing if `memory` refuses the values.
+   */
+  async load(options: LoadOptions = {}): Promise<void> {
+    const { refusesStale = false, horizon, memory } = options;
     if (this.#awaited.length > 0) {
       await Promise.all(this.#awaited.splice(0));
       if (this.#missing.length === 0) return;
@@ -93,14 +107,16 @@ export class Lookups {
     const missing = this.#missing.splice(0);
     const isCurrent = refusesStale || missing.length === 0;
     const startMs = this.#reader.nowMs();
+    const reading = { horizon, meter: memory?.meterRead() };
     const lookups = isCurrent
-      ? await this.#reader.read(this.#tenant, [...missing, ...this.#fromCache.values()], horizon)
-      : await this.#reader.getOrRead(this.#tenant, missing, horizon);
+      ? await this.#reader.read(this.#tenant, [...missing, ...this.#fromCache.values()], reading)
+      : await this.#reader.getOrRead(this.#tenant, missing, reading);
+    if (memory) this.#charge(memory, lookups);
     for (const lookup of lookups) {
       const id = lookupId(lookup);
       const known = this.#results.get(id);
       if (known && !isSameResult(known, lookup)) this.#version += 1;
-      this.#results.set(id, lookup);
+      this.#keep(id, lookup);
       if (isCurrent || lookup.readMs >= startMs) this.#fromCache.delete(id);
       else this.#fromCache.set(id, lookup);
     }
@@ -121,6 +137,18 @@ export class Lookups {
     this.#results.clear();
     this.#fromCache.clear();
     this.#missing = [];
+    this.#bytes = 0;
+  }
+
+  /** Results from the cache are charged only by the next load, because an evaluation must not throw. */
+  #charge(memory: LookupMemory, added: readonly Lookup[]): void {
+    for (const [id, { result }] of this.#results) memory.keep(id, result);
+    for (const lookup of added) memory.keep(lookupId(lookup), lookup.result);
+  }
+
+  #keep(id: string, lookup: Lookup): void {
+    this.#bytes += heapBytesOf(lookup.result) - heapBytesOf(this.#results.get(id)?.result);
+    this.#results.set(id, lookup);
   }
 }
 

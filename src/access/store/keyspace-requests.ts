@@ -1,6 +1,7 @@
 import { requestTimes } from '../../service/request/request-plan.ts';
 import type { Call, ConsistencyOptions, GetManyResult, KeyRef } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
+import type { LookupMemory } from '../lookups/lookup-memory.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
@@ -8,6 +9,7 @@ import { withSessionAfterFilter } from './visible-session.ts';
 
 export interface UserCall extends Call {
   readonly deps: AccessDeps;
+  readonly memory: LookupMemory;
 }
 
 /** The rules of each keyspace that a transaction or snapshot names, under one deadline. */
@@ -20,7 +22,7 @@ export class KeyspaceRequests {
     const { clock } = deps.coordinator;
     const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, keys.length));
     const names = [...new Set(keys.map(({ keyspace }) => keyspace))];
-    const shared = { limit, refusesStale: options.refusesStale };
+    const shared = { limit, memory: call.memory, refusesStale: options.refusesStale };
     const starting = names.map(
       async (name) => [name, await startUserRequest(deps, caller, name, shared)] as const,
     );

@@ -16,6 +16,7 @@ import type {
   Tokens,
 } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
+import { LookupMemory } from '../lookups/lookup-memory.ts';
 import { quorumLevelOf } from '../lookups/lookup-reader.ts';
 import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
@@ -98,8 +99,8 @@ function createUserData(deps: AccessDeps): Data {
       responses.entries(await getKeys(request, read, options)),
     ),
     snapshot: (call, read) =>
-      respond(deps, call.caller, async (responses) =>
-        responses.snapshot(await snapshotKeys({ ...call, deps }, read)),
+      respond(deps, call.caller, async (responses, memory) =>
+        responses.snapshot(await snapshotKeys({ ...call, deps, memory }, read)),
       ),
     range: scan,
     find: scan,
@@ -123,8 +124,8 @@ function createUserData(deps: AccessDeps): Data {
       return { ...responses.deletion(result), hasNextPage: result.hasNextPage, endCursor };
     }),
     transact: (call, args) =>
-      respond(deps, call.caller, async (responses) =>
-        responses.transaction(await transactKeys({ ...call, deps }, args)),
+      respond(deps, call.caller, async (responses, memory) =>
+        responses.transaction(await transactKeys({ ...call, deps, memory }, args)),
       ),
     // The write ID proves that the write was the caller's own, so it can be resolved even after access has ended.
     resolveWrite: (call, ref) =>
@@ -167,14 +168,18 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
   ) => Promise<Result>,
 ): (call: Call, args: Args) => Promise<Result> {
   return ({ caller, options }, args) =>
-    respond(deps, caller, (responses) => {
+    respond(deps, caller, (responses, memory) => {
       const { clock } = deps.coordinator;
       const limit = new TimeLimit(
         clock,
         requestTimes(options, clock, deps.timeouts, itemsOf(args)),
       );
       const { refusesStale } = options;
-      const request = startUserRequest(deps, caller, args.keyspace, { limit, refusesStale });
+      const request = startUserRequest(deps, caller, args.keyspace, {
+        limit,
+        memory,
+        refusesStale,
+      });
       const run = (started: UserRequest) => handle(started, args, options, responses);
       return request instanceof Promise ? request.then(run) : run(request);
     });
@@ -183,15 +188,18 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
 async function respond<Result>(
   deps: AccessDeps,
   caller: Caller,
-  work: (responses: Responses) => Promise<Result>,
+  work: (responses: Responses, memory: LookupMemory) => Promise<Result>,
 ): Promise<Result> {
   const responses = new Responses(deps.signer, caller);
+  const memory = new LookupMemory(deps.openWorkspace, caller);
   try {
-    return await work(responses);
+    return await work(responses, memory);
   } catch (error) {
     const isViolation = error instanceof StoreError && error.code === 'UNIQUE_VIOLATION';
     if (!isViolation) throw responses.error(error);
     throw responses.error(error, await readableExistingKey(deps, caller, error.details));
+  } finally {
+    memory.release();
   }
 }
 

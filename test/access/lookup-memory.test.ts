@@ -1,0 +1,83 @@
+import { expect, jest, test } from '@jest/globals';
+import { View } from '../../src/access/feed/view.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
+import { ada, admin, codeOf, follow, withAccess } from './support.ts';
+
+const when = "get('members', id).open";
+const rules = [{ keys: '{id}', allow: ['READ', 'CREATE', 'UPDATE'], when }];
+const keysUpTo = (count) => Array.from({ length: count }, (_, at) => `k${at}`);
+const text = 'x'.repeat(50_000);
+
+/** Each of 30 rows looks up its own record with the padding. A workspace has 1.2 MB. */
+function withRecords(padding, body) {
+  const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: 400_000 });
+  return withAccess(
+    async (world) => {
+      const value = JSON.stringify({ open: true, padding });
+      for (const key of keysUpTo(30)) {
+        await world.here.call('put')(admin, { keyspace: 'members', key, value });
+        await world.here.put(admin, key, 1);
+      }
+      await body({ ...world, budget });
+      expect(budget.bytes).toBe(0);
+    },
+    { rules, minimumWriteLevel: 'LINEARIZABLE', defaultWriteLevel: 'LINEARIZABLE' },
+    { openWorkspace: () => budget.openWorkspace() },
+  );
+}
+
+const refsOf = (keys) => keys.map((key) => ({ keyspace: 'app', key }));
+const requests = {
+  getMany: (keys) => ({ keys }),
+  snapshot: (keys) => ({ keys: refsOf(keys) }),
+  transact: (keys) => ({
+    checks: [],
+    writes: refsOf(keys).map((ref) => ({ ...ref, kind: 'put', value: '2' })),
+  }),
+};
+
+test.each([
+  ['long', text],
+  ['large once parsed', Array.from({ length: 500 }, () => ({}))],
+])('looked-up records that are %s count toward the memory of a request', (_, padding) =>
+  withRecords(padding, async ({ world, there, budget }) => {
+    for (const [kind, argsOf] of Object.entries(requests)) {
+      const send = async (count) => {
+        // A write may use cached lookups, which take no further memory.
+        await world.sleep(1_100);
+        return codeOf(there.call(kind)(ada, argsOf(keysUpTo(count))));
+      };
+      expect([kind, await send(30), await send(3)]).toEqual([kind, 'LIMIT_EXCEEDED', 'OK']);
+      const other = budget.reserve();
+      other.grow(400_000);
+      expect(await send(3)).toBe('OVERLOADED');
+      other.release();
+    }
+    expect(await codeOf(there.range(ada, {}))).toBe('LIMIT_EXCEEDED');
+    expect(await codeOf(follow(there, ada, { keys: keysUpTo(30) }))).toBe('LIMIT_EXCEEDED');
+  }),
+);
+
+test('the writes of a batch pay once for a record that they share', () =>
+  withRecords(text, async ({ world, there }) => {
+    const shared = [{ ...rules[0], when: "get('members', 'k0').open" }];
+    await world.createKeyspace('t', 'shared', { rules: shared });
+    const items = keysUpTo(100).map((key) => ({ key, value: '1' }));
+    const { results } = await there.call('putMany')(ada, { keyspace: 'shared', items });
+    expect(results.filter(({ result }) => result)).toHaveLength(100);
+  }));
+
+test('a subscription does not accumulate large lookups, and misses no change', () =>
+  withRecords(text, async ({ world, here, there }) => {
+    const verify = jest.spyOn(View.prototype, 'verify');
+    const take = await follow(there, ada, {});
+    for (const key of keysUpTo(30)) {
+      await here.put(admin, key, 2, { overwrite: true });
+      await world.sleep(50);
+    }
+    await world.sleep(300);
+    expect(take().filter((line) => line !== 'gap')).toEqual(keysUpTo(30).map((key) => `+${key}`));
+    const sizes = verify.mock.contexts.map(({ request }) => request.lookups.size);
+    verify.mockRestore();
+    expect(Math.max(...sizes)).toBeLessThan(10);
+  }));
