@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -143,11 +144,29 @@ test('stored claims, checks and immutable fields still restrict writes', async (
   }
 });
 
+/** A creation expires 30 days after the time in its key. Returns the outbox with keys of today, and the IDs that they give. */
+function outboxOfToday() {
+  const time = Date.now().toString(16).padStart(12, '0');
+  let text = JSON.stringify(outbox);
+  const createdIds = [1, 2].map((index) => {
+    const { variables, edits } = JSON.parse(JSON.parse(text)[index].text).write;
+    const [{ model, id, input }] = edits;
+    const key = `${time.slice(0, 8)}-${time.slice(8)}${variables.quorate0.slice(13)}`;
+    const fields = JSON.stringify(input, Object.keys(input).toSorted());
+    const digest = hash('sha256', JSON.stringify(['["quorate","ada"]', model, key, null, fields]));
+    const newId = `${time}-${digest.slice(0, 32)}`;
+    text = text.replaceAll(variables.quorate0, key).replaceAll(id, newId);
+    return newId;
+  });
+  return { stored: JSON.parse(text), createdIds };
+}
+
 test('the client delivers each write of an outbox once, with its generated ID', async () => {
+  const { stored, createdIds } = outboxOfToday();
   const { fetch, WebSocket } = globalThis;
   const tab = await Tab.open({
     ...{ client: currentClient, url: edge.url, apiKey: client.admin },
-    ...{ user: 'ada', credential: ada, stored: outbox },
+    ...{ user: 'ada', credential: ada, stored },
   });
   const page = tab.render(() => tab.api.useOutbox());
   try {
@@ -162,10 +181,10 @@ test('the client delivers each write of an outbox once, with its generated ID', 
   const { nodes } = await ask(list);
   expect(nodes).toMatchObject([
     { heading: 'a', votes: 1 },
-    { heading: 'b', votes: 0 },
+    { id: createdIds[0], heading: 'b', votes: 0 },
   ]);
-  const comments = await ask(`{ commentsByTask(taskId: "${nodes[1].id}") { nodes { body } } }`);
-  expect(comments.nodes).toEqual([{ body: 'offline' }]);
+  const comments = await ask(`{ commentsByTask(taskId: "${nodes[1].id}") { nodes { id body } } }`);
+  expect(comments.nodes).toEqual([{ id: createdIds[1], body: 'offline' }]);
   const likes = '{ get(keyspace: "documents", key: "likes") { entry { current { value } } } }';
   expect((await ask(likes)).entry.current.value).toBe(3);
 });
