@@ -119,6 +119,7 @@ export function samplesFor(keyspace: string, found: Record<string, string>): Sam
     overwrite: [true],
     strictContext: [true],
     keepExpiry: [true],
+    keepChildren: [true],
     sloppy: [true],
     ttlSeconds: [1_000],
     timeoutMs: [10_000],
