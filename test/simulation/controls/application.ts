@@ -88,6 +88,13 @@ const waitingForAll = overriding((store) => ({
     store.findEach(caller, args, isCascade(caller) ? { ...options, level: 'ALL' } : options),
 }));
 
+const shorteningLists = overriding((store) => ({
+  async find(caller, args, options) {
+    const page = await store.find(caller, args, options);
+    return isCascade(caller) ? page : { ...page, edges: page.edges.slice(1) };
+  },
+}));
+
 const reusingLookups = overriding((store, { schedule }) => {
   const recent = new Map<string, { untilMs: number; result }>();
   return {
@@ -185,6 +192,11 @@ export const applicationControls: readonly Control[] = [
     name: 'a cascade waits for every replica',
     ...{ scenario, within: 10, violation: /outlives .* with a replica down/ },
     defects: waitingForAll,
+  },
+  {
+    name: 'a list omits a child',
+    ...{ scenario, within: 10, violation: /in the list by parent .* is missing, although/ },
+    defects: shorteningLists,
   },
   {
     name: 'a lookup is older than the record that it reveals',

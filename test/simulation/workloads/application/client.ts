@@ -17,6 +17,7 @@ import {
   queries,
   rootFieldOf,
   subscriptions,
+  type Reading,
   type Target,
 } from './documents.ts';
 import type { Driver, Request, Response, ResponseError } from './driver.ts';
@@ -91,7 +92,7 @@ export class Client {
     subject: Subject,
     via: keyof typeof queries,
   ): Promise<Fields | undefined> {
-    const query = queries[via];
+    const query: Reading = queries[via];
     const { document, variables } = query.request(targetOf(subject));
     const start = this.driver.tick();
     const request = { user, gateway, document, variables: { ...variables, level } };
@@ -101,7 +102,8 @@ export class Client {
     const records = query.recordsIn(data.result).filter(Boolean);
     for (const record of records) this.observe(record, view);
     const found = records.find(({ id }) => id === subject.id);
-    if (!found && 'isExact' in query) subject.views.push({ ...view, record: null });
+    if (!found && query.isComplete?.(targetOf(subject), data.result))
+      subject.views.push({ ...view, record: null });
     return found;
   }
 
@@ -195,5 +197,8 @@ function keyOf({ number }: Write): string {
 }
 
 function targetOf({ model, id, writes }: Subject): Target {
-  return { model, id: id!, parentId: writes[0]!.input[links[model]?.field ?? ''] };
+  const { field = '', onDelete } = links[model] ?? {};
+  const parentId = writes[0]!.input[field];
+  const hasMoved = writes.some(({ input }) => field in input && input[field] !== parentId);
+  return { model, id: id!, parentId, mayHaveLeft: hasMoved || onDelete === 'SET_NULL' };
 }

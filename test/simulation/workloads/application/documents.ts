@@ -6,6 +6,8 @@ export interface Target {
   readonly model: ModelName;
   readonly id: string;
   readonly parentId: unknown;
+  /** Whether a write or a cascade may have taken it from that parent. */
+  readonly mayHaveLeft: boolean;
 }
 
 /** One way to read or follow records. */
@@ -13,8 +15,8 @@ export interface Reading {
   request(target: Target): { document: string; variables: object };
   /** Extracts the records, with their IDs, from a response or an event. */
   recordsIn(result): readonly (Fields | null)[];
-  /** Set if the target does not exist, or is hidden, when the response lacks it. */
-  readonly isExact?: true;
+  /** Returns whether the response can lack the target only because that is absent or hidden. */
+  isComplete?(target: Target, result): boolean;
 }
 
 const level = '$level: ConsistencyLevel';
@@ -36,7 +38,7 @@ function siblingsOf({ model, id, parentId }: Target, suffix = '') {
 
 export const queries = {
   get: {
-    isExact: true,
+    isComplete: () => true,
     request: ({ model, id }) => ({
       document: `query ($id: ID!, ${level}) { result: ${one(model)}(id: $id, consistency: $level) ${selection(model)} }`,
       variables: { id },
@@ -44,25 +46,37 @@ export const queries = {
     recordsIn: (record) => [record],
   },
   'list by parent': {
+    isComplete: ({ mayHaveLeft }, { pageInfo }) => !mayHaveLeft && !pageInfo.hasNextPage,
     request(target) {
       const { field, args, id } = siblingsOf(target);
       return {
-        document: `query ($id: ID!, ${level}) { result: ${field}(${args}, first: 20, consistency: $level) { nodes ${selection(target.model)} } }`,
+        document: `query ($id: ID!, ${level}) { result: ${field}(${args}, first: 20, consistency: $level) { nodes ${selection(target.model)} pageInfo { hasNextPage } } }`,
         variables: { id },
       };
     },
     recordsIn: ({ nodes }) => nodes,
   },
   'list by IDs': {
-    isExact: true,
+    isComplete: () => true,
     request: ({ model, id }) => ({
       document: `query ($id: ID!, ${level}) { result: ${one(model)}s(where: { id: { in: [$id] } }, consistency: $level) { nodes ${selection(model)} } }`,
       variables: { id },
     }),
     recordsIn: ({ nodes }) => nodes,
   },
+  'relation to the parent': {
+    request({ model, id }) {
+      const parent = links[model]?.parent;
+      const relation = parent ? `parent: ${one(parent)} ${selection(parent)}` : 'id';
+      return {
+        document: `query ($id: ID!, ${level}) { result: ${one(model)}(id: $id, consistency: $level) { ${relation} } }`,
+        variables: { id },
+      };
+    },
+    recordsIn: (record) => [record?.parent],
+  },
   'generic get': {
-    isExact: true,
+    isComplete: () => true,
     request: ({ model, id }) => ({
       document: `query ($model: String!, $id: String!, ${level}) { result: get(keyspace: $model, key: $id, consistency: $level) { entry { ${entry} } } }`,
       variables: { model, id },
