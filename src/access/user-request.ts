@@ -12,7 +12,7 @@ import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../se
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
 import { LookupMemory } from './lookups/lookup-memory.ts';
-import { Lookups } from './lookups/lookups.ts';
+import { Lookups, type LookupOptions } from './lookups/lookups.ts';
 import { inputOfVersion } from './lookups/lookup-reader.ts';
 import type { EarlierWrites } from './lookups/write-results.ts';
 import { ruleSetOf } from './rule-sets.ts';
@@ -23,15 +23,13 @@ const visitorClaims: Claims = {};
 /** Bounds the JSON whose parsed form a request keeps, which can be 70 times as large. */
 const maxKeptChars = 131_072;
 
-interface RequestOptions {
+interface RequestOptions extends LookupOptions {
   /** Without a limit, each read has the default timeout. */
   readonly limit?: TimeLimit;
   /** Pays for the lookups until the request ends. Without it, they are charged only while they are read. */
   readonly memory?: LookupMemory;
   /** If true, no decision rests on a cached lookup. */
   readonly refusesStale?: boolean | undefined;
-  /** Set for a write of a transaction whose lookups see the writes before it. */
-  readonly earlier?: EarlierWrites | undefined;
 }
 
 /** Throws KEYSPACE_NOT_FOUND, or the directory's error if the rules cannot be read. */
@@ -71,7 +69,7 @@ export class UserRequest implements Requester {
     this.rules = ruleSetOf(keyspace);
     this.recordType = keyspace.model && recordTypeOf(keyspace.model);
     this.claims = caller.claims ?? visitorClaims;
-    this.lookups = new Lookups(deps.lookupReader, caller.tenant, options.earlier);
+    this.lookups = new Lookups(deps.lookupReader, caller.tenant, options);
   }
 
   get nowMs(): number {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { ada, admin, codeOf, follow, withAccess } from './support.ts';
 import { withModels } from '../graphql/models/support.ts';
 
@@ -129,6 +129,69 @@ describe.each([
       expect(lookups).toBeGreaterThan(0);
       expect(lookups).toBeLessThan(10);
     }));
+});
+
+describe.each([
+  ['the key', "exists('members', 'b/' + auth.sub)"],
+  ['the value', "exists('members', value.board + '/' + auth.sub)"],
+])('under a write rule on %s', (_title, when) => {
+  const value = JSON.stringify(task('mine'));
+  const writes = {
+    put: { ...ref, value },
+    update: { ...ref, changes: [mine] },
+    delete: ref,
+    compareAndSet: { ...ref, expect: { value }, value },
+    putMany: { items: [{ key: 't1', value }] },
+    deleteMany: { keys: ['t1'] },
+    deleteRange: { prefix: 't' },
+    transact: { checks: [], writes: [{ ...ref, kind: 'put', value }] },
+  };
+  const settings = {
+    conflicts: 'MERGE',
+    minimumWriteLevel: 'LINEARIZABLE',
+    defaultWriteLevel: 'LINEARIZABLE',
+    rules: [
+      { keys: '**', allow: ['READ'] },
+      { keys: '**', allow: ['CREATE', 'UPDATE', 'DELETE'], when },
+    ],
+  };
+
+  test.each(Object.keys(writes))('%s changes nothing directly after a removal', (kind) =>
+    withAccess(async ({ here, there }) => {
+      const changesTask = async (beforeWrite) => {
+        await here.put(admin, 't1', task('mine'), { overwrite: true });
+        const stored = async () => (await here.get(admin, 't1')).entry.live[0]?.writeId;
+        const before = await stored();
+        await beforeWrite();
+        await codeOf(there.call(kind)(ada, writes[kind]));
+        return (await stored()) !== before;
+      };
+      expect(await changesTask(() => here.join('b/ada'))).toBe(true);
+      expect(await changesTask(() => here.leave('b/ada'))).toBe(false);
+    }, settings),
+  );
+
+  test('the writes of a batch share their lookups', () =>
+    withAccess(async ({ world, here, there }) => {
+      await here.join('b/ada');
+      await here.fill(100, (at) => [`u${at}`, task('')]);
+      const getMany = jest.spyOn(world.gateways[1].assembled.store, 'getMany');
+      const items = Array.from({ length: 100 }, (_, at) => ({ key: `u${at}`, value }));
+      const { results } = await there.call('putMany')(ada, { items });
+      expect(results.filter(({ result }) => result)).toHaveLength(100);
+      expect(getMany.mock.calls.length).toBeLessThan(10);
+    }, settings));
+
+  test('a failed condition stays failed in a retry', () =>
+    withAccess(async ({ here, there }) => {
+      await here.join('b/ada');
+      await here.put(admin, 't1', task('other'));
+      const attempt = () =>
+        there.call('compareAndSet')(ada, { ...writes.compareAndSet, idempotencyKey: 'once' });
+      expect((await attempt()).applied).toBe(false);
+      await here.put(admin, 't1', task('mine'), { overwrite: true });
+      expect((await attempt()).applied).toBe(false);
+    }, settings));
 });
 
 test('a brief membership causes a gap, although the record does not return to its earlier value', () =>

@@ -24,7 +24,7 @@ export interface Lookup extends KeyRef {
   readonly expiresAtMs: number;
 }
 
-/** How long a cached lookup may authorize a write, or plan a read. It never reveals a record that was read later. */
+/** How long a cached lookup may plan a read. It never allows a later write, or reveals a record that was read later. */
 const maxAgeMs = 1_000;
 /** Bounds the values that one read holds in memory. */
 const batchSize = 100;
@@ -49,7 +49,7 @@ function ruleLevelOf(keyspace: Keyspace, hasLocalCopies: HasLocalCopies): LevelN
 
 type HasLocalCopies = (keyspace: Keyspace) => boolean;
 
-interface ReadOptions {
+export interface ReadOptions {
   /** With it, the result need only be as recent as the other reads of its query. */
   readonly horizon?: ReadHorizon | undefined;
   /** Counts the values as they arrive, and stops the read by throwing. */
@@ -91,12 +91,13 @@ export class LookupReader {
     return this.#clock.monotonicMs();
   }
 
-  /** Returns the key as it was at most a second ago, if that takes no read. */
-  get(tenant: string, ref: KeyRef): Lookup | undefined {
+  /** Returns the key as it was at most a second ago, and after `sinceMs`, if that takes no read. */
+  get(tenant: string, ref: KeyRef, sinceMs = -Infinity): Lookup | undefined {
     const recent = this.#store.recentEntry(tenant, ref, (keyspace) =>
       this.#optionsFor(keyspace, maxAgeMs),
     );
-    return recent && toLookup(recent.entry, recent.currentAtMs);
+    const isRecent = recent !== undefined && recent.currentAtMs > sinceMs;
+    return isRecent ? toLookup(recent.entry, recent.currentAtMs) : undefined;
   }
 
   /** Like `read`, but accepts a result from the last second, or a read that another request has started since. */
@@ -114,8 +115,8 @@ export class LookupReader {
   }
 
   /**
-   * Like `read`, but accepts any read that started after `sinceMs`, so that the subscribers of one event share it. The
-   * result may have further keys of the tenant.
+   * Like `read`, but accepts any read that started after `sinceMs`, so that concurrent writes, or the subscribers of
+   * one event, share it. The result may have further keys of the tenant.
    */
   async readSince(
     tenant: string,
@@ -127,8 +128,8 @@ export class LookupReader {
     const own = new Map<string, KeyRef>();
     for (const ref of refs) {
       const id = `${tenant}/${lookupId(ref)}`;
-      const [known, flight] = [this.get(tenant, ref), this.#flights.get(id)];
-      if (known && known.readMs > sinceMs) cached.push(known);
+      const [known, flight] = [this.get(tenant, ref, sinceMs), this.#flights.get(id)];
+      if (known) cached.push(known);
       else if (flight && flight.startMs > sinceMs) flights.add(flight);
       else own.set(id, ref);
     }

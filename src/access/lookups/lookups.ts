@@ -1,12 +1,22 @@
 import type { LookupResult } from '../../rules/scope.ts';
 import type { ConsistencyOptions, KeyRef } from '../../service/store.ts';
 import { heapBytesOf, type LookupMemory } from './lookup-memory.ts';
-import { lookupId, type Lookup, type LookupReader } from './lookup-reader.ts';
+import { lookupId, type Lookup, type LookupReader, type ReadOptions } from './lookup-reader.ts';
 import type { EarlierWrites } from './write-results.ts';
 
 interface LoadOptions extends Pick<ConsistencyOptions, 'refusesStale' | 'horizon'> {
   readonly memory?: LookupMemory;
 }
+
+export interface LookupOptions {
+  /** A key in it is never read or kept. It has the result of its write in the transaction's current attempt. */
+  readonly earlier?: EarlierWrites | undefined;
+  /** Set if the request writes: its start, in monotonic time. No lookup from before then is used. */
+  readonly writeStartMs?: number | undefined;
+}
+
+/** A shared read has no meter, so it is limited to about what one decision needs. */
+const maxSharedKeys = 10;
 
 /**
  * The lookups of one request or subscription. Each key keeps its first result, so that all decisions agree. Evaluation
@@ -16,6 +26,7 @@ export class Lookups {
   readonly #reader: LookupReader;
   readonly #tenant: string;
   readonly #earlier: EarlierWrites | undefined;
+  readonly #writeStartMs: number | undefined;
   /** The earlier writes whose results were missing. */
   #awaited: Promise<void>[] = [];
   readonly #results = new Map<string, Lookup>();
@@ -28,9 +39,9 @@ export class Lookups {
   #version = 0;
   #bytes = 0;
 
-  /** A key in `earlier` is never read or kept. It has the result of its write in the transaction's current attempt. */
-  constructor(reader: LookupReader, tenant: string, earlier?: EarlierWrites) {
-    this.#earlier = earlier;
+  constructor(reader: LookupReader, tenant: string, options: LookupOptions = {}) {
+    this.#earlier = options.earlier;
+    this.#writeStartMs = options.writeStartMs;
     this.#reader = reader;
     this.#tenant = tenant;
   }
@@ -69,7 +80,7 @@ export class Lookups {
     if (written?.ready && !written.result) this.#awaited.push(written.ready);
     if (written) return written.result;
     const known = this.#results.get(id);
-    const found = known ?? this.#reader.get(this.#tenant, ref);
+    const found = known ?? this.#reader.get(this.#tenant, ref, this.#writeStartMs);
     if (!found) return void this.#missing.push(ref);
     if (!known || this.#expired.delete(id)) this.#fromCache.set(id, ref);
     if (!known) this.#keep(id, found);
@@ -105,12 +116,13 @@ export class Lookups {
       if (this.#missing.length === 0) return;
     }
     const missing = this.#missing.splice(0);
-    const isCurrent = refusesStale || missing.length === 0;
+    const rereads = refusesStale || missing.length === 0;
+    const isCurrent = rereads || this.#writeStartMs !== undefined;
     const startMs = this.#reader.nowMs();
     const reading = { horizon, meter: memory?.meterRead() };
-    const lookups = isCurrent
+    const lookups = rereads
       ? await this.#reader.read(this.#tenant, [...missing, ...this.#fromCache.values()], reading)
-      : await this.#reader.getOrRead(this.#tenant, missing, reading);
+      : await this.#readMissing(missing, reading);
     if (memory) this.#charge(memory, lookups);
     for (const lookup of lookups) {
       const id = lookupId(lookup);
@@ -138,6 +150,16 @@ export class Lookups {
     this.#fromCache.clear();
     this.#missing = [];
     this.#bytes = 0;
+  }
+
+  /** Concurrent writes, such as those of a batch, share a read that starts after all of them. */
+  async #readMissing(refs: readonly KeyRef[], options: ReadOptions): Promise<readonly Lookup[]> {
+    const [reader, tenant, sinceMs] = [this.#reader, this.#tenant, this.#writeStartMs];
+    if (sinceMs === undefined) return reader.getOrRead(tenant, refs, options);
+    const ids = new Set(refs.map(lookupId));
+    if (ids.size > maxSharedKeys) return reader.read(tenant, refs, options);
+    const shared = await reader.readSince(tenant, refs, sinceMs);
+    return shared.filter((lookup) => ids.has(lookupId(lookup)));
   }
 
   /** Results from the cache are charged only by the next load, because an evaluation must not throw. */

@@ -172,16 +172,24 @@ export function requireReadable(guard: WriteGuard, request: UserRequest): WriteG
 function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
   const { key } = write;
   let expiryAdvice: string | undefined;
+  // Until its lookups are read, a writer must not get a mere reader's response, which no idempotency record keeps.
+  let awaitsLookups = false;
+  const canWrite = (before: Entry, text: string | null): boolean => {
+    expiryAdvice = undefined;
+    if (text === null) return request.allows('DELETE', before);
+    const newValue = request.inputOf(text);
+    const operation = before.live.length === 0 ? 'CREATE' : 'UPDATE';
+    if (!request.allows(operation, before, newValue)) return false;
+    expiryAdvice = checkExpiry(request, write, { before, newValue });
+    return expiryAdvice === undefined;
+  };
   return {
-    canRead: (before) => request.allows('READ', before),
+    canRead: (before) =>
+      !(awaitsLookups && request.lookups.hasMissing) && request.allows('READ', before),
     canWrite(before, text) {
-      expiryAdvice = undefined;
-      if (text === null) return request.allows('DELETE', before);
-      const newValue = request.inputOf(text);
-      const operation = before.live.length === 0 ? 'CREATE' : 'UPDATE';
-      if (!request.allows(operation, before, newValue)) return false;
-      expiryAdvice = checkExpiry(request, write, { before, newValue });
-      return expiryAdvice === undefined;
+      const isAllowed = canWrite(before, text);
+      awaitsLookups = !isAllowed && request.lookups.hasMissing;
+      return isAllowed;
     },
     canReplace(text) {
       const newValue = new JsonInput(text);

@@ -17,12 +17,21 @@ export class KeyspaceRequests {
   readonly #requests: ReadonlyMap<string, UserRequest>;
   readonly #limit: TimeLimit;
 
-  static async start(call: UserCall, keys: readonly KeyRef[]): Promise<KeyspaceRequests> {
+  static async start(
+    call: UserCall,
+    keys: readonly KeyRef[],
+    { isWrite }: { isWrite: boolean },
+  ): Promise<KeyspaceRequests> {
     const { deps, caller, options } = call;
     const { clock } = deps.coordinator;
     const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, keys.length));
     const names = [...new Set(keys.map(({ keyspace }) => keyspace))];
-    const shared = { limit, memory: call.memory, refusesStale: options.refusesStale };
+    const shared = {
+      limit,
+      memory: call.memory,
+      refusesStale: options.refusesStale,
+      writeStartMs: isWrite ? clock.monotonicMs() : undefined,
+    };
     const starting = names.map(
       async (name) => [name, await startUserRequest(deps, caller, name, shared)] as const,
     );

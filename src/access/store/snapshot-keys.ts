@@ -16,7 +16,7 @@ export async function snapshotKeys(
   const { keys, hold = [] } = request;
   checkKeyCount(keys.length, 'keys');
   for (const { key } of keys) checkKey(key, 'keys');
-  const requests = await KeyspaceRequests.start(call, keys);
+  const requests = await KeyspaceRequests.start(call, keys, { isWrite: hold.length > 0 });
   const checking = [...Map.groupBy(keys, ({ keyspace }) => keyspace)].map(async ([name, group]) =>
     checkKeys(
       requests.of(name),

@@ -45,7 +45,7 @@ export async function transactKeys(
   args: TransactArguments,
 ): Promise<TransactResult> {
   const named = transactionKeys(args);
-  const requests = await KeyspaceRequests.start(call, named);
+  const requests = await KeyspaceRequests.start(call, named, { isWrite: true });
   const transaction = { ...call, requests, named, args };
   const ordered = orderWrites(call.deps, requests, args.writes);
   if (!ordered) return run(transaction, []);

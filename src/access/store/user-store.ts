@@ -35,6 +35,12 @@ export type UserStore = Data & Tokens & Pick<StoreLayer, 'keyspace'>;
 
 type PageRequest = Request<'range' | 'find' | 'conflicts'>;
 
+/** These may start from cached lookups, because they confirm them before they return anything. */
+const readKinds = new Set<Request['kind']>([
+  ...(['get', 'getEach', 'getMany'] as const),
+  ...(['range', 'find', 'findEach', 'conflicts'] as const),
+]);
+
 export function createUserStore(deps: AccessDeps): UserStore {
   const { store, signer } = deps;
   return {
@@ -179,6 +185,7 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
         limit,
         memory,
         refusesStale,
+        writeStartMs: readKinds.has(args.kind) ? undefined : clock.monotonicMs(),
       });
       const run = (started: UserRequest) => handle(started, args, options, responses);
       return request instanceof Promise ? request.then(run) : run(request);
