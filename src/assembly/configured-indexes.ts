@@ -48,7 +48,7 @@ export async function ensureIndex(
   if (stored?.failure)
     deps.log.error(
       subject,
-      `a configured unique index is not enforced, because its build failed; "quorate index list ${keyspace}" lists the keys to fix`,
+      `a configured ${stored.unique ? 'unique index is not enforced' : 'index cannot be queried'}, because its build failed; "quorate index list ${keyspace}" lists the keys to fix`,
     );
   if (result.keyspace !== current)
     await withTimeout(deps.clock, indexBuilder.build(result.keyspace), buildWaitMs);
@@ -65,11 +65,12 @@ export async function addIndexIfAbsent(
   { indexes, directory }: AssembledStore,
   keyspace: Keyspace,
   index: IndexConfig,
+  options?: { readonly isRestored: boolean },
 ): Promise<AddResult> {
   const existing = findIndex(keyspace, index.name);
   if (existing) return { status: 'exists', keyspace, fields: existing.fields };
   try {
-    return { status: 'added', keyspace: await indexes.add(keyspace, index) };
+    return { status: 'added', keyspace: await indexes.add(keyspace, index, options) };
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'BAD_USER_INPUT') throw error;
     const latest = await directory.reload(keyspace.tenant, keyspace.name);

@@ -43,7 +43,7 @@ export function termsOfCell(
 function storedTermsOf({ merges }: IndexCatalog, cell: Cell): TermsOf {
   if (!merges) return termsOf;
   const actors = [...pastOf(cell).keys()].filter((one) => one !== PI && one !== creationDot.actor);
-  return mergedTermsOf[Math.min(actors.length, mergedTermsOf.length) - 1] ?? termsOf;
+  return actors.length > 1 ? mergedTermsOf(actors.length) : termsOf;
 }
 
 /** The same cell is written to N replicas, and each has its own copy of the catalog. */

@@ -82,8 +82,6 @@ export const indexLimits = {
   /** A list with more distinct elements, or with more characters in its terms, gets one overflow entry instead. */
   listEntries: 1_000,
   listChars: 131_072,
-  /** In a MERGE keyspace, both limits count once for each of a document's writers, up to this many. */
-  listWriters: 8,
   /** The keys with an overflow entry that a query reads from one replica, and the size of their cells. */
   overflowKeys: 5_000,
   overflowBytes: 16_777_216,

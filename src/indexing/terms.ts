@@ -70,12 +70,14 @@ export function overflows(index: IndexDefinition, value: unknown): boolean {
   return termsOf(index, value).some((term) => isOverflowTerm(index, term));
 }
 
-/** At position n, `termsOf` for a document that has merged the lists of n + 1 writers, each within the limits. */
-export const mergedTermsOf = Array.from({ length: indexLimits.listWriters }, (_, more): TermsOf => {
-  const { listEntries, listChars } = indexLimits;
-  const limits = { listEntries: (more + 1) * listEntries, listChars: (more + 1) * listChars };
+/**
+ * Like `termsOf`, for a document that has merged the lists of several writers, each within the limits. It has no limit
+ * on characters, because one writer can lengthen a string that is repeated in the terms of another's elements.
+ */
+export function mergedTermsOf(writers: number): TermsOf {
+  const limits = { listEntries: writers * indexLimits.listEntries, listChars: Infinity };
   return (index, value) => expandedTerms(index, value, limits);
-});
+}
 
 /** Like `termsOf`, for a list of any length. */
 export const allTermsOf: TermsOf = (index, value) =>

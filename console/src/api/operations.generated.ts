@@ -227,8 +227,9 @@ export type IndexState =
   /** Existing keys are still being indexed, so `find` may fail with INDEX_BUILDING. */
   | 'BUILDING'
   /**
-   * The build of a unique index found values that break it, so the index is not enforced and cannot be
-   * queried. Fix the keys in `failure`, then drop the index and create it again.
+   * The build found values that break a unique index, or lists that are too long in a keyspace that
+   * users can write. The index is not enforced and cannot be queried. Fix the keys in `failure`, then
+   * drop the index and create it again.
    */
   | 'FAILED'
   /** The index can be queried. */

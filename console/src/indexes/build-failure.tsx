@@ -14,7 +14,7 @@ interface BuildFailureProps {
   readonly index: string;
 }
 
-/** Lists the keys that kept a unique index from being built. */
+/** Lists the keys that kept an index from being built. */
 export function BuildFailure({ keyspace, index }: BuildFailureProps) {
   const { data, error, refetch } = useQuery(IndexFailuresDocument, { keyspace });
   const failure = data?.keyspace?.indexes.find(({ name }) => name === index)?.failure;

@@ -63,7 +63,7 @@ async function restoreIndexes(
   let keyspace = existing;
   for (const index of indexes) {
     const { name, unique = false } = index;
-    const result = await addIndexIfAbsent(assembled, keyspace, index);
+    const result = await addIndexIfAbsent(assembled, keyspace, index, { isRestored: true });
     ({ keyspace } = result);
     if (result.status === 'added') created.push(name);
     if (result.status === 'refused')

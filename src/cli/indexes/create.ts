@@ -71,7 +71,7 @@ async function printResult(build: Build, flags: Flags, ctx: CliContext): Promise
     return;
   }
   if (state === 'FAILED') {
-    ctx.print(`${formatFailure(keyspace, { name, failure })}\n`);
+    ctx.print(`${formatFailure(keyspace, { name, unique, failure })}\n`);
     return;
   }
   const status =

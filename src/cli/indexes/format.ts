@@ -56,15 +56,17 @@ export function formatIndexes(keyspace: string, indexes: readonly IndexDetails[]
   return table + hint + failed.map((index) => `${formatFailure(keyspace, index)}\n`).join('');
 }
 
-/** Lists the keys that made the build of a unique index fail, one per line. */
+/** Lists the keys that made the build of an index fail, one per line. */
 export function formatFailure(
   keyspace: string,
-  { name, failure }: Pick<IndexDetails, 'name' | 'failure'>,
+  { name, unique, failure }: Pick<IndexDetails, 'name' | 'unique' | 'failure'>,
   remedy = `run "quorate index drop ${keyspace} ${name}", and create it again`,
 ): string {
   const violations = (failure?.violations ?? []).map(formatViolation);
   return [
-    `Unique index ${indexLabel(keyspace, name)} is not enforced, because existing keys violate it:`,
+    unique
+      ? `Unique index ${indexLabel(keyspace, name)} is not enforced, because existing keys violate it:`
+      : `Index ${indexLabel(keyspace, name)} cannot be queried, because existing lists are too long for it:`,
     ...violations,
     ...(failure?.hasMore ? ['  There may be more.'] : []),
     printable(`Fix these keys, ${remedy}.`),

@@ -95,7 +95,9 @@ async function waitForIndexes(
       if (state === 'READY') continue;
       failed.push({ keyspace, name });
       const failure = await readFailure(read, keyspace, name);
-      ctx.printErr(`${formatFailure(keyspace, { name, failure }, 'and push the schema again')}\n`);
+      ctx.printErr(
+        `${formatFailure(keyspace, { ...index, failure }, 'and push the schema again')}\n`,
+      );
     }
     return { building: failed, exitCode: failed.length > 0 ? exitCodes.noMatch : exitCodes.ok };
   } finally {

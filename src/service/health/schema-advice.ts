@@ -41,7 +41,7 @@ export function schemaAdvice(
       .filter((index) => index.failure && modelIndexes.includes(index.name))
       .map(
         (index) =>
-          `Unique index ${name}.${index.name} of ${labelOf(tenant)} is not enforced, because its build failed. Fix the records that "quorate index list ${name}" shows, and push the schema again.`,
+          `${index.unique ? 'Unique index' : 'Index'} ${name}.${index.name} of ${labelOf(tenant)} ${index.unique ? 'is not enforced' : 'cannot be queried'}, because its build failed. Fix the records that "quorate index list ${name}" shows, and push the schema again.`,
       ),
   );
   const unpublished = pushes.filter(({ isPublished }) => !isPublished);

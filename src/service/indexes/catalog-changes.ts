@@ -1,6 +1,8 @@
 import { badInput } from '../../errors.ts';
 import { indexLimits, toIndexInput, type IndexDefinition } from '../../indexing/definition.ts';
+import type { Rule } from '../../rules/rule.ts';
 import type { Index, IndexFailure } from './index-api.ts';
+import { usersCanWriteList } from './user-lists.ts';
 
 /** The indexes of a keyspace, as its directory record stores them. */
 export interface CatalogRecord {
@@ -34,10 +36,17 @@ function describeExisting(existing: Index, input: IndexInput): string {
   return `and is ${existing.unique ? 'unique' : 'not unique'}. ${advice}`;
 }
 
-export function withIndex(catalog: CatalogRecord, input: IndexInput, nowMs: number): CatalogRecord {
+/** `rules` are those under which the stored keys were written. Without them, the build accepts lists of any length. */
+export function withIndex(
+  catalog: CatalogRecord,
+  input: IndexInput,
+  nowMs: number,
+  rules?: readonly Rule[],
+): CatalogRecord {
   const version = versionAfter(catalog.version, nowMs);
   const index = { id: version.toString(36), ...toIndexInput(input), isReady: false };
-  return { version, indexes: [...catalog.indexes, index] };
+  const checks = usersCanWriteList(input, rules) && ({ checksLists: true } as const);
+  return { version, indexes: [...catalog.indexes, { ...index, ...checks }] };
 }
 
 /** Returns undefined if there is no such index. */
@@ -64,7 +73,7 @@ export function withReady(
   };
 }
 
-/** Records the result of a unique index's build. Returns undefined if that build has ended or been restarted. */
+/** Records the result of a build that checks the keys. Returns undefined if that build has ended or been restarted. */
 export function withBuildResult(
   catalog: CatalogRecord,
   { id, rebuiltAt }: Index,

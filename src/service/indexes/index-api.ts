@@ -8,7 +8,9 @@ export interface Index extends IndexDefinition {
   readonly isReady: boolean;
   /** The catalog version in which a restore last restarted the build of a unique index. */
   readonly rebuiltAt?: number | undefined;
-  /** Set if the build of a unique index found values that break it. The index is then not enforced, and never ready. */
+  /** Set if users could write the indexed list before the index existed. The build then fails if a list is too long. */
+  readonly checksLists?: true | undefined;
+  /** Set if the build found values that break the index. It is then not enforced, and never ready. */
   readonly failure?: IndexFailure | undefined;
 }
 

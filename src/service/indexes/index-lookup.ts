@@ -33,7 +33,7 @@ export function checkUsable(index: Index): Index {
 }
 
 export function failedIndexError(name: string): StoreError {
-  const message = `Unique index "${name}" cannot be queried, because its build failed. Fix the keys that its "failure" lists, then drop it and create it again.`;
+  const message = `Index "${name}" cannot be queried, because its build failed. Fix the keys that its "failure" lists, then drop it and create it again.`;
   return badInput(message, 'index', { value: name });
 }
 

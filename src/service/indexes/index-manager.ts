@@ -1,7 +1,7 @@
 import { badInput, StoreError } from '../../errors.ts';
 import { checkIndex } from '../../indexing/definition.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
-import type { Directory } from '../keyspaces/directory.ts';
+import { rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
 import { checkOpen, keyspaceNotFound } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { checkNotModelIndex } from '../keyspaces/model-guards.ts';
@@ -24,6 +24,7 @@ import type { IndexBuilder, IndexBuildSettings } from './index-builder.ts';
 import { findIndex, requireIndex } from './index-lookup.ts';
 import { countSkipped, readBuildStatus, type IndexRequest } from './index-status.ts';
 import { listLimits, storedListCheckOf } from './overflow-check.ts';
+import { usersCanWriteList } from './user-lists.ts';
 import { verifyPage, type VerifyDeps } from './verify.ts';
 
 export interface IndexManagerDeps extends VerifyDeps {
@@ -54,20 +55,19 @@ export class IndexManager implements IndexAdministration {
     const keyspace = await this.add(existing, input);
     const created = requireIndex(keyspace, input.name);
     const built = builder.build(keyspace).then(() => directory.reload(tenant, name));
+    const waitMs = settings.createWaitMs + (created.checksLists ? rulesCacheMs : 0);
     // The index exists now, so a failure to read its state must not fail the request.
-    const latest = await withTimeout(coordinator.clock, built, settings.createWaitMs).catch(
-      () => undefined,
-    );
+    const latest = await withTimeout(coordinator.clock, built, waitMs).catch(() => undefined);
     return latest?.indexes?.find(({ id }) => id === created.id) ?? created;
   }
 
-  /** Reads every key, but only if users can write the list. Throws BAD_USER_INPUT. */
+  /** Throws BAD_USER_INPUT for lists that would fail the build. It reads as many keys as a request has time for. */
   async #checkStoredLists(keyspace: Keyspace, input: IndexInput): Promise<void> {
-    const check = storedListCheckOf(input, keyspace.rules);
-    if (!check) return;
+    if (!usersCanWriteList(input, keyspace.rules)) return;
     checkCanAdd(keyspace.name, keyspace.indexes ?? [], input);
-    const deps = { ...this.#deps, onPage: () => Promise.resolve() };
-    const found = await findMisfits(deps, keyspace, check);
+    const { deadlineMs } = requestTimes({}, this.#deps.coordinator.clock, this.#deps.timeouts);
+    const deps = { ...this.#deps, onPage: () => Promise.resolve(), untilMs: deadlineMs };
+    const found = await findMisfits(deps, keyspace, storedListCheckOf(input));
     if (!found) return;
     const keys = `${JSON.stringify(found.ids)}${found.hasMore ? ' and others' : ''}`;
     const message = `Cannot create index "${input.name}": the keys ${keys} have lists that are too long for it (${listLimits}), so every query would read them. ${found.hint}`;
@@ -76,9 +76,9 @@ export class IndexManager implements IndexAdministration {
 
   /**
    * Records an index without starting its build, and returns the changed keyspace. Unlike `createIndex`, it accepts a
-   * keyspace that is closed for a restore.
+   * keyspace that is closed for a restore. An index from a backup accepts the lists that the backup has.
    */
-  async add(keyspace: Keyspace, input: IndexInput): Promise<Keyspace> {
+  async add(keyspace: Keyspace, input: IndexInput, { isRestored = false } = {}): Promise<Keyspace> {
     const { directory, coordinator, cluster } = this.#deps;
     checkIndex(input);
     // A request that is refused must not lock older gateways out.
@@ -97,7 +97,8 @@ export class IndexManager implements IndexAdministration {
     const changed = await directory.changeCatalog(keyspace, (catalog, settings) => {
       checkLevelForUnique(keyspace.name, settings, input);
       checkCanAdd(keyspace.name, catalog.indexes, input);
-      return withIndex(catalog, input, coordinator.clock.nowMs());
+      const rules = isRestored ? undefined : settings.rules;
+      return withIndex(catalog, input, coordinator.clock.nowMs(), rules);
     });
     if (!changed) throw keyspaceNotFound(keyspace.name);
     return changed;

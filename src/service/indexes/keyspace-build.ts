@@ -18,6 +18,7 @@ import { runBackfill, type BackfillDeps } from './backfill.ts';
 import { withBuildResult, withReady, withVersionAbove } from './catalog-changes.ts';
 import type { Index } from './index-api.ts';
 import { catalogOf } from './index-lookup.ts';
+import { checkBuiltLists } from './list-build-check.ts';
 
 export interface KeyspaceBuildDeps extends BackfillDeps {
   readonly coordinator: Deps;
@@ -25,7 +26,7 @@ export interface KeyspaceBuildDeps extends BackfillDeps {
   readonly directory: Directory;
   readonly failures: FailureLog;
   readonly claimBuilder: Pick<ClaimBuilder, 'run'>;
-  /** Called with the new record after the build of a unique index has failed. */
+  /** Called with the new record after the build of an index has failed. */
   readonly onBuildFailed: (keyspace: Keyspace) => Promise<unknown>;
 }
 
@@ -77,8 +78,8 @@ export class KeyspaceBuild {
   #keyspace: Keyspace;
   #installs: Promise<unknown> = Promise.resolve();
   #marking: Promise<void> = Promise.resolve();
-  /** Set while this gateway is claiming the keys of unique indexes. */
-  #claiming: Promise<void> | undefined;
+  /** Set while this gateway is claiming the keys of unique indexes, or checking lists. */
+  #checking: Promise<void> | undefined;
   #lastFailure: { readonly obstacle: string; readonly atMs: number } | undefined;
 
   constructor(deps: KeyspaceBuildDeps, keyspace: Keyspace) {
@@ -132,10 +133,10 @@ export class KeyspaceBuild {
     await Promise.all(replicas.flatMap((replica) => this.#buildOn(replica).work ?? []));
   }
 
-  /** Like `idle`, and also waits for the claims of unique indexes. */
+  /** Like `idle`, and also waits for the claims of unique indexes and the checks of lists. */
   async settled(): Promise<void> {
     await this.idle();
-    await this.#claiming;
+    await this.#checking;
   }
 
   /** Returns whether the replica can serve every index that the directory lists as ready. */
@@ -279,12 +280,16 @@ export class KeyspaceBuild {
     const { coordinator, directory } = this.#deps;
     if (this.#abort.signal.aborted) return;
     const built = this.#unready.filter(({ id }) => this.#isReadyOnEnough(id));
-    const unique = built.filter((index) => index.unique);
-    if (unique.length > 0)
-      this.#claiming ??= this.#claim(unique)
+    // Claims can take hours, or wait for a replica, so they come last.
+    const checked = [
+      ...built.filter((index) => index.checksLists),
+      ...built.filter((index) => index.unique),
+    ];
+    if (checked.length > 0)
+      this.#checking ??= this.#checkKeys(checked)
         .catch((error: unknown) => this.#logFailure(error))
-        .finally(() => (this.#claiming = undefined));
-    const ids = built.flatMap((index) => (index.unique ? [] : [index.id]));
+        .finally(() => (this.#checking = undefined));
+    const ids = built.flatMap((index) => (checked.includes(index) ? [] : [index.id]));
     if (ids.length === 0) return;
     const changed = await directory.changeCatalog(this.#keyspace, (latest) =>
       withReady(latest, ids),
@@ -295,11 +300,13 @@ export class KeyspaceBuild {
     }
   }
 
-  async #claim(indexes: readonly Index[]): Promise<void> {
+  async #checkKeys(indexes: readonly Index[]): Promise<void> {
     const { coordinator, directory, claimBuilder, onBuildFailed } = this.#deps;
     const { clock, log } = coordinator;
     for (const index of indexes) {
-      const result = await claimBuilder.run(this.#keyspace, index, this.#abort.signal);
+      const result = index.unique
+        ? await claimBuilder.run(this.#keyspace, index, this.#abort.signal)
+        : await checkBuiltLists(this.#deps, this.#keyspace, index, this.#abort.signal);
       if (!result) continue;
       const changed = await directory.changeCatalog(this.#keyspace, (latest) =>
         withBuildResult(latest, index, { ...result, nowMs: clock.nowMs() }),
@@ -307,7 +314,8 @@ export class KeyspaceBuild {
       if (!changed) continue;
       const fields = { ...this.#logFields, index: index.name };
       if (result.failure) {
-        log.warn(fields, 'unique index was not built, because existing keys violate it');
+        const kind = index.unique ? 'unique index' : 'index';
+        log.warn(fields, `${kind} was not built, because existing keys violate it`);
         await onBuildFailed(changed);
         return;
       }

@@ -9,18 +9,12 @@ import {
 import { parseValue } from '../../indexing/encoding.ts';
 import { overflows, termPartsOf } from '../../indexing/terms.ts';
 import { namesIn } from '../../json/pointer.ts';
-import type { Rule } from '../../rules/rule.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Credentials } from '../records/protected-write.ts';
+import { listOf } from './user-lists.ts';
 
 /** Takes the JSON text of a key before and after a write, and throws BAD_USER_INPUT to refuse the write. */
 export type ListCheck = (before: string | null, after: string) => void;
-
-/** Returns the names that lead to the index's list. A unique index has a lower limit, which applies to every role. */
-function listOf({ fields, unique }: IndexInput): readonly string[] | undefined {
-  const names = unique ? undefined : fields.map(namesIn).find((one) => one.includes(wildcard));
-  return names?.slice(0, names.indexOf(wildcard));
-}
 
 /** Returns the check of a USER's writes, if the keyspace needs one. A list that is too long already can only shrink. */
 export function listCheckOf(
@@ -58,12 +52,8 @@ function tooLongError({ name, model }: Keyspace, key: string, index: IndexInput)
   );
 }
 
-/** Returns the check of the stored values, if users can have written lists that are too long for a new index. */
-export function storedListCheckOf(input: IndexInput, rules: readonly Rule[] = []) {
-  const isWritable = rules.some(
-    ({ allow }) => allow.includes('CREATE') || allow.includes('UPDATE'),
-  );
-  if (!isWritable || !listOf(input)) return undefined;
+/** Returns the check that the stored values must pass for a new index, if `usersCanWriteList`. */
+export function storedListCheckOf(input: IndexInput) {
   const index = { ...input, id: '' };
   const problem = {
     message: `a list is too long for index "${index.name}" (${listLimits}), so every query of the index would read it.`,

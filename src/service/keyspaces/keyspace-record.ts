@@ -95,6 +95,7 @@ const indexSchema = z.object({
   ...fieldOptionsSchema.shape,
   isReady: z.boolean(),
   rebuiltAt: z.int().optional(),
+  checksLists: z.literal(true).optional(),
   failure: z
     .object({ violations: z.array(violationSchema).readonly(), hasMore: z.boolean() })
     .optional(),

@@ -24,7 +24,7 @@ export function recordAfterPush(
   const { replicationFactor, regions } = live?.settings ?? target.settings;
   const placed = { ...target.settings, replicationFactor, regions };
   const settings = withCascadeStarts(placed, live?.settings, nowMs);
-  const catalog = catalogAfterPush(live?.catalog, target, nowMs);
+  const catalog = catalogAfterPush(live, target, nowMs);
   checkLevelKept(target.name, settings, catalog?.indexes);
   const version = base.version + 1;
   return { ...base, version, settings, catalog, pushFence: fence } as KeyspaceRecord;
@@ -44,10 +44,12 @@ function emptyRecordAfter(dropped: KeyspaceRecord | undefined) {
 }
 
 function catalogAfterPush(
-  before: KeyspaceRecord['catalog'],
+  live: KeyspaceRecord | undefined,
   { name, droppedIndexes, addedIndexes, keptIndexes = [] }: KeyspaceTarget,
   nowMs: number,
 ): KeyspaceRecord['catalog'] {
+  const before = live?.catalog;
+  const rules = live?.restoring ? undefined : live?.settings.rules;
   if (!before && addedIndexes.length === 0) return undefined;
   let catalog = before ?? { version: 0, indexes: [] };
   const keptNames = new Map(keptIndexes.map((index) => [index.id, index.name]));
@@ -60,7 +62,7 @@ function catalogAfterPush(
   catalog = { ...catalog, indexes };
   for (const index of addedIndexes) {
     checkCanAdd(name, catalog.indexes, index);
-    catalog = withIndex(catalog, index, nowMs);
+    catalog = withIndex(catalog, index, nowMs, rules);
   }
   return catalog;
 }

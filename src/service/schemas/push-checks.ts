@@ -3,6 +3,7 @@ import type { CompiledSchema } from '../../models/model.ts';
 import type { Topology } from '../../placement/membership.ts';
 import { checkCanAdd } from '../indexes/catalog-changes.ts';
 import { storedListCheckOf } from '../indexes/overflow-check.ts';
+import { usersCanWriteList } from '../indexes/user-lists.ts';
 import { checkSettings } from '../keyspaces/keyspace-record.ts';
 import { checkLeaderRegion, checkRegions } from '../keyspaces/keyspace-regions.ts';
 import { findUnreachable, type PropagationDeps } from '../keyspaces/propagation.ts';
@@ -98,8 +99,8 @@ export async function findDataProblems(
     if (check) problems.push(await findMisfits(deps, existing, check));
     for (const index of addedIndexes) {
       if (index.unique) problems.push(await findDuplicates(deps, existing, index));
-      const checkLists = storedListCheckOf(index, existing.rules);
-      if (checkLists) problems.push(await findMisfits(deps, existing, checkLists));
+      if (usersCanWriteList(index, existing.rules))
+        problems.push(await findMisfits(deps, existing, storedListCheckOf(index)));
     }
   }
   return problems.filter((problem) => problem !== undefined);

@@ -33,7 +33,7 @@ export function dropReplacedIndexes(target: KeyspaceTarget): KeyspaceTarget | 'W
 
 export function hasFailedSuccessor({ droppedIndexes, settings }: KeyspaceTarget): boolean {
   return droppedIndexes.some(
-    ({ name, failure }) => failure && settings.modelIndexes?.includes(name),
+    ({ name, unique, failure }) => unique && failure && settings.modelIndexes?.includes(name),
   );
 }
 

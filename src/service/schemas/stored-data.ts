@@ -18,6 +18,8 @@ export interface ScanDeps {
   readonly cluster: Cluster;
   /** Called before each page is read. */
   readonly onPage: () => Promise<void>;
+  /** On the monotonic clock. A scan starts no page after it, and reports only what it has found. */
+  readonly untilMs?: number;
   /** The number of unique values to hold in memory. More values take more passes. Default: 250,000. */
   readonly maxValues?: number;
 }
@@ -110,10 +112,10 @@ function withIds(problem: ModelProblem, ids: readonly string[]): ModelProblem {
 }
 
 async function* entriesOf(deps: ScanDeps, keyspace: Keyspace): AsyncGenerator<Entry> {
-  const { coordinator, cluster, onPage } = deps;
+  const { coordinator, cluster, onPage, untilMs = Infinity } = deps;
   const { clock } = coordinator;
   let bounds = prefixBounds('');
-  for (;;) {
+  while (clock.monotonicMs() < untilMs) {
     await onPage();
     const placed = cluster.placeRange(keyspace, bounds);
     const request = { plan: systemPlan(clock, placed), limit: pageRows, reverse: false };

@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { defaultIndexBuildSettings } from '../../../../src/service/indexes/index-builder.ts';
+import { IndexManager } from '../../../../src/service/indexes/index-manager.ts';
 import { failure, withGateways } from '../push/support.ts';
 import { admin, user, withModels } from '../support.ts';
 
@@ -101,6 +103,7 @@ describe('a list that is too long for its index', () => {
     '!) {',
     '!) @transaction { other: createPost(input: { tags: [] }) { id }',
   );
+  const byTag = { keyspace: 'Post', index: 'byTag' };
   const overflowing = [
     { title: 't', tags: words(1_001) },
     { title: 't'.repeat(1_000), tags: words(200) },
@@ -183,9 +186,95 @@ describe('a list that is too long for its index', () => {
       await Promise.all([add(run, 'ONE'), add(there.run, 'LINEARIZABLE')]);
       const { data } = await run('{ post(id: "p", consistency: ALL) { tags } }');
       expect(data.post.tags).toHaveLength(1_400);
-      expect(
-        (await run(update, { as, variables: { input: { title: 't' } } })).errors,
-      ).toBeUndefined();
-      expect(await store.skippedCounts(admin, { keyspace: 'Post', index: 'byTag' })).toEqual([]);
+      for (const title of ['t', 't'.repeat(900)]) {
+        expect((await run(update, { as, variables: { input: { title } } })).errors).toBeUndefined();
+        expect(await store.skippedCounts(admin, byTag)).toEqual([]);
+      }
     }));
+
+  test.each([
+    ['ONE', 'ONE'],
+    ['ONE', 'LINEARIZABLE'],
+    ['LINEARIZABLE', 'ONE'],
+  ])('does not result from a long string at %s and concurrent additions at %s', (first, second) =>
+    withModels(post('', '@set'), async ({ run, there, put, store }) => {
+      await put('Post', 'p', { tags: [] });
+      const write = (send, level, input) =>
+        send(update.replace('$input)', `$input, consistency: ${level})`), {
+          as,
+          variables: { input },
+        });
+      await Promise.all([
+        write(run, first, { title: 't'.repeat(900) }),
+        write(there.run, second, { tags: { add: words(400) } }),
+      ]);
+      await run('{ post(id: "p", consistency: ALL) { id } }');
+      expect(await store.skippedCounts(admin, byTag)).toEqual([]);
+    }),
+  );
+
+  describe('fails the build of a new index', () => {
+    const note = (more = '') => `type Note @model ${open} ${more} { id: ID! tags: [ID!] }`;
+    const input = { name: 'byTag', fields: ['/tags/*'] };
+    const long = { tags: words(1_001) };
+    const outcomeOf = async ({ keyspace }, clock) => {
+      await clock.sleep(10_000);
+      const { isReady, failure } = (await keyspace('Note')).indexes[0];
+      return failure?.violations ?? isReady;
+    };
+    const violation = (key) => [{ key, reason: 'TOO_MANY_ELEMENTS' }];
+
+    test.each([
+      ['createIndex', (here) => here.store.createIndex(admin, 'Note', input)],
+      ['a push', (here) => here.push(note('@index(name: "byTag", fields: ["tags"])'))],
+    ])('of %s, if a gateway that has not heard of it accepts the list', (_, addIndex) =>
+      withGateways(async ({ here, there, clock }) => {
+        await here.push(note());
+        await there.keyspace('Note');
+        const adding = addIndex(here);
+        while (!(await here.keyspace('Note')).indexes?.length) await clock.sleep(10);
+        await clock.sleep(300);
+        const write = { keyspace: 'Note', key: 'late', value: JSON.stringify(long) };
+        await there.store.put({ ...admin, role: 'USER' }, write, {});
+        await adding;
+        expect(await outcomeOf(here, clock)).toEqual(violation('late'));
+
+        await here.put('Note', 'late', { tags: [] });
+        await here.store.dropIndex(admin, { keyspace: 'Note', index: 'byTag' }).catch(() => {});
+        await addIndex(here);
+        expect(await outcomeOf(here, clock)).toBe(true);
+      }),
+    );
+
+    test('if createIndex has no time to reach the list', () =>
+      withGateways(async ({ here, clock }) => {
+        await here.push(note());
+        const items = words(500, 'a').map((key) => ({ key, value: '{}' }));
+        await here.store.putMany(admin, { keyspace: 'Note', items }, {});
+        await here.put('Note', 'z', long);
+        const { assembled } = here;
+        const timeouts = { requestMs: 1, requestMaxMs: 1 };
+        const hurried = new IndexManager({
+          ...{ ...assembled, coordinator: assembled.deps, builder: assembled.indexBuilder },
+          ...{ timeouts, settings: defaultIndexBuildSettings },
+        });
+        await hurried.createIndex(admin, 'Note', input);
+        expect(await outcomeOf(here, clock)).toEqual(violation('z'));
+      }));
+
+    test.each([
+      [false, violation('k')],
+      [true, true],
+    ])('unless a restore adds it (%s)', (isRestored, outcome) =>
+      withGateways(async ({ here, clock }) => {
+        await here.push(note());
+        await here.put('Note', 'k', long);
+        const { indexes, indexBuilder } = here.assembled;
+        await indexBuilder.build(
+          await indexes.add(await here.keyspace('Note'), input, { isRestored }),
+        );
+        expect(await outcomeOf(here, clock)).toEqual(outcome);
+      }),
+    );
+  });
 });
