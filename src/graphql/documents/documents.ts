@@ -1,5 +1,7 @@
 import {
+  getNamedType,
   GraphQLError,
+  GraphQLFloat,
   isInputObjectType,
   isLeafType,
   Kind,
@@ -9,7 +11,9 @@ import {
   ValuesOfCorrectTypeRule,
   type ArgumentNode,
   type DocumentNode,
+  type FloatValueNode,
   type GraphQLSchema,
+  type IntValueNode,
   type ValidationRule,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
@@ -221,6 +225,8 @@ function explainAbort(error: GraphQLError): GraphQLError {
   return new GraphQLError(message, { extensions: { field: 'query', limit } });
 }
 
+type Visit = (node: IntValueNode | FloatValueNode) => void;
+
 /** Wraps `ValuesOfCorrectTypeRule` so that an invalid literal is BAD_USER_INPUT, like an invalid variable. */
 function valuesOfCorrectType(context: Parameters<ValidationRule>[0]): ReturnType<ValidationRule> {
   const taggingContext = Object.create(context, {
@@ -234,7 +240,16 @@ function valuesOfCorrectType(context: Parameters<ValidationRule>[0]): ReturnType
     taggingContext.reportError(error);
     return false; // skips the value, which would get a less helpful error
   };
-  return Object.assign(ValuesOfCorrectTypeRule(taggingContext), { Argument });
+  const rule = ValuesOfCorrectTypeRule(taggingContext) as Record<'IntValue' | 'FloatValue', Visit>;
+  // graphql-js reads such a literal as Infinity, which JSON would store as null.
+  const checkNumber = (node: IntValueNode | FloatValueNode): void => {
+    rule[node.kind](node);
+    if (getNamedType(context.getInputType()) !== GraphQLFloat || Number.isFinite(+node.value))
+      return;
+    const message = `Float cannot represent a number beyond ±${Number.MAX_VALUE}.`;
+    taggingContext.reportError(new GraphQLError(message, { nodes: node }));
+  };
+  return { ...rule, Argument, IntValue: checkNumber, FloatValue: checkNumber };
 }
 
 /** Explains a range that was given to an index argument that takes one value. */

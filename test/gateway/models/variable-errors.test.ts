@@ -35,3 +35,21 @@ test('a variable of the wrong type is reported by field', async () => {
     );
   }
 });
+
+test.each(['1e999', '-1e999', '9'.repeat(310)])(
+  'Float literal %# is out of range',
+  async (size) => {
+    const { ask } = await startModels({ a: 'type Item @model { id: ID!  size: Float }' });
+    for (const document of [
+      `mutation { updateItem(id: "i", input: { size: ${size} }) { id } }`,
+      `mutation ($size: Float = ${size}) { createItem(input: { size: $size }) { id } }`,
+      `{ items(where: { size: { in: [${size}] } }) { totalCount } }`,
+    ])
+      expect((await ask('a', document)).errors).toMatchObject([
+        {
+          message: expect.stringContaining('Float cannot'),
+          extensions: { code: 'BAD_USER_INPUT' },
+        },
+      ]);
+  },
+);
