@@ -48,7 +48,7 @@ export class FieldChecker {
     else if (type.kind !== 'list') this.#checkLeaf(field, path, value);
     else if (Array.isArray(value)) {
       if (type === field.type && this.#isListed(field))
-        this.#report(field, path, checkItems(field, value.length));
+        this.#report(field, path, checkItems(field, countItems(field, value)));
       for (const [index, item] of value.entries())
         this.checkValue(field, { type: type.item, path: `${path}[${index}]` }, item);
     }
@@ -93,6 +93,11 @@ export class FieldChecker {
     this.#stepsLeft -= (value.length + 1) * size;
     return test(value) ? undefined : (message ?? `Must match the pattern ${source}.`);
   }
+}
+
+/** A set can be given repeated elements, or hold them from when it was a list. */
+export function countItems({ merge }: Field, list: readonly unknown[]): number {
+  return merge === 'set' ? new Set(list).size : list.length;
 }
 
 /** Returns the message for a list whose length fails the field's `@check`. */

@@ -6,7 +6,7 @@ import { declaredRecord } from '../../models/declared-members.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { fixedFieldsOf, timeFieldsOf } from '../../models/protected-fields.ts';
 import { findRecordMisfit } from '../../models/validation/check-record.ts';
-import { checkItems } from '../../models/validation/field-checker.ts';
+import { checkItems, countItems } from '../../models/validation/field-checker.ts';
 import {
   checkBounds,
   invalidFieldsError,
@@ -113,7 +113,7 @@ function checkChanged(change: RecordChange, before: Members, after: Members): vo
 function checkLimit(field: Field, old: unknown, value: unknown): string | undefined {
   if (typeof value === 'number') return field.bounds && checkBounds(field.bounds, value);
   if (!field.check || !Array.isArray(value)) return undefined;
-  const [from, to] = [Array.isArray(old) ? old.length : 0, value.length];
+  const [from, to] = [Array.isArray(old) ? countItems(field, old) : 0, countItems(field, value)];
   const { minItems = 0, maxItems = Infinity } = field.check;
   const isWorse = to > Math.max(from, maxItems) || to < Math.min(from, minItems);
   return isWorse ? checkItems(field, to) : undefined;

@@ -1,5 +1,6 @@
 import { badInput } from '../../errors.ts';
 import type { Edit } from '../../merging/edit.ts';
+import { withDistinctSet, withDistinctSets } from '../../models/distinct-sets.ts';
 import type { RecordShape } from '../../models/model.ts';
 import { isProtected } from '../../models/protected-fields.ts';
 import { checkEdits } from '../../models/validation/check-edits.ts';
@@ -77,10 +78,16 @@ export function prepareContent(
     const message = `Model ${shape.name} uses ${keyspace.conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
     throw badInput(message, 'context');
   }
-  if (!isProtected(shape)) return given;
+  const content = record
+    ? { value: whole, edits }
+    : {
+        value: value && withDistinctSets(shape, value),
+        edits: edits?.map((edit) => withDistinctSet(shape, edit)),
+      };
+  if (!isProtected(shape)) return content;
   return {
-    value: record ? whole : value,
-    edits: edits && completeEdits(shape, edits, nowMs),
+    value: content.value,
+    edits: content.edits && completeEdits(shape, content.edits, nowMs),
     protection: { shape, author },
   };
 }

@@ -42,6 +42,28 @@ test('a set stays within its limits on every path, and only its own changes need
     expect(added.errors[0].message).toContain('declare it with @set');
   }));
 
+test.each([
+  ['with limits', team()],
+  ['without limits', 'type Team @model { id: ID!  members: [ID!]! @set }'],
+])('a set %s stores a repeated element once', (name, sdl) =>
+  withModels(sdl, async ({ run }) => {
+    const members = '["b", "a", "b", "a"]';
+    const whole = `key: "t", value: { members: ${members} }, overwrite: true`;
+    const replacement = generic(`{ set: { path: "", value: { members: ${members} } } }`);
+    for (const write of [
+      `createTeam(input: { id: "t", members: ${members} }) { id }`,
+      `put(keyspace: "Team", ${whole}) { session }`,
+      `putMany(keyspace: "Team", items: [{ ${whole} }]) { session }`,
+      generic(`{ set: { path: "/members", value: ${members} } }`),
+      ...(name === 'with limits' ? [] : [replacement]),
+    ]) {
+      const { errors = [] } = await run(`mutation { ${write} }`);
+      const { data } = await run('{ team(id: "t", consistency: ALL) { members } }');
+      expect([write, errors, data.team.members.toSorted()]).toEqual([write, [], ['a', 'b']]);
+    }
+  }),
+);
+
 test('concurrent additions at two gateways fill a set exactly', () =>
   withModels(team(), async ({ run, there, put }) => {
     await put('Team', 't', { members: ['a'] });
