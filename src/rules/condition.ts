@@ -126,3 +126,12 @@ function run(program: Program, scope: Scope): boolean | string {
     Error.stackTraceLimit = stackTraceLimit;
   }
 }
+
+/** Returns true if a condition holds only for an ID that the user's claims determine, as in `id == auth.sub && …`. */
+export function tiesIdToUser(when: string): boolean {
+  const isTied = (node: ASTNode): boolean => {
+    if (node.op === '&&') return node.args.some(isTied);
+    return node.op === '||' ? node.args.every(isTied) : pinnedCaptures(node).has('key');
+  };
+  return isTied(parseCondition(when));
+}

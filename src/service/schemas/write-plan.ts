@@ -1,7 +1,7 @@
 /** Predicts the route of a signed-in user's typed mutations. `routeOf` and `authorizeWrite` decide it for each request. */
 import type { Model } from '../../models/model.ts';
 import { fixedFieldsOf, isBounded, isProtected } from '../../models/protected-fields.ts';
-import { parseCondition } from '../../rules/condition.ts';
+import { parseCondition, tiesIdToUser } from '../../rules/condition.ts';
 import {
   mayAllowVisitor,
   recordReadsOf,
@@ -108,7 +108,9 @@ function planWrite(subject: Subject): WritePlan {
     summary: isForUsers
       ? summary
       : `${summary} (for API keys; no rule lets users ${operation.toLowerCase()})`,
-    fix: [...new Set(causes.flatMap(({ fix }) => fix ?? []))].join(' ') || null,
+    fix:
+      [...new Set(causes.flatMap(({ fix }) => (canApply(model, fix) ? fix : [])))].join(' ') ||
+      null,
   });
   const total = limits.find(({ except }) => !except);
   if (total) return plan('MAJORITY', `needs a majority, because ${total.cause}`, [total]);
@@ -138,6 +140,13 @@ function minimumLimit({ model, settings }: Subject): Limit | undefined {
 }
 
 const addGenerated = 'Add @generated to "id".';
+
+/** No user could create a record with a `@generated` ID if the rules want it to be the user's own. */
+function canApply({ rules }: Model, fix: string | undefined): fix is string {
+  if (!fix?.startsWith(addGenerated)) return fix !== undefined;
+  const creating = rules.filter(({ allow }) => allow.includes('CREATE'));
+  return !creating.some(({ when }) => when !== undefined && tiesIdToUser(when));
+}
 
 function modelLimit({ model: { shape }, settings, operation }: Subject): Limit | undefined {
   const { consensus, merges } = policies[settings.conflicts];
@@ -176,7 +185,7 @@ function moveLimit({ model: { shape }, operation }: Subject): Limit | undefined 
     !isImmutable && shape.cascades?.some(({ field }) => field === name) ? name : [],
   );
   if (operation !== 'UPDATE' || references.length === 0) return undefined;
-  return { cause: `it changes a reference with onDelete (${nameFields(references)})`, except: {} };
+  return { cause: `it sets a reference with onDelete (${nameFields(references)})`, except: {} };
 }
 
 const siblingsLimit: Limit = {

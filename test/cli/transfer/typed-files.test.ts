@@ -132,6 +132,7 @@ describe("the field's type decides how a value is read", () => {
     ['tags', '"{a,,b}"', /a list/],
     ['tags', '"{{a},{b}}"', /got a list/],
     ['tags', 'a/b', /--list-separator/],
+    ['tags', '[urgent] fix', /put that item in double quotes/],
     ['tags', 'a/ b', ['a', 'b'], { 'list-separator': '/' }],
     ['amounts', '"{1.230,2}"', ['1.230', '2'], { decimal: 'comma' }],
     ['json', '"{""a"": [1]}"', { a: [1] }],

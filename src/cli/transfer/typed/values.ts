@@ -186,6 +186,8 @@ function adviceFor(type: FieldType, found: string): string {
     return `. Pass --null '${found.slice(1, -1)}' if it stands for a missing value`;
   if (type.kind === 'list' && /^"[^[{]/.test(found))
     return ". Pass --list-separator ',' if the items are separated by commas";
+  if (type.kind === 'list' && /^"\[[^\]]*\]\s*[^\s",\]]/.test(found))
+    return '. If the brackets are part of the first item, put that item in double quotes';
   if (type.kind === 'scalar' && type.name.startsWith('Date') && /^"\d{5}(?:[.,]\d+)?"$/.test(found))
     return '. Format the column as dates in the spreadsheet, and save the file again';
   return found.startsWith('{"$') ? '. Pass --unwrap mongodb' : '';

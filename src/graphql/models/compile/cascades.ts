@@ -1,10 +1,8 @@
 /** Compiles `@belongsTo(onDelete:)`. See docs/internals/cascades.md for the reasons behind each refusal. */
-import type { ASTNode } from '@marcbachmann/cel-js';
 import type { Cascade, Field, Model, RecordShape } from '../../../models/model.ts';
-import { parseCondition } from '../../../rules/condition.ts';
+import { parseCondition, tiesIdToUser } from '../../../rules/condition.ts';
 import { recordReadsOf } from '../../../rules/record-reads.ts';
 import type { Operation } from '../../../rules/rule.ts';
-import { pinnedCaptures } from '../../../rules/syntax.ts';
 import type { DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import type { Problems } from './problems.ts';
@@ -137,15 +135,6 @@ function checkAbsence({ parent }: Reference): Refusal | undefined {
     reason: `a rule of ${parent.name} lets users delete a record that does not exist`,
     hint: 'Remove the comparison of "value" with null from the rules for DELETE.',
   };
-}
-
-/** Returns true if a condition holds only for an ID that the user's claims determine, as in `id == auth.sub && …`. */
-function tiesIdToUser(when: string): boolean {
-  const isTied = (node: ASTNode): boolean => {
-    if (node.op === '&&') return node.args.some(isTied);
-    return node.op === '||' ? node.args.every(isTied) : pinnedCaptures(node).has('key');
-  };
-  return isTied(parseCondition(when));
 }
 
 /** Returns true for a condition that reads only the user's claims. Such a user may delete any parent anyway. */

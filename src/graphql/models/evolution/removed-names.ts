@@ -89,7 +89,7 @@ export function describeRemoval({ kind, type, field, stored }: Removal): string 
   if (kind === 'removed')
     return `Remove ${label}. Its values stay in the records, where users cannot read them.`;
   if (kind === 'restored') return `${label} gets back the data that it had when it was removed.`;
-  return `${label} starts empty, and is stored as "${stored}". To give it the data that it had when it was removed, push it with @renamed(from: "${field ?? type}") instead.`;
+  return `${label} starts empty, and is stored as "${stored}". To give it the data that it had when it was removed, add @renamed(from: "${field ?? type}") before this push, or return to a version that had it with "quorate push --version".`;
 }
 
 function onlyIn(fields: readonly Field[], others: readonly Field[]): readonly Field[] {

@@ -78,7 +78,7 @@ const table = [
       more: 'nextId: ID next: Task @belongsTo(field: "nextId", onDelete: SET_NULL)',
     }),
     'AXA',
-    /changes a reference with onDelete \(`nextId`\)/,
+    /sets a reference with onDelete \(`nextId`\)/,
   ],
   [
     'a unique value',
@@ -259,3 +259,11 @@ test('a dry run, a push and the pushed schema return the plan', () =>
     expect(await push(task(rules), false)).toEqual(planned);
     expect(await here.run(`{ pushedSchema { ${fields} } }`)).toEqual(planned);
   }));
+
+test('does not suggest @generated for an ID that must be that of the user', () => {
+  const fixFor = (when) =>
+    planOf(`type Account @model ${allow('READ, CREATE', when)} { id: ID! name: String }`).writes[0]
+      .fix;
+  expect(fixFor('id == auth.sub')).toBeNull();
+  expect(fixFor(signedIn)).toContain('@generated');
+});
