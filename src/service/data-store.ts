@@ -76,6 +76,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     unique: base,
     confirmer,
     marker,
+    directory: base.directory,
     finishCascades: (parent, deadlineMs) => finishCascades({ ...base, store }, parent, deadlineMs),
   };
   const writeDeps = { ...deps, coordinator, confirmer, holds: new Holds(base.intents, signer) };

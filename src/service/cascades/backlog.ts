@@ -2,14 +2,13 @@
 import { z } from 'zod';
 
 const taskSchema = z.object({
-  /** The ID of a deleted parent whose children may remain. */
+  /** DELETED names a parent whose children may remain. MOVED names a child that may have to be written back. */
+  kind: z.enum(['DELETED', 'MOVED']),
   key: z.string(),
   /** Changes whenever the task is added again, so that an attempt which began earlier cannot finish it. */
   stamp: z.string(),
   /** The cursor after the parent's children that are done. */
   after: z.string().optional(),
-  /** Gateways below level 12 require this. Their tasks of kind MOVED name a child, and find no deleted parent. */
-  kind: z.enum(['DELETED', 'MOVED']),
 });
 
 export const backlogSchema = z.object({
@@ -30,6 +29,7 @@ export type Backlog = z.output<typeof backlogSchema>;
 
 export interface Findings {
   readonly deleted?: readonly string[];
+  readonly moved?: readonly string[];
   readonly needsScan?: boolean;
 }
 
@@ -52,23 +52,25 @@ export function isFull({ tasks }: Pick<Backlog, 'tasks'>): boolean {
 
 export function withFindings(
   before: Backlog | undefined,
-  { deleted = [], needsScan = false }: Findings,
+  { deleted = [], moved = [], needsScan = false }: Findings,
   stamp: string,
 ): Backlog {
   const backlog = { tasks: [], processed: 0, ...before, stamp };
-  const tasks = withTasks(backlog.tasks, deleted, stamp);
+  // No scan could find a moved record, so these are never dropped.
+  const kept = withTasks(backlog.tasks, 'MOVED', { keys: moved, stamp });
+  const tasks = withTasks(kept, 'DELETED', { keys: deleted, stamp });
   const overflows = deleted.length > 0 && isFull({ tasks });
   if (!needsScan && !overflows) return { ...backlog, tasks };
   // A restart could keep a long scan from ever ending.
   const scan = backlog.scan ? { ...backlog.scan, repeats: true } : { stamp };
-  return { ...backlog, tasks: overflows ? backlog.tasks : tasks, scan };
+  return { ...backlog, tasks: overflows ? kept : tasks, scan };
 }
 
 /** Unfinished tasks move to the back, so that a large parent does not delay the others. */
 export function withProgress(before: Backlog, progress: Progress, stamp: string): Backlog {
   const { attempts, scanned, processed } = progress;
   const attemptOf = (stored: Task) =>
-    attempts.find(({ task }) => task.key === stored.key && task.stamp === stored.stamp);
+    attempts.find(({ task }) => isSameTask(task, stored) && task.stamp === stored.stamp);
   const tasks = [
     ...before.tasks.filter((task) => !attemptOf(task)),
     ...before.tasks.flatMap((task) => attemptOf(task)?.next ?? []),
@@ -82,11 +84,13 @@ export function withProgress(before: Backlog, progress: Progress, stamp: string)
   const { scan } = before;
   if (!scanned || scan?.stamp !== scanned.stamp) return backlog;
   const { after, deleted } = scanned;
-  const keys = deleted.filter((key) => !tasks.some((task) => task.key === key));
+  const keys = deleted.filter(
+    (key) => !tasks.some((task) => isSameTask(task, { kind: 'DELETED', key })),
+  );
   const nextScan = scan.repeats ? { stamp } : undefined;
   return {
     ...backlog,
-    tasks: withTasks(tasks, keys, stamp),
+    tasks: withTasks(tasks, 'DELETED', { keys, stamp }),
     scan: after === undefined ? nextScan : { ...scan, after },
   };
 }
@@ -98,16 +102,16 @@ export function isEmpty({ tasks, scan }: Backlog): boolean {
 /** A task that is added again starts over at the back. */
 function withTasks(
   tasks: readonly Task[],
-  keys: readonly string[],
-  stamp: string,
+  kind: Task['kind'],
+  { keys, stamp }: { readonly keys: readonly string[]; readonly stamp: string },
 ): readonly Task[] {
   const added = new Set(keys);
   return [
-    ...tasks.filter((task) => !added.has(task.key)),
-    ...[...added].map((key) => taskFor(key, stamp)),
+    ...tasks.filter((task) => task.kind !== kind || !added.has(task.key)),
+    ...[...added].map((key) => ({ kind, key, stamp })),
   ];
 }
 
-export function taskFor(key: string, stamp: string): Task {
-  return { kind: 'DELETED', key, stamp };
+function isSameTask(a: Task, b: Pick<Task, 'kind' | 'key'>): boolean {
+  return a.kind === b.kind && a.key === b.key;
 }

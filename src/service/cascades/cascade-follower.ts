@@ -7,11 +7,12 @@ import { toEntry } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { hasOlderGateway, isFenced } from '../keyspaces/older-gateways.ts';
 import { isValidKey } from '../request/validation.ts';
+import type { Findings } from './backlog.ts';
 import type { CascadeRecords, Positions } from './cascade-records.ts';
 import { isOpen, linksOf, type Link } from './link.ts';
 import { LogTails, type LogBatch } from './log-tails.ts';
 import { findDeleted, type CascadeDeps } from './reads.ts';
-import { isDeleted, parentsOf } from './verdicts.ts';
+import { isDeleted, movedRecord, parentsOf } from './verdicts.ts';
 
 export interface FollowerDeps extends CascadeDeps {
   readonly records: CascadeRecords;
@@ -148,9 +149,9 @@ export class CascadeFollower {
       const { child, parent } = link;
       const needsScan =
         batch.hasGap || changed.has(recordKey(child)) || changed.has(recordKey(parent));
-      const deleted = await this.#examine(link, changesOf(parent), changesOf(child));
-      if (!needsScan && deleted.length === 0) return;
-      await records.add(link, { deleted, needsScan });
+      const { deleted, moved } = await this.#examine(link, changesOf(parent), changesOf(child));
+      if (!needsScan && deleted.length + moved.length === 0) return;
+      await records.add(link, { deleted, moved, needsScan });
       onWork();
     });
     term.positions = batch.positions;
@@ -174,6 +175,9 @@ export class CascadeFollower {
     else
       await forEachLimited(tenants, maxConcurrentLinks, async (tenant) => {
         const links = linksOf(await this.#deps.directory.list(tenant)).filter(isOpen);
+        // A push that removes a link may have unmarked its parent already.
+        const known = new Set(term.links.get(tenant)?.map(({ parent }) => parent.storageName));
+        await this.#markParents(links.filter(({ parent }) => !known.has(parent.storageName)));
         if (links.length > 0) term.links.set(tenant, links);
         else term.links.delete(tenant);
       });
@@ -183,7 +187,17 @@ export class CascadeFollower {
   async #loadAllLinks(): Promise<Term['links']> {
     const tenants = Map.groupBy(await this.#deps.directory.all(), ({ tenant }) => tenant);
     const links = [...tenants.values()].flatMap(linksOf).filter(isOpen);
+    await this.#markParents(links);
     return Map.groupBy(links, ({ tenant }) => tenant);
+  }
+
+  /** Pushes and backups of releases below level 12 lack the mark. Those releases ignore it, so they can still return. */
+  async #markParents(links: readonly Link[]): Promise<void> {
+    const parents = new Set(links.map(({ parent }) => parent));
+    const unmarked = [...parents].filter(({ model }) => !model?.isParent && !model?.isGenerated);
+    await forEachLimited(unmarked, maxConcurrentLinks, (one) =>
+      this.#deps.directory.markParent(one),
+    );
   }
 
   /**
@@ -194,23 +208,23 @@ export class CascadeFollower {
     link: Link,
     parents: readonly Change[],
     children: readonly Change[],
-  ): Promise<readonly string[]> {
+  ): Promise<Required<Omit<Findings, 'needsScan'>>> {
     const nowMs = this.#deps.coordinator.clock.nowMs();
     const entriesOf = (keyspace: Keyspace, changes: readonly Change[]) =>
       changes.map(({ key, cell }) => toEntry(keyspace, key, { cell, nowMs }));
+    const childEntries = entriesOf(link.child, children);
     const ids = [
       ...entriesOf(link.parent, parents).flatMap((entry) =>
         isDeleted(link, entry) ? entry.key : [],
       ),
-      ...entriesOf(link.child, children).flatMap((entry) =>
-        parentsOf(link, entry).flatMap((id) => id ?? []),
-      ),
+      ...childEntries.flatMap((entry) => parentsOf(link, entry).flatMap((id) => id ?? [])),
     ];
     // One tenant's unavailable keys must not stop the others, so its job checks them later.
-    return findDeleted(this.#deps, link, ids).catch((error: unknown) => {
+    const deleted = await findDeleted(this.#deps, link, ids).catch((error: unknown) => {
       if (error instanceof StoreError) return ids.filter(isValidKey);
       throw error;
     });
+    return { deleted, moved: childEntries.flatMap((one) => (movedRecord(one) ? one.key : [])) };
   }
 }
 

@@ -1,9 +1,11 @@
 /** One bounded step of a cascade. Every write is conditional, so a step is safe to repeat, also concurrently. */
 import { StoreError } from '../../errors.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
+import { isFenced } from '../keyspaces/older-gateways.ts';
 import type { Entry, Page } from '../store.ts';
 import { isFull, type Backlog, type Progress, type Task } from './backlog.ts';
 import type { Link } from './link.ts';
+import { isPrepared } from './prepared-cascades.ts';
 import {
   cascadeTimeoutMs,
   findDeleted,
@@ -11,7 +13,7 @@ import {
   readOptions,
   type CascadeDeps,
 } from './reads.ts';
-import { followsParent, parentsOf } from './verdicts.ts';
+import { cascadeSuffix, followsParent, movedRecord, parentsOf } from './verdicts.ts';
 
 /** `changed`: the record is no longer as it was read. `refused`: its model does not accept the write. */
 type WriteOutcome = 'written' | 'changed' | 'refused';
@@ -28,10 +30,12 @@ export async function runCascadeSlice(
   link: Link,
   backlog: Backlog,
 ): Promise<Progress> {
-  const followed = await followParents(deps, link, backlog.tasks.slice(0, maxTasks));
+  const tasks = Object.groupBy(backlog.tasks.slice(0, maxTasks), ({ kind }) => kind);
+  const restored = tasks.MOVED ? await restoreMoved(deps, link, tasks.MOVED) : [];
+  const { attempts, processed } = await followParents(deps, link, tasks.DELETED ?? []);
   const scanned =
     backlog.scan && !isFull(backlog) ? await scanPage(deps, link, backlog.scan) : undefined;
-  return { ...followed, scanned };
+  return { attempts: [...restored, ...attempts], scanned, processed };
 }
 
 /**
@@ -66,7 +70,7 @@ export async function followParents(
   const unfinished = new Set<string>();
   let processed = 0;
   await forEachLimited(children, maxConcurrentWrites, async ({ entry, parent }) => {
-    const outcome = await attempt(deps, link, entry);
+    const outcome = await attempt(deps, link, link.action, writeChild(deps, link, entry, parent));
     if (outcome === 'written') processed += 1;
     if (outcome === 'changed') unfinished.add(parent);
   });
@@ -80,7 +84,12 @@ export async function followParents(
 }
 
 /** Writes as a typed mutation with a context does, so claims, indexes, events and `@updatedAt` follow. */
-async function writeChild({ store }: CascadeDeps, link: Link, entry: Entry): Promise<void> {
+async function writeChild(
+  { store, cluster }: CascadeDeps,
+  link: Link,
+  entry: Entry,
+  parent: string,
+): Promise<boolean> {
   const { tenant, child, field, action } = link;
   const shape = child.model;
   if (!shape) throw new Error('a link has a child without a model');
@@ -94,16 +103,47 @@ async function writeChild({ store }: CascadeDeps, link: Link, entry: Entry): Pro
     const record = { action: 'update', shape } as const;
     await store.update({ tenant }, { ...target, record, changes, keepExpiry: true }, writeOptions);
   } else {
-    const record = { action: 'delete', shape } as const;
+    const mayLoseMove = !isPrepared(child, field) && !isFenced(cluster, 'modelSafeguards');
+    const suffix = mayLoseMove && { writeIdSuffix: cascadeSuffix(field, parent) };
+    const record = { action: 'delete', shape, ...suffix } as const;
     await store.delete({ tenant }, { ...target, record }, writeOptions);
   }
+  return true;
 }
 
-async function attempt(deps: CascadeDeps, link: Link, child: Entry): Promise<WriteOutcome> {
-  const { metrics, log } = deps.coordinator;
-  const { tenant, id, action } = link;
-  const outcome = await writeChild(deps, link, child).then(
-    (): WriteOutcome => 'written',
+/** Writes back the records that `movedRecord` finds. One that a majority lacks gets a new task when it spreads. */
+async function restoreMoved(
+  deps: CascadeDeps,
+  link: Link,
+  tasks: readonly Task[],
+): Promise<Progress['attempts']> {
+  const { store, coordinator } = deps;
+  const [caller, keyspace] = [{ tenant: link.tenant }, link.child.name];
+  const batch = { keyspace, keys: tasks.map(({ key }) => key) };
+  const { entries } = await store.getMany(caller, batch, readOptions(link.child, 'QUORUM'));
+  const unfinished = new Set<string>();
+  await forEachLimited(entries, maxConcurrentWrites, async (entry) => {
+    const { value, expiresAtMs } = movedRecord(entry) ?? {};
+    const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);
+    if (!value || (ttlSeconds ?? 1) <= 0) return;
+    const expect = { context: store.contextOf(entry, caller) };
+    const request = { keyspace, key: entry.key, expect, value, ttlSeconds, keepChildren: true };
+    const writing = store
+      .compareAndSet(caller, request, writeOptions)
+      .then(({ applied }) => applied);
+    if ((await attempt(deps, link, 'RESTORE', writing)) === 'changed') unfinished.add(entry.key);
+  });
+  return tasks.map((task) => ({ task, next: unfinished.has(task.key) ? task : undefined }));
+}
+
+async function attempt(
+  { coordinator: { metrics, log } }: CascadeDeps,
+  { tenant, id }: Link,
+  action: Link['action'] | 'RESTORE',
+  writing: Promise<boolean>,
+): Promise<WriteOutcome> {
+  const outcome = await writing.then(
+    (applied): WriteOutcome => (applied ? 'written' : 'changed'),
     (error: unknown): WriteOutcome => {
       if (!(error instanceof StoreError)) throw error;
       if (['CONFLICT', 'NOT_FOUND', 'CONTENDED'].includes(error.code)) return 'changed';

@@ -2,7 +2,7 @@ import { StoreError } from '../../errors.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import { recordName } from '../records/record-errors.ts';
 import type { Entry } from '../store.ts';
-import { taskFor, type Task } from './backlog.ts';
+import type { Task } from './backlog.ts';
 import { followParents } from './cascade-slice.ts';
 import { linksOf } from './link.ts';
 import type { CascadeDeps } from './reads.ts';
@@ -35,7 +35,7 @@ async function followAll(
 ): Promise<boolean> {
   for (const link of linksOf(await deps.directory.list(keyspace.tenant))) {
     if (link.parent.storageName !== keyspace.storageName) continue;
-    for (let task: Task | undefined = taskFor(key, ''); task;) {
+    for (let task: Task | undefined = { kind: 'DELETED', key, stamp: '' }; task;) {
       if (deps.coordinator.clock.monotonicMs() >= deadlineMs) return false;
       task = (await followParents(deps, link, [task])).attempts[0]?.next;
     }

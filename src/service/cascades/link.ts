@@ -36,15 +36,17 @@ export function isOpen({ child, parent }: Link): boolean {
 
 /**
  * Returns the settings with a start time for each of the model's cascades: that of `existing`, or else `nowMs`. Without
- * `nowMs`, a new cascade has none yet.
+ * `nowMs`, or if its field is among `deferred`, a new cascade has none yet.
  */
 export function withCascadeStarts(
   { cascadesSinceMs: _replaced, ...settings }: KeyspaceSettings,
   existing: Pick<KeyspaceSettings, 'cascadesSinceMs'> | undefined,
   nowMs?: number,
+  deferred: readonly string[] = [],
 ): KeyspaceSettings {
   const starts = (settings.model?.cascades ?? []).flatMap((cascade) => {
-    const sinceMs = existing?.cascadesSinceMs?.[startKey(cascade)] ?? nowMs;
+    const startMs = deferred.includes(cascade.field) ? undefined : nowMs;
+    const sinceMs = existing?.cascadesSinceMs?.[startKey(cascade)] ?? startMs;
     return sinceMs === undefined ? [] : [[startKey(cascade), sinceMs] as const];
   });
   return starts.length > 0
@@ -54,6 +56,17 @@ export function withCascadeStarts(
 
 export function hasUnstartedCascade({ model, cascadesSinceMs }: KeyspaceSettings): boolean {
   return (model?.cascades ?? []).some((one) => cascadesSinceMs?.[startKey(one)] === undefined);
+}
+
+/** Returns the model's references on which no cascade of `existing` has started. */
+export function unlinkedReferences(
+  { model }: KeyspaceSettings,
+  existing: KeyspaceSettings | undefined,
+): readonly string[] {
+  const started = Object.keys(existing?.cascadesSinceMs ?? {});
+  return (model?.cascades ?? []).flatMap(({ field }) =>
+    started.some((key) => key.startsWith(`${field} `)) ? [] : field,
+  );
 }
 
 /** A change from SET_NULL to CASCADE counts as a new cascade, so it does not apply to earlier deletions. */

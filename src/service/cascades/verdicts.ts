@@ -1,7 +1,9 @@
 /** Decides what a cascade does with a parent and a child. It does no I/O. See docs/internals/cascades.md. */
+import { hash } from 'node:crypto';
 import { unreplacedVersions, type Sibling } from '../../causality/cell.ts';
 import { PI } from '../../causality/dot.ts';
 import { hasPendingResolution } from '../../causality/outcomes.ts';
+import { mergedRecord } from '../../merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import { isMembers, memberOf } from '../../models/validation/misfit.ts';
 import { isInConflict } from '../entry.ts';
@@ -15,7 +17,7 @@ import type { Link } from './link.ts';
 export function isDeleted({ sinceMs }: Link, parent: Entry): boolean {
   const { cell, live } = parent;
   // A deletion that is being resolved may still be fenced.
-  if (live.length > 0 || hasPendingResolution(cell)) return false;
+  if (live.length > 0 || hasPendingResolution(cell) || movedRecord(parent)) return false;
   return unreplacedVersions(cell).some(
     (version) => version.writtenAtUs >= sinceMs * 1_000 && deletesRecord(version),
   );
@@ -38,7 +40,11 @@ export function parentsOf({ field }: Link, child: Entry): readonly (string | und
   return versions.map((version) => idIn(keyspace, field, version));
 }
 
-function idIn({ model }: Keyspace, field: string, { value }: Sibling): string | undefined {
+export function idIn(
+  { model }: Keyspace,
+  field: string,
+  { value }: Pick<Sibling, 'value'>,
+): string | undefined {
   const record: unknown = JSON.parse(value ?? 'null');
   const stored = isMembers(record) ? memberOf(record, field) : null;
   const defaultValue = model?.fields.find(({ name }) => name === field)?.defaultValue ?? 'null';
@@ -51,4 +57,30 @@ export function followsParent(link: Link, child: Entry, parent: string): boolean
   if (link.action === 'SET_NULL' && isInConflict(child)) return false;
   const parents = parentsOf(link, child);
   return parents.length > 0 && parents.every((id) => id === parent);
+}
+
+/** Returns the end of the write ID of a cascade's deletion, which names the parent. Gateways below level 12 read it too. */
+export function cascadeSuffix(field: string, parent = ''): string {
+  return `-cascade-${hash('sha256', parent).slice(0, 16)}-${field}`;
+}
+
+/**
+ * Returns the record if a cascade deleted it while a gateway below level 12 moved it to another parent. In a MERGE model
+ * the deletion wins, but the move's version stays in the cell, and holds the whole record even if it has expired.
+ */
+export function movedRecord({ keyspace, cell, live }: Entry): Sibling | undefined {
+  if (live.length > 0 || !policies[keyspace.conflicts].merges) return undefined;
+  const versions = unreplacedVersions(cell);
+  const siblings = versions.filter(({ value }) => value !== null);
+  if (siblings.length === 0 || siblings.length === versions.length) return undefined;
+  const [record] = mergedRecord({ ...cell, siblings }, -Infinity);
+  if (!record) return undefined;
+  const hasLeft = ({ writeId }: Sibling): boolean => {
+    const field = /-cascade-\w{16}-(\w+)$/.exec(writeId)?.[1];
+    if (field === undefined) return false;
+    return !writeId.endsWith(cascadeSuffix(field, idIn(keyspace, field, record)));
+  };
+  return versions.every((version) => version.value !== null || hasLeft(version))
+    ? record
+    : undefined;
 }

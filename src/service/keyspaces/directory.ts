@@ -339,6 +339,12 @@ export class Directory {
     return record !== undefined;
   }
 
+  markParent({ tenant, storageName }: Keyspace): Promise<void> {
+    return this.#changeSettings(`${tenant}/${storageName}`, (settings) =>
+      settings.model ? { ...settings, model: { ...settings.model, isParent: true } } : settings,
+    );
+  }
+
   /** Removes `fixedFields`. It always changes the version, so that a preparation in progress restarts. */
   async unfixFields({ tenant, name }: Keyspace): Promise<void> {
     await this.#records.change(keyOf(tenant, name), (before) => {

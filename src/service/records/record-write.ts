@@ -29,6 +29,8 @@ export interface RecordWrite {
   readonly isKeyGenerated?: boolean;
   /** The time in a creation's idempotency key, if it has one, in Unix ms. */
   readonly keyTimeMs?: number | undefined;
+  /** Appended to the write ID. See `cascadeSuffix`. */
+  readonly writeIdSuffix?: string;
 }
 
 interface RecordArguments {

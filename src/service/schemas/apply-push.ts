@@ -3,16 +3,19 @@ import { StoreError } from '../../errors.ts';
 import type { RecordShape } from '../../models/model.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
+import { unlinkedReferences } from '../cascades/link.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { IndexBuilder } from '../indexes/index-builder.ts';
-import { rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
+import { keyspaceCacheMs, rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
 import { toSettings, type Keyspace } from '../keyspaces/keyspace.ts';
 import { waitUntilLoaded } from '../keyspaces/propagation.ts';
 import { fenceForModels } from '../keyspaces/settings-fence.ts';
+import { slowWriteMs } from '../write/cascade-writes.ts';
 import { needsPreparation, releasesFields } from './fixed-fields.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
 import { hasChanges, targetsFor, type KeyspaceTarget } from './model-state.ts';
+import { addsMovableReference, becomesParent } from './new-cascades.ts';
 import { renewAfterMs, type PushLease } from './push-lease.ts';
 import { dropReplacedIndexes, keepReplacedIndexes } from './replaced-indexes.ts';
 import type { SchemaDirectory } from './schema-directory.ts';
@@ -76,13 +79,41 @@ export async function applyPlan(
   const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
   if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
-  const steps = targets.filter(hasChanges).map(keepReplacedIndexes);
+  const steps = deferCascades(targets.filter(hasChanges).map(keepReplacedIndexes));
   await waitForBuilds(deps, lease, await writeAll(deps, lease, steps));
+  await startCascades(deps, lease, steps);
   const isWaiting =
     steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
   if (steps.some(showsUsersNewFields)) await deps.coordinator.clock.sleep(rulesCacheMs);
   if (isNewVersion) await deps.schemas.publish(lease, schema, author);
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
+}
+
+function deferCascades(steps: readonly KeyspaceTarget[]): readonly KeyspaceTarget[] {
+  if (!steps.some((step) => addsMovableReference(step) || becomesParent(step))) return steps;
+  return steps.map((step) => ({
+    ...step,
+    deferredCascades: unlinkedReferences(step.settings, step.existing),
+  }));
+}
+
+/** Starts the deferred cascades, once no gateway acknowledges a write under the earlier settings. */
+async function startCascades(
+  deps: ApplyDeps,
+  lease: PushLease,
+  steps: readonly KeyspaceTarget[],
+): Promise<void> {
+  const deferred = steps.filter(({ deferredCascades }) => deferredCascades?.length);
+  if (deferred.length === 0) return;
+  const { clock } = deps.coordinator;
+  const movable = steps.filter(addsMovableReference).flatMap(({ existing }) => existing ?? []);
+  if (movable.length > 0) await waitUntilLoaded(deps, movable, () => lease.renew());
+  await clock.sleep(slowWriteMs + (movable.length > 0 ? 0 : keyspaceCacheMs));
+  for (const { name, model, settings, existing: before } of deferred) {
+    const existing = before ?? (await deps.directory.reload(lease.tenant, name));
+    const target = { name, model, settings, existing, droppedIndexes: [], addedIndexes: [] };
+    await write(deps, lease, target);
+  }
 }
 
 /** A gateway with the old model hides a new field from users, who would then save the record without its value. */

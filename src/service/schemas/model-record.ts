@@ -23,7 +23,7 @@ export function recordAfterPush(
   // A change of the copies may have finished since the push read the keyspace.
   const { replicationFactor, regions } = live?.settings ?? target.settings;
   const placed = { ...target.settings, replicationFactor, regions };
-  const settings = withCascadeStarts(placed, live?.settings, nowMs);
+  const settings = withCascadeStarts(placed, live?.settings, nowMs, target.deferredCascades);
   const catalog = catalogAfterPush(live, target, nowMs);
   checkLevelKept(target.name, settings, catalog?.indexes);
   const version = base.version + 1;

@@ -24,6 +24,8 @@ export interface KeyspaceTarget {
   readonly addedIndexes: readonly IndexInput[];
   /** The dropped indexes that stay for now, possibly under another name. See `keepReplacedIndexes`. */
   readonly keptIndexes?: readonly Index[];
+  /** The references whose cascades do not start yet. See `startCascades`. */
+  readonly deferredCascades?: readonly string[];
 }
 
 /** Returns a target for each model, and for each of a tenant's keyspaces that stores another model. */
@@ -38,10 +40,23 @@ export function targetsFor(
   );
   return [
     ...markEmbeddedDefaults(models, keyspaces).map((model) =>
-      targetFor(model, byName.get(model.name), defaultFactor, defaultRegions),
+      targetFor(
+        keepParentMark(model, models, byName.get(model.name)),
+        byName.get(model.name),
+        defaultFactor,
+        defaultRegions,
+      ),
     ),
     ...released.map(releaseTarget),
   ];
+}
+
+/** A schema that a release below level 12 compiled lacks the mark that the cascade follower has added. */
+function keepParentMark(model: Model, models: readonly Model[], existing: Keyspace | undefined) {
+  const isKept =
+    existing?.model?.isParent &&
+    models.some(({ shape }) => shape.cascades?.some(({ parent }) => parent === model.name));
+  return isKept ? { ...model, shape: { ...model.shape, isParent: true as const } } : model;
 }
 
 /** Settings that the file does not name get their defaults, except for those that say where keys are stored. */

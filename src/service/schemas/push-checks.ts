@@ -10,6 +10,7 @@ import { findUnreachable, type PropagationDeps } from '../keyspaces/propagation.
 import { checkLevelKept } from '../unique/required-level.ts';
 import { releasesFields } from './fixed-fields.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
+import { addsMovableReference } from './new-cascades.ts';
 import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
 import { keepReplacedIndexes } from './replaced-indexes.ts';
 import { findDuplicates, findMisfits, type ScanDeps } from './stored-data.ts';
@@ -69,17 +70,27 @@ function findRegionChange({ name, existing, settings }: KeyspaceTarget): ModelPr
   };
 }
 
-/** Refuses to let a fixed field change while a gateway that relies on it may be cut off. */
+/** Refuses to let a fixed field change, or to give a field `onDelete`, while a gateway may be cut off. */
 export async function findReleaseProblems(
   deps: PropagationDeps,
   targets: readonly KeyspaceTarget[],
 ): Promise<readonly ModelProblem[]> {
-  const releasing = targets.filter(({ existing, settings }) => releasesFields(existing, settings));
-  const replica = releasing.length > 0 ? await findUnreachable(deps) : undefined;
+  const risks = targets.flatMap((target) => {
+    const { name, existing, settings } = target;
+    if (releasesFields(existing, settings))
+      return {
+        name,
+        risk: "rely on the model's @generated ID and its @immutable and @createdBy fields",
+      };
+    return addsMovableReference(target)
+      ? { name, risk: 'move records without regard to the new onDelete' }
+      : [];
+  });
+  const replica = risks.length > 0 ? await findUnreachable(deps) : undefined;
   if (replica === undefined) return [];
-  return releasing.map(({ name }) => ({
+  return risks.map(({ name, risk }) => ({
     model: name,
-    message: `This change to model "${name}" needs every replica, and "${replica}" does not respond. A gateway that is cut off would still rely on the model's @generated ID and its @immutable and @createdBy fields.`,
+    message: `This change to model "${name}" needs every replica, and "${replica}" does not respond. A gateway that is cut off would still ${risk}.`,
     hint: 'Push again when every replica is UP, or make the other changes first.',
   }));
 }
@@ -93,8 +104,11 @@ export async function findDataProblems(
     if (!model || !existing) continue;
     // The shapes differ if the keyspace predates the model, or if a push was interrupted.
     const published = previous?.models.find((candidate) => candidate.name === name);
-    const isUnchecked =
-      !published || !isSameJson(shapeToStore(published.shape, existing), existing.model);
+    const checked = published && shapeToStore(published.shape, existing);
+    const isUnchecked = !isSameJson(
+      checked && { ...checked, isParent: existing.model?.isParent },
+      existing.model ?? {},
+    );
     const check = review.recordCheckFor(model, isUnchecked);
     if (check) problems.push(await findMisfits(deps, existing, check));
     for (const index of addedIndexes) {

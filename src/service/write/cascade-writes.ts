@@ -1,4 +1,4 @@
-/** What `onDelete` requires of clients' writes to children and parents. See docs/internals/cascades.md. */
+/** Keeps clients' writes to children and parents from racing with a cascade. See docs/internals/cascades.md. */
 import { ordinaryPart, unreplacedVersions } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
@@ -7,6 +7,7 @@ import { StoreError } from '../../errors.ts';
 import { findChanged } from '../../json/equal.ts';
 import { namesIn } from '../../json/pointer.ts';
 import type { RecordShape } from '../../models/model.ts';
+import type { Directory } from '../keyspaces/directory.ts';
 import type { Entry } from '../store.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 
@@ -15,7 +16,11 @@ type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection'
 /** The rest of a request's time is for the write itself, which would otherwise end with an unknown outcome. */
 const cascadeTimeFraction = 0.75;
 
+/** A write that takes longer checks its model again. A push that adds `onDelete` waits for the faster ones. */
+export const slowWriteMs = 1_000;
+
 export interface CascadeWriteDeps extends Deps {
+  readonly directory: Pick<Directory, 'find'>;
   readonly finishCascades: (parent: Entry, deadlineMs: number) => Promise<void>;
 }
 
@@ -52,6 +57,21 @@ export function mayRaceWithCascade(write: Write): boolean {
   if (isUndecided && mayCreateByEdits(write)) return true;
   const references = referencesOf(write);
   return edits.some(({ path }) => path === '' || references.includes(namesIn(path)[0] ?? ''));
+}
+
+/** Throws WRITE_UNCERTAIN if a slow write without consensus could have raced with a cascade that was added meanwhile. */
+export async function checkLateWrite(
+  { directory }: CascadeWriteDeps,
+  write: PreparedWrite,
+): Promise<void> {
+  const { keyspace, plan, change } = write;
+  const { tenant, name } = keyspace;
+  // The lookup's error would claim that nothing was written.
+  const current = await directory.find(tenant, name, plan.deadlineMs).catch(() => keyspace);
+  if (!current || mayRaceWithCascade(write) || !mayRaceWithCascade({ ...write, keyspace: current }))
+    return;
+  const message = 'A push added onDelete during this write, so a cascade may have overridden it.';
+  throw new StoreError('WRITE_UNCERTAIN', message, { writeId: change.writeId });
 }
 
 /** Returns whether a new sibling could refer to another parent than the stored versions. That would be a move. */

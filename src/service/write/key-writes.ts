@@ -2,6 +2,7 @@ import type { AttemptConfirmer } from '../../coordinator/write/attempt-confirmer
 import { StoreError } from '../../errors.ts';
 import { mapInSlices } from '../../runtime/time-slices.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
+import { writeParentsFirst } from '../cascades/parents-first.ts';
 import { inTurn } from '../records/validation-turns.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import { withLevel } from '../request/request-plan.ts';
@@ -46,7 +47,7 @@ export async function writeOne(
   return deps.requests.finish(scope, addTo(scope.session), result);
 }
 
-/** The items run concurrently, and each one fails alone. */
+/** The items run concurrently and fail alone, except as `writeParentsFirst` describes. */
 export async function writeMany(
   deps: KeyWriteDeps,
   { caller, options }: Call,
@@ -73,14 +74,16 @@ export async function writeMany(
       return failedItem(key, error);
     }
   };
-  // The patterns of a model's checks can make an item costly to validate.
-  const started = mapInSlices(deps.coordinator.clock, items, (item) => {
-    const running = run(item);
-    // It is awaited only once all items have started.
-    running.catch(() => undefined);
-    return running;
+  const results = await writeParentsFirst(deps, scope, items, async (ready) => {
+    // The patterns of a model's checks can make an item costly to validate.
+    const started = mapInSlices(deps.coordinator.clock, ready, (item) => {
+      const running = run(item);
+      // It is awaited only once all items have started.
+      running.catch(() => undefined);
+      return running;
+    });
+    return Promise.all(started instanceof Promise ? await started : started);
   });
-  const results = await Promise.all(started instanceof Promise ? await started : started);
   return requests.finish(scope, session, { results });
 }
 

@@ -145,7 +145,9 @@ export function prepareWrite(
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
-    writeId: retry ? writeIdOf(retry) : newWriteId(startedUs, coordinator.random.uuid()),
+    writeId: retry
+      ? writeIdOf(retry)
+      : newWriteId(startedUs, coordinator.random.uuid()) + (args.record?.writeIdSuffix ?? ''),
     value,
     seen: policies[keyspace.conflicts].isLww
       ? withSessionFloor(seen, session, { keyspace, key })

@@ -3,7 +3,7 @@ import { StoreError } from '../../errors.ts';
 import { policies } from '../policies.ts';
 import { writeByConsensus, type WriterDeps } from './by-consensus.ts';
 import { writeByQuorum } from './by-quorum.ts';
-import { afterCascades, isReusableParent } from './cascade-writes.ts';
+import { afterCascades, checkLateWrite, isReusableParent, slowWriteMs } from './cascade-writes.ts';
 import { agreeForIndexes } from './index-agreement.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { routeOf, type RaiseReason, type Route } from './route.ts';
@@ -23,6 +23,9 @@ async function writeByRoute(deps: WriterDeps, write: PreparedWrite): Promise<App
   try {
     const written = await run(deps, write, route);
     if (written !== 'undecided') {
+      const isSlow = deps.clock.monotonicMs() - write.plan.startMs > slowWriteMs;
+      if (isSlow && write.keyspace.model && route.via === 'quorum')
+        await checkLateWrite(deps, write);
       if (written.applied === false || !route.after.includes('indexes')) return written;
       return await agreeForIndexes(deps, write, written);
     }

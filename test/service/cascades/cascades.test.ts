@@ -125,7 +125,7 @@ describe('nothing happens to the children of a parent', () => {
     });
     const verdicts = ['import-1772456400000000', 'deletion'].map((writeId) => {
       const cell = { siblings: [tombstone(writeId)], context: new Map([['a', 2]]) };
-      return isDeleted({ sinceMs: 0 }, { cell, live: [] });
+      return isDeleted({ sinceMs: 0 }, { keyspace: { conflicts: 'SIBLINGS' }, cell, live: [] });
     });
     expect(verdicts).toEqual([false, true]);
   });
@@ -228,12 +228,12 @@ describe('while a replica is down', () => {
         await site.fill(records);
         for (const server of world.servers.slice(1)) server.crash();
         await site.move('Card', 'a1', 'b', { level: 'ONE' });
-        world.servers[0].crash();
         for (const server of world.servers.slice(1)) server.recover();
         await site.settle(10_000);
         await site.at().push(boards());
         await site.settle(45_000);
         await deleteWithoutReplica(site);
+        expect((await site.records('Card', 'QUORUM')).a1).toEqual({ boardId: 'a' });
         const { advice } = await site.at(1).store.cluster().checkHealth();
         expect(advice.map(({ text }) => text)).toEqual(
           expect.arrayContaining([

@@ -188,6 +188,47 @@ describe('a parent that is created again', () => {
       expect(await site.keys('Card')).toEqual(['old0', 'old1']);
     }));
 
+  describe('in one putMany with its children', () => {
+    const tree = `type Node @model @index(name: "byParent", fields: ["parentId"]) {
+      id: ID! parentId: ID size: Int parent: Node @belongsTo(field: "parentId", onDelete: CASCADE)
+    }`;
+    const under = (parentId) => ({ parentId });
+    const [a, b] = [under('b'), under('a')];
+
+    test.each([
+      ['keeps a child that is listed after it', { a: {}, c: under('a') }, {}],
+      ['keeps a child that is listed before it', { c: under('a'), a: {} }, {}],
+      ['keeps the new child of an old one', { d: under('old'), old: under('a'), a: {} }, {}],
+      ['keeps the child of an old one that it moves away', { d: under('old'), old: {}, a: {} }, {}],
+      ['keeps itself as a child', { a: under('a') }, {}],
+      [
+        'fails with its descendants',
+        { a: { size: 'big' }, c: under('a'), d: under('c'), other: {} },
+        { a: 'BAD_USER_INPUT', c: 'CONFLICT', d: 'CONFLICT' },
+      ],
+      ['is refused in a cycle', { a, b, other: {} }, { a: 'CONFLICT', b: 'CONFLICT' }],
+      ['is not needed for a cycle of new records', { c: under('d'), d: under('c') }, {}],
+    ])('%s', (_name, values, errors) =>
+      withCascades(tree, async (site) => {
+        await site.fill({ Node: { a: {}, old: under('a') } });
+        for (const loop of site.loops) loop.stop();
+        await site.delete('Node', 'a');
+        const items = Object.entries(values).map(([key, value]) => ({
+          key,
+          value: JSON.stringify(value),
+          overwrite: true,
+        }));
+        const { results } = await site.at().store.putMany(caller, { keyspace: 'Node', items }, {});
+        const failed = results.flatMap(({ key, error }) => (error ? [[key, error.code]] : []));
+        expect(Object.fromEntries(failed)).toEqual(errors);
+        await site.killAll();
+        await site.settle(10_000);
+        const written = Object.keys(values).filter((key) => !errors[key]);
+        expect(await site.keys('Node')).toEqual(written.sort());
+      }),
+    );
+  });
+
   test('is refused while more children remain than its timeout allows', () =>
     afterDeletion(boards(), 300, async (site) => {
       const refusal = await failure(site.at().store.put(caller, board, { timeoutMs: 150 }));
