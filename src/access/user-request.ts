@@ -11,7 +11,7 @@ import type { Keyspace } from '../service/keyspaces/keyspace.ts';
 import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
-import { LookupMemory } from './lookups/lookup-memory.ts';
+import { LookupLimitError, LookupMemory } from './lookups/lookup-memory.ts';
 import { Lookups, type LookupOptions } from './lookups/lookups.ts';
 import { inputOfVersion } from './lookups/lookup-reader.ts';
 import type { EarlierWrites } from './lookups/write-results.ts';
@@ -22,6 +22,8 @@ import { policies } from '../service/policies.ts';
 const visitorClaims: Claims = {};
 /** Bounds the JSON whose parsed form a request keeps, which can be 70 times as large. */
 const maxKeptChars = 131_072;
+/** Bounds the lookups that one batch of a scan leaves to the next. */
+const maxKeptLookupBytes = 65_536;
 
 interface RequestOptions extends LookupOptions {
   /** Without a limit, each read has the default timeout. */
@@ -195,12 +197,28 @@ export class UserRequest implements Requester {
     return reading.then(async (result) => ((await this.confirm(isAllowed)) ? result : readAgain()));
   }
 
-  /** Confirms whether each entry passes `isAllowed`, with the lookups of all entries read together. */
+  /**
+   * Confirms whether each entry passes `isAllowed`. Their lookups are read together, or in parts if they exceed the
+   * request's memory, so that other users' rows cannot make it fail.
+   */
   checkEach(
     entries: readonly Entry[],
     isAllowed: (entry: Entry) => boolean,
   ): readonly boolean[] | Promise<readonly boolean[]> {
-    return this.confirm(() => entries.map(isAllowed));
+    if (this.lookups.bytes > maxKeptLookupBytes) this.releaseLookups();
+    const checking = this.confirm(() => entries.map(isAllowed));
+    if (!(checking instanceof Promise) || entries.length < 2) return checking;
+    return checking.catch(async (error: unknown) => {
+      if (!(error instanceof LookupLimitError)) throw error;
+      this.releaseLookups();
+      const half = entries.length >> 1;
+      const first = await this.checkEach(entries.slice(0, half), isAllowed);
+      return [...first, ...(await this.checkEach(entries.slice(half), isAllowed))];
+    });
+  }
+
+  releaseLookups(): void {
+    this.lookups.release(this.#options.memory);
   }
 
   denial(denied: Denied): StoreError {

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { View } from '../../src/access/feed/view.ts';
 import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
-import { ada, admin, codeOf, follow, withAccess } from './support.ts';
+import { ada, admin, codeOf, follow, keysOf, withAccess } from './support.ts';
 
 const when = "get('members', id).open";
 const rules = [{ keys: '{id}', allow: ['READ', 'CREATE', 'UPDATE'], when }];
@@ -43,7 +43,7 @@ test.each([
   withRecords(padding, async ({ world, there, budget }) => {
     for (const [kind, argsOf] of Object.entries(requests)) {
       const send = async (count) => {
-        // A write may use cached lookups, which take no further memory.
+        // A read starts from cached lookups, which take no further memory.
         await world.sleep(1_100);
         return codeOf(there.call(kind)(ada, argsOf(keysUpTo(count))));
       };
@@ -53,8 +53,29 @@ test.each([
       expect(await send(3)).toBe('OVERLOADED');
       other.release();
     }
-    expect(await codeOf(there.range(ada, {}))).toBe('LIMIT_EXCEEDED');
     expect(await codeOf(follow(there, ada, { keys: keysUpTo(30) }))).toBe('LIMIT_EXCEEDED');
+  }),
+);
+
+test.each([
+  ['long', text],
+  ['large once parsed', Array.from({ length: 500 }, () => ({}))],
+])('a scan passes any number of hidden rows whose lookups are %s', (_, padding) =>
+  withRecords(padding, async ({ here, there }) => {
+    await here.index('all', ['/kind']);
+    const keys = keysUpTo(30).sort();
+    const visible = [keys[0], keys[17], keys[29]];
+    const value = JSON.stringify({ open: false, padding });
+    for (const key of keys) {
+      await here.put(admin, key, { kind: 1 }, { overwrite: true });
+      if (visible.includes(key)) continue;
+      await here.call('put')(admin, { keyspace: 'members', key, value, overwrite: true });
+    }
+    const query = { index: 'all', equal: ['1'] };
+    const queries = Array.from({ length: 12 }, () => query);
+    const { pages } = await there.call('findEach')(ada, { index: 'all', queries });
+    const others = [await there.range(ada, {}), await there.call('find')(ada, query)];
+    for (const page of [...pages, ...others]) expect(keysOf(page)).toEqual(visible);
   }),
 );
 

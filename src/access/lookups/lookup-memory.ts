@@ -17,6 +17,9 @@ export type OpenWorkspace = (caller: Caller) => Workspace;
 /** Lookups up to this size cost no bookkeeping, and are never refused. */
 const freeBytes = 16_384;
 
+/** The lookups that a request holds at one time exceed its limit. */
+export class LookupLimitError extends StoreError {}
+
 /** Charges the values that the rules of one request look up to the gateway's budget. Sizes are bytes of heap. */
 export class LookupMemory {
   readonly #open: OpenWorkspace | undefined;
@@ -58,6 +61,18 @@ export class LookupMemory {
     (this.#kept ??= new Map()).set(id, bytes);
   }
 
+  /** Returns the memory of the keys, and of the reads so far. */
+  free(ids: Iterable<string>): void {
+    let bytes = this.#largestRead;
+    for (const id of ids) {
+      bytes += this.#kept?.get(id) ?? 0;
+      this.#kept?.delete(id);
+    }
+    this.#workspace?.resize(-Math.min(bytes, Math.max(0, this.#bytes - freeBytes)));
+    this.#bytes -= bytes;
+    this.#largestRead = 0;
+  }
+
   /** Throws LIMIT_EXCEEDED or OVERLOADED. Neither states a size, because the user may not be allowed to read the keys. */
   #add(bytes: number): void {
     const unpaid = Math.min(bytes, this.#bytes + bytes - freeBytes);
@@ -65,7 +80,7 @@ export class LookupMemory {
     if (workspace && !workspace.resize(unpaid)) {
       const limit = workspace.maxBytes;
       const message = `The values that the access rules look up need too much memory (limit ${limit} bytes). Request fewer keys at a time, or let the rules look up smaller values.`;
-      throw new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false });
+      throw new LookupLimitError('LIMIT_EXCEEDED', message, { limit, retryable: false });
     }
     this.#bytes += bytes;
   }

@@ -30,6 +30,7 @@ export class Lookups {
   /** The earlier writes whose results were missing. */
   #awaited: Promise<void>[] = [];
   readonly #results = new Map<string, Lookup>();
+  readonly #released = new Set<string>();
   #missing: KeyRef[] = [];
   /** A key stays until its reread has ended, so that a concurrent decision does not take it for current. */
   readonly #fromCache = new Map<string, KeyRef>();
@@ -46,8 +47,9 @@ export class Lookups {
     this.#tenant = tenant;
   }
 
+  /** The number of keys that were used, including those whose results are released. */
   get size(): number {
-    return this.#results.size;
+    return this.#results.size + this.#released.size;
   }
 
   /** The estimated memory of the results. */
@@ -145,8 +147,17 @@ export class Lookups {
     return true;
   }
 
+  /** Drops the results, which are read again if a later decision needs them. Call it between loads. */
+  release(memory: LookupMemory | undefined): void {
+    const ids = [...this.#released, ...this.#results.keys()];
+    memory?.free(this.#results.keys());
+    this.clear();
+    for (const id of ids) this.#released.add(id);
+  }
+
   clear(): void {
     this.#results.clear();
+    this.#released.clear();
     this.#fromCache.clear();
     this.#missing = [];
     this.#bytes = 0;
@@ -165,12 +176,18 @@ export class Lookups {
   /** Results from the cache are charged only by the next load, because an evaluation must not throw. */
   #charge(memory: LookupMemory, added: readonly Lookup[]): void {
     for (const [id, { result }] of this.#results) memory.keep(id, result);
-    for (const lookup of added) memory.keep(lookupId(lookup), lookup.result);
+    try {
+      for (const lookup of added) memory.keep(lookupId(lookup), lookup.result);
+    } catch (error) {
+      memory.free(added.map(lookupId).filter((id) => !this.#results.has(id)));
+      throw error;
+    }
   }
 
   #keep(id: string, lookup: Lookup): void {
     this.#bytes += heapBytesOf(lookup.result) - heapBytesOf(this.#results.get(id)?.result);
     this.#results.set(id, lookup);
+    this.#released.delete(id);
   }
 }
 

@@ -10,6 +10,7 @@ import type {
   RangeResult,
   Request,
 } from '../../service/store.ts';
+import { LookupLimitError } from '../lookups/lookup-memory.ts';
 import { QueryFields } from '../query-fields.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { allowsEveryKey, planScan } from '../scan-plan.ts';
@@ -99,10 +100,23 @@ export async function findEachVisible(
       findEachVisible(request, args, options),
     );
   const pages: RangeResult[] = [];
-  await forEachLimited(queries.entries(), minConcurrentPages, async ([at, query]) => {
-    const one = { ...query, kind: 'find', keyspace, index } as const;
-    pages[at] = await findVisible(request.fork(), one, options);
-  });
+  const run = async ([at, query]: [number, (typeof queries)[number]]): Promise<void> => {
+    const own = request.fork();
+    try {
+      pages[at] = await findVisible(own, { ...query, kind: 'find', keyspace, index }, options);
+    } finally {
+      own.releaseLookups();
+    }
+  };
+  // A query whose lookups find no memory beside those of the others runs again alone.
+  const postponed: Parameters<typeof run>[0][] = [];
+  await forEachLimited(queries.entries(), minConcurrentPages, (query) =>
+    run(query).catch((error: unknown) => {
+      if (!(error instanceof LookupLimitError)) throw error;
+      postponed.push(query);
+    }),
+  );
+  for (const query of postponed) await run(query);
   const sessions = pages.map(({ session }) => session);
   const session = (await joinTokens(store, request.caller, sessions)) ?? options.session ?? '';
   return { pages, session };
