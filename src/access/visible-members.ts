@@ -23,7 +23,8 @@ export function withVisibleMembers(entry: Entry, model = entry.keyspace.model): 
   if (policies[entry.keyspace.conflicts].merges) {
     // A losing variant that differs only in a hidden member shows the user no conflict.
     const values = live.map(({ value }) => value);
-    return { ...entry, live: live.filter(({ value }, at) => values.indexOf(value) === at) };
+    const distinct = live.filter(({ value }, at) => values.indexOf(value) === at);
+    return { ...entry, live: distinct, filteredBy: model };
   }
   // Writes and rules go by the stored versions, so those decide whether there is a conflict, and which version wins.
   const stored = currentVersion(entry);

@@ -130,6 +130,16 @@ function orderedText(root: Node, versions: readonly Sibling[]): string {
   );
 }
 
-export function documentFingerprints(cell: Cell): DocumentFingerprints {
-  return fingerprintDocument(viewOf(documentOf(versionsOf(cell), cell).parts).root);
+/** With `includes`, it summarizes only the paths that pass. */
+export function documentFingerprints(
+  cell: Cell,
+  includes?: (at: string) => boolean,
+): DocumentFingerprints {
+  const { root } = viewOf(documentOf(versionsOf(cell), cell).parts);
+  return fingerprintDocument(root && includes ? pruned(root, includes) : root);
+}
+
+function pruned(node: Node, includes: (at: string) => boolean): Node {
+  const members = node.members.filter(({ at }) => includes(at));
+  return { ...node, members: members.map((member) => pruned(member, includes)) };
 }

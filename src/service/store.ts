@@ -4,6 +4,7 @@ import type { Resolution } from '../coordinator/unknown-outcome/resolve.ts';
 import type { Role } from '../config/config.ts';
 import type { Outcome, StoreError } from '../errors.ts';
 import type { Edit } from '../merging/edit.ts';
+import type { RecordShape } from '../models/model.ts';
 import type { FieldError } from '../models/validation/field-errors.ts';
 import type { Verdict } from '../rules/decide.ts';
 import type { Claims } from '../rules/rule.ts';
@@ -115,6 +116,8 @@ export interface Entry {
   readonly cell: Cell;
   /** Live versions, newest first. */
   readonly live: readonly Sibling[];
+  /** Set if `live` lacks members of a MERGE document, because this model does not declare them. */
+  readonly filteredBy?: RecordShape;
   /** Computed before the values were omitted or filtered. */
   readonly conflictSummary?: {
     readonly inConflict: boolean;

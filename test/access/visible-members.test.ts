@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { isInConflict } from '../../src/service/entry.ts';
+import { verifyContext } from '../../src/service/signing/signed-values.ts';
 import { servicesOf } from '../graphql/models/support.ts';
 import { admin, withGateways } from '../graphql/models/push/support.ts';
 import { ada, codeOf } from './support.ts';
@@ -124,4 +126,93 @@ test('a user cannot test a removed member with an index or an edit', () =>
       await expect(attempt()).rejects.toThrow('model Profile does not declare');
     expect((await store.find(admin, query, {})).edges).toHaveLength(1);
     expect(await codeOf(update('unset', '/email', null))).toBe('OK');
+  }));
+
+/** Stores one record for each of the removed values, and runs the body once `old` is removed. */
+function withRemoved(settings, olds, body) {
+  const sdlOf = (old) => `
+    type Note @model(maxValueBytes: 1000 ${settings}) @allow(to: [READ, UPDATE], when: "true") {
+      id: ID! text: String place: Place ${old}
+    }
+    type Place { city: String ${old} }`;
+  return withGateways(async ({ world, here }) => {
+    await here.push(sdlOf('old: JSON'));
+    for (const [at, old] of olds.entries())
+      await here.put('Note', `n${at}`, { text: '', old, place: { old } });
+    await here.push(sdlOf(''), { force: true });
+    await world.sleep(1_000);
+    const { store } = servicesOf(world.gateways[1]).services;
+    const refs = olds.map((_, at) => ({ keyspace: 'Note', key: `n${at}` }));
+    const record = { action: 'update', shape: (await here.keyspace('Note')).model };
+    const setText = (ref, text) => {
+      const changes = [{ kind: 'set', path: '/text', value: JSON.stringify(text) }];
+      return store.update(ada, { ...ref, changes, record }, {});
+    };
+    await body({ here, store, refs, setText });
+  });
+}
+
+test.each(['', 'conflicts: SIBLINGS'])(
+  'removed members take no room from a record (%s)',
+  (settings) =>
+    withRemoved(settings, [undefined, 'x'.repeat(450)], async ({ here, refs, setText }) => {
+      const room = 1_000 - '{"text":"","place":{}}'.length;
+      for (const ref of refs) {
+        await setText(ref, 'y'.repeat(room));
+        await expect(setText(ref, 'y'.repeat(room + 1))).rejects.toMatchObject({
+          message: expect.stringContaining('1001 bytes'),
+          details: { limit: 1_000, value: 1_001 },
+        });
+      }
+      expect((await here.value('Note', 'n1')).old).toHaveLength(450);
+    }),
+);
+
+test('the length of a context does not depend on removed members, and a put with it drops them', () =>
+  withRemoved('', [undefined, true, { a: 1, b: { c: 2 } }], async ({ here, store, refs }) => {
+    const summaries = new Set();
+    for (const ref of refs) {
+      const { entry } = await store.get(ada, ref, {});
+      const context = store.contextOf(entry, ada);
+      const keyspace = await here.keyspace('Note');
+      const { signer } = here.assembled;
+      summaries.add(
+        JSON.stringify(verifyContext(signer, { ...ref, keyspace }, context).fingerprints),
+      );
+      await store.put(ada, { ...ref, context, value: '{"text":"new"}' }, {});
+      expect(await here.value('Note', ref.key)).toEqual({ text: 'new' });
+    }
+    expect(summaries.size).toBe(1);
+  }));
+
+test('a user can see and resolve a conflict between versions that differ only in a removed member', () =>
+  withGateways(async ({ world, here }) => {
+    const sdlOf = (old) =>
+      `type Note @model(conflicts: SIBLINGS) @allow(to: [READ, UPDATE], when: "true") { id: ID! text: String ${old} }`;
+    const note = { keyspace: 'Note', key: 'n' };
+    await here.push(sdlOf('old: Int'));
+    for (const old of [1, 2])
+      await here.store.put(admin, { ...note, value: JSON.stringify({ text: 'a', old }) }, {});
+    await here.push(sdlOf(''), { force: true });
+    await world.sleep(1_000);
+    const { store } = servicesOf(world.gateways[1]).services;
+    const { entry } = await store.get(ada, note, {});
+    expect([isInConflict(entry), valuesOf(entry)]).toEqual([true, [{ text: 'a' }, { text: 'a' }]]);
+    const record = { action: 'update', shape: entry.keyspace.model };
+    const changes = [{ kind: 'set', path: '/text', value: '"b"' }];
+    const context = store.contextOf(entry, ada);
+    const updated = await store.update(ada, { ...note, changes, record, context }, {});
+    expect(valuesOf(updated.entry)).toEqual([{ text: 'b' }]);
+  }));
+
+test('a user adds and removes the elements of a list as they appear', () =>
+  withProfile({}, async ({ here, store, remove }) => {
+    await remove();
+    const tripsAfter = async (kind) => {
+      const changes = [{ kind, path: '/trips', value: '{"city":"Rome"}' }];
+      await store.update(ada, { ...ref, changes }, {});
+      return (await here.value(keyspace, 'a')).trips;
+    };
+    expect(await tripsAfter('add')).toEqual(stored.trips);
+    expect(await tripsAfter('remove')).toEqual([]);
   }));

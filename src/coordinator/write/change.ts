@@ -24,6 +24,8 @@ export interface DocumentSchema {
   checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];
   checkResult(before: string | null, after: string): void;
+  /** Returns the part of the value that counts toward the limit on its size. */
+  countedText?(value: string, limit: number): string;
 }
 
 export interface MergingChange {

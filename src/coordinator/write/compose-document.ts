@@ -283,8 +283,8 @@ function checkDocument(
   merging.checkLists?.(previous, value);
 }
 
-function checkSize(value: string, { keyspace, maxValueBytes: limit }: MergingChange): void {
-  const bytes = Buffer.byteLength(value);
+function checkSize(value: string, { keyspace, maxValueBytes: limit, schema }: MergingChange): void {
+  const bytes = Buffer.byteLength(schema?.countedText?.(value, limit) ?? value);
   if (bytes <= limit) return;
   const message = `Cannot write to keyspace "${keyspace}": the document would be too large (${bytes} bytes; limit ${limit}). Split it across several keys.`;
   throw badInput(message, 'value', { limit, value: bytes, givesDocumentSize: true });

@@ -23,6 +23,7 @@ import {
 import { nearsRange } from './counter-range.ts';
 import { existsError, notFoundError, recordName, type RecordRef } from './record-errors.ts';
 import type { RecordWrite } from './record-write.ts';
+import { countedText, withStoredElements } from './removed-members.ts';
 
 interface RecordChange {
   readonly ref: RecordRef;
@@ -46,7 +47,11 @@ export function recordSchema(change: RecordChange): DocumentSchema {
       if (action === 'create' && exists) throw existsError(ref);
       if (action !== undefined && action !== 'create' && !exists) throw notFoundError(ref);
     },
-    completeEdits: (before, edits) => [...defaultsFor(shape, before, edits), ...edits],
+    completeEdits: (before, edits) => [
+      ...defaultsFor(shape, before, edits),
+      ...withStoredElements(shape, before, edits),
+    ],
+    countedText: (value, limit) => countedText(shape, value, limit),
     checkResult(before, after) {
       if (before === null) checkCreated(change, after);
       else checkChanged(change, declaredMembers(shape, before), declaredMembers(shape, after));

@@ -5,6 +5,7 @@ import { textOf, viewOf } from '../../merging/view.ts';
 import { currentVersion } from '../entry.ts';
 import { checkValue } from '../request/validation.ts';
 import type { Entry } from '../store.ts';
+import { countedText } from './removed-members.ts';
 
 /**
  * The edits of a typed update in a keyspace that stores plain values. A consensus round turns them into a value. Such a
@@ -25,5 +26,10 @@ export function editRecord(before: Entry, { edits, maxValueBytes }: PlainEdits):
   const by = { ...scratch, dot: { ...scratch.dot, counter: 2 } };
   const { root } = viewOf(applyEdits(stored, edits, by).parts);
   const value = inWrittenOrder(root ? textOf(root) : '{}', { previous, edits, value: null });
-  return checkValue({ ...before.keyspace, maxValueBytes }, value);
+  const { model } = before.keyspace;
+  checkValue(
+    { ...before.keyspace, maxValueBytes },
+    model ? countedText(model, value, maxValueBytes) : value,
+  );
+  return value;
 }

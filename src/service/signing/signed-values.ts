@@ -1,21 +1,26 @@
 import { seenNothing, seenOf, type Seen } from '../../causality/cell.ts';
 import { decodeVector, encodeVector } from '../../causality/version-vector.ts';
 import { StoreError } from '../../errors.ts';
+import { namesIn } from '../../json/pointer.ts';
 import { noFingerprints, type DocumentFingerprints } from '../../merging/fingerprints.ts';
 import { documentFingerprints } from '../../merging/merged-cell.ts';
+import { declaredTypeAt } from '../../models/declared-members.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { Signer } from './signer.ts';
 import type { Entry } from '../store.ts';
 
 /** Returns the causal context that a reader passes to its next write. It is bound to the tenant, keyspace and key. */
-export function signContext(signer: Signer, { keyspace, key, cell, live }: Entry): string {
+export function signContext(signer: Signer, entry: Entry): string {
+  const { keyspace, key, cell, live, filteredBy } = entry;
+  // Encryption does not conceal how many fingerprints a context has.
+  const isShown = filteredBy && ((at: string) => !!declaredTypeAt(filteredBy, namesIn(at)));
   const seen = seenOf(cell);
   const { merges } = policies[keyspace.conflicts];
   const writeIds = seen.writeIds.length === 0 && !merges ? '' : `,${JSON.stringify(seen.writeIds)}`;
   // The fingerprints let a later put of the whole document determine what its writer changed.
   const fingerprints = merges
-    ? `,${JSON.stringify(live.length > 0 ? documentFingerprints(cell) : noFingerprints)}`
+    ? `,${JSON.stringify(live.length > 0 ? documentFingerprints(cell, isShown) : noFingerprints)}`
     : '';
   const payload = `[${encodeVector(seen.context)}${writeIds}${fingerprints}]`;
   return signer.sign('context', keyBinding(keyspace, key), payload);
