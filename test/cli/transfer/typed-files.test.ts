@@ -208,6 +208,18 @@ describe('a list', () => {
     ["{'tis,O'Brien,\"'a b'\"}", ["'tis", "O'Brien", "'a b'"]],
     ['{\u00a0a\u00a0, b ,\u3000}', ['\u00a0a\u00a0', 'b', '\u3000']],
     ['{a:1,b=2}', ['a:1', 'b=2']],
+    ...[
+      '{a:1}',
+      '{a:1,b:x}',
+      '{a:1, b:2}',
+      '{a=1}',
+      '{1:2}',
+      "{'a':1,'b,c':'d:e'}",
+      "{1:'a'}",
+      '{{a:1},{b:2}}',
+    ].map((map) => [map, /may be a map.*--list-quotes double/]),
+    ['{env:prod}', ['env:prod'], { 'list-quotes': 'double' }],
+    ...['http://a.example', '10:30', 'fe80::1', 'YQ==', 'a:b:c'].map((one) => [`{${one}}`, [one]]),
     ...["{'a': 1}", '{"a": 1}', '{"a":1}', '{a: 1}', "{1: 'a'}", '{a=1, b=2}', '{a -> 1}'].map(
       (map) => [map, /expected a list/],
     ),
@@ -231,6 +243,11 @@ describe('a list', () => {
     expect(await read(thing, "id\ttags\n0\t{'a'}\n", { format: 'copy' })).toEqual({
       0: { tags: ["'a'"] },
     });
+  });
+
+  test('a list in an earlier row shows that {a:1} is one too', async () => {
+    expect((await read(thing, csvOf('{new}', '{a:1}')))[1]).toEqual({ tags: ['a:1'] });
+    expect(await read(thing, csvOf('{}', '{a:1}'))).toMatch(/may be a map/);
   });
 
   const doubled = (mark) => (item) => mark + item.replaceAll(mark, mark + mark) + mark;
@@ -262,6 +279,9 @@ describe('text is neither trimmed nor unescaped without a reason', () => {
     ['id\ttext\na\t\\x41\\101\\xc3\\251\\0\\xz\\\\x41\n', 'AAé\0xz\\x41', copy],
     [`{"id":"a","text":"${'\\xf0\\x9f\\230\\200.'.repeat(5_000)}"}`, '😀.'.repeat(5_000), copy],
     ['id\ttext\na\t\\xe9\n', /^Line 2: .*not valid UTF-8/, copy],
+    ['id\ttext\na\tx\\012\n', /^Line 2: .*MySQL.*\\x0012.*\\x0a/, copy],
+    ['id\ttext\na\t\\08\\\\012\n', '\x008\\012', copy],
+    ['COPY thing (id, text) FROM stdin;\na\tx\\012y\n\\.\n', 'x\ny', { table: 'thing' }],
     ["id\ttext\na\t'=1\n", "'=1", copy],
     ["id,text\na,'-a;'@b\n", "'-a;'@b"],
     ['id, text\na,  \u00a0b\n', '\u00a0b'],

@@ -76,8 +76,23 @@ export async function* copyRecords(
   delimiter: string,
   firstLine: number,
 ): AsyncGenerator<CsvRecord, void, void> {
-  for await (const line of linesOf(chunks, firstLine))
+  for await (const line of linesOf(chunks, firstLine)) {
+    checkZeroEscapes(line);
     if (line.text !== endOfData) yield toRecord(line, delimiter);
+  }
+}
+
+/** MySQL writes NUL as `\0`, whatever follows it. Postgres reads the digits after it as a part of the escape. */
+function checkZeroEscapes({ line, text }: Line): void {
+  if (!text.includes('\\0')) return;
+  for (const { 1: digits, index } of text.matchAll(/\\(?:0([0-7]{1,2})|.)/gs)) {
+    if (digits === undefined) continue;
+    const byte = parseInt(digits, 8).toString(16).padStart(2, '0');
+    throw new FileError(
+      line + countLineBreaks(text.slice(0, index)),
+      `\\0${digits} may be a NUL character before digits, as in MySQL, or one byte, as in Postgres. Write \\x00${digits} for the former, or \\x${byte} for the latter`,
+    );
+  }
 }
 
 /** Yields the column names and then the records of one table in the output of `pg_dump`. */

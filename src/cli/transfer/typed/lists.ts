@@ -58,14 +58,28 @@ const singleQuoted: Syntax = {
   nullWord: /^(?:null|none)$/i,
 };
 
+/** A key and a value that are joined by `:` or `=`, unless they form a time or a URL. */
+const pairOf = (mark: string): RegExp =>
+  new RegExp(String.raw`^(?!\d\d?:\d\d$)\w+${mark}(?!//)[^${mark}]+$`);
+const pairs = [pairOf(':'), pairOf('=')];
+
+/** Returns whether a Postgres array, without its double-quoted text, could also be a map. */
+function resemblesMap(text: string): boolean {
+  const items = text.replace(/'[^']*'/g, 'text').match(/[^{},]+/g);
+  return items !== null && pairs.some((pair) => items.every((item) => pair.test(item.trim())));
+}
+
 /** Reads the lists of one column. */
 export class ListReader {
   readonly #separator: string | undefined;
   #quotes: ListFormat['listQuotes'];
+  /** True once the column is known to hold lists, and not maps. */
+  #hasLists: boolean;
 
   constructor({ listSeparator, listQuotes }: ListFormat) {
     this.#separator = listSeparator;
     this.#quotes = listQuotes;
+    this.#hasLists = listQuotes === 'double';
   }
 
   /** Returns undefined for text that is no list. Throws `CellError` if it has two readings. */
@@ -81,8 +95,15 @@ export class ListReader {
     const unquoted = text.replace(new RegExp(String.raw`${doubleQuoted}|"[^]*`, 'gs'), '""');
     // Postgres writes no space outside quotes, so a cell that has one is from another program.
     const isSpaced = new RegExp(`[${spaces}]`).test(unquoted);
-    if (this.#quotes === 'double' || !/[{,]\s*'/.test(unquoted))
-      return isSpaced && /: |=| -> /.test(unquoted) ? undefined : array;
+    const isMap = isSpaced && /: |=| -> /.test(unquoted);
+    if (array?.length && !isMap && !this.#hasLists) {
+      if (resemblesMap(unquoted))
+        throw new CellError(
+          `${excerpt(text)} may be a map. If it is a Postgres array, pass --list-quotes double`,
+        );
+      this.#hasLists = true;
+    }
+    if (this.#quotes === 'double' || !/[{,]\s*'/.test(unquoted)) return isMap ? undefined : array;
     const set = parse(text, singleQuoted);
     if (set && (isSpaced || !array)) this.#quotes = 'single';
     if (isSpaced || this.#quotes === 'single') return set;
