@@ -47,6 +47,18 @@ test('paging, levels, a whole filter, a default and a null bound stay optional',
     expect([data.all, data.some].map(idsOf)).toEqual([['t'], ['t']]);
   }));
 
+test('the selections that released clients leave open stay optional, unless their variable is required', () =>
+  withBoard(async ({ put, run }) => {
+    await put('Task', 't', task());
+    const query = (required) => `query ($prefix: String${required}, $to: String, $equal: [JSON]) {
+      tasks(prefix: $prefix) { nodes { id } }
+      range(keyspace: "Task", prefix: $prefix, to: $to) { nodes { id: key } }
+      find(keyspace: "Task", index: "byBoard", equal: $equal, prefix: $prefix) { nodes { id: key } }
+    }`;
+    expect(Object.values((await run(query(''))).data).map(idsOf)).toEqual([['t'], ['t'], ['t']]);
+    expect((await run(query('!'))).errors[0].message).toContain('$prefix');
+  }));
+
 test('deleteRange deletes nothing if a variable without a value would widen its range', () =>
   withBoard(async ({ run }) => {
     const remove = (variables) =>
