@@ -35,7 +35,10 @@ export function queryGateway<T>(
   );
 }
 
-/** Marks a field that older gateways lack, with its selection if it has one, or an argument such as `flag: true`. See `withNewFields`. */
+/**
+ * Marks a field or an argument that older gateways lack. Pass an argument with its value, as in `flag: true`. See
+ * `withNewFields`.
+ */
 export function newField(name: string, selection?: string): string {
   return selection === undefined ? `${name} #new\n` : `${name} { ${selection} } #new\n`;
 }

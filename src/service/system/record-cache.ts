@@ -20,7 +20,7 @@ export interface CachePolicy {
   readonly maxEntries: number;
 }
 
-/** What a `RecordMirror` knows about all records of a cache. */
+/** The state of a `RecordMirror`, which applies to all records of a cache. */
 export interface MirrorState {
   /** Every record that the mirror has counts as read at this time, unless it was read later. */
   readonly confirmedMs: number;

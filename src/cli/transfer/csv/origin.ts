@@ -9,7 +9,7 @@ import type { CsvRecord } from './records.ts';
 /** How cells are escaped. */
 export type Syntax = 'csv' | 'copy';
 
-/** What wrote a table. `csv` is any other program. */
+/** The program that wrote a table. `csv` stands for any other one. */
 export type Origin = Syntax | 'export' | 'exact export';
 
 export function isKeyValueExport(names: readonly string[]): boolean {

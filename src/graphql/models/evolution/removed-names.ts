@@ -38,7 +38,7 @@ export function membersIn(removedNames: readonly string[], owner: string): reado
   return removedNames.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : []));
 }
 
-/** Leaves out the removal of a whole model, which is a step of its own. */
+/** Returns the names that a push removes or brings back, except a removed model, which is a separate step. */
 export function findRemovals(earlier: Earlier, models: readonly Model[]): readonly Removal[] {
   const { removedNames = [], storedNames = {} } = earlier;
   const returnOf = (prefix: string, name: string, stored: string): Removal['kind'] | undefined => {

@@ -4,7 +4,7 @@ import type { PushedSchema } from '../../../service/schemas/schema-records.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { removedNamesAfter } from '../evolution/removed-names.ts';
 
-/** What decides where a pushed file's models and fields are stored. */
+/** The earlier schemas that determine the stored names of a pushed file's models and fields. */
 interface EarlierSchemas {
   readonly previous: CompiledSchema | undefined;
   /** The models of the version that the push returns to. */

@@ -109,7 +109,10 @@ export function unsuppliedIn(
   return (field?.arguments ?? []).filter(({ value }) => lacksVariable(value, variables));
 }
 
-/** Returns whether a missing variable is in an index's argument or inside `where`. A gateway refuses that, so the client must too. */
+/**
+ * Returns whether a missing variable is in an index's argument or inside `where`. A gateway refuses that, so the client
+ * must too.
+ */
 export function lacksOperand(
   { selection }: ListSpec,
   unsupplied: readonly ArgumentNode[],

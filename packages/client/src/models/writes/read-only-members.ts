@@ -52,7 +52,7 @@ function changedMembers(known: Known, model: Model, id: string, input: Values): 
   });
 }
 
-/** What an application passes for a record. */
+/** An application's copy of a record, which it may have edited. */
 interface Copy {
   readonly model: Model;
   readonly id: string;
