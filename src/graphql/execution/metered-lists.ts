@@ -19,7 +19,7 @@ import { withSameInputs } from './resolver-inputs.ts';
 
 type Resolver = GraphQLFieldResolver<unknown, unknown>;
 
-/** What graphql-js needs for one value of a result: bytes of the budget, and CPU time. */
+/** The cost of one value of a result in graphql-js, in bytes of the budget and in CPU time. */
 const [bytesPerValue, msPerValue] = [8, 0.001];
 /** A result takes turns with other requests once it has this many values, and completes as many at a time. */
 const valuesPerStep = 10_000;

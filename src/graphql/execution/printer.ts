@@ -21,7 +21,7 @@ export function markPrintable(type: GraphQLNamedType): void {
   printableModels.add(type);
 }
 
-/** What an item of a list counts beside its text: a comma, and the memory of joining it. */
+/** The overhead of a list item: its comma, and the memory for joining it to the others. */
 export const itemChars = 8;
 /** The approximate length of an error's text, without its path. */
 export const errorChars = 500;

@@ -12,13 +12,14 @@ import {
 } from 'graphql';
 import { StoreError } from '../../errors.ts';
 import { RawJson } from '../../json/raw.ts';
-import type { Reservation, ResponseMeter } from '../../quotas/gateway-budget.ts';
+import type { ResponseMeter } from '../../quotas/gateway-budget.ts';
 import { selectedFields } from '../documents/selected-fields.ts';
 import { requestContextOf, type HostContext } from '../extensions/host-context.ts';
 import type { RequestContext } from '../request-context.ts';
 import { isIntrospective } from '../visible-schema.ts';
 import { fragmentsOf } from './compiled-document.ts';
 import { introspect, metaFields } from './introspection.ts';
+import { mapMetered } from './metered-events.ts';
 import { ListMeter, listMeters, meteredFieldResolver, meterLists } from './metered-lists.ts';
 import { errorChars } from './printer.ts';
 
@@ -131,48 +132,17 @@ export type ResolveEvent = (
   execute: (args: ExecutionArgs) => Promise<ExecutionResult>,
 ) => Promise<ExecutionResult>;
 
-/**
- * Like `subscribe` of graphql-js, but charges each event until the transport has sent it and asks for the next. The
- * stream is not an async generator, whose `return()` would wait for the next event.
- */
+/** Like `subscribe` of graphql-js, but charges each event until the transport has sent it and asks for the next. */
 export async function subscribeMetered(
   { schema, ...args }: ExecutionArgs,
   resolveEvent: ResolveEvent,
 ): Promise<Subscribed> {
   const source = await createSourceEventStream({ ...args, schema });
   if (!(Symbol.asyncIterator in source)) return source;
-  const events = source[Symbol.asyncIterator]();
-  const { admission, principal } = requestContextOf(args.contextValue as HostContext);
-  const { budget } = admission;
-  let reservation: Reservation | undefined;
-  let isClosed = false;
-  const stop = async (): Promise<IteratorReturnResult<undefined>> => {
-    isClosed = true;
-    reservation?.release();
-    await events.return?.();
-    return { done: true, value: undefined };
-  };
-  const results: AsyncIterableIterator<ExecutionResult> = {
-    [Symbol.asyncIterator]: () => results,
-    async next() {
-      reservation?.release();
-      const step = await events.next();
-      if (step.done === true || isClosed) return { done: true, value: undefined };
-      reservation = budget.reserve(admission.holderOf(principal));
-      const output = budget.createResponseMeter(reservation);
-      try {
-        const value = await resolveEvent(step.value, (event) =>
-          executeEvent(event, output, () => isClosed),
-        );
-        return { done: false, value };
-      } catch (error) {
-        await stop().catch(() => undefined);
-        throw error;
-      }
-    },
-    return: stop,
-  };
-  return results;
+  const context = requestContextOf(args.contextValue as HostContext);
+  return mapMetered(source[Symbol.asyncIterator](), context, (rootValue, output, isClosed) =>
+    resolveEvent(rootValue, (event) => executeEvent(event, output, isClosed)),
+  );
 }
 
 /** The waits of an event for memory, in all about 10 seconds. */

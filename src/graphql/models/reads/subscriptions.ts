@@ -14,11 +14,11 @@ import {
 } from '../../../models/names.ts';
 import { everything, type Filter } from '../../../queries/query.ts';
 import { checkLevel } from '../../../quotas/allowed-levels.ts';
-import type { Reservation } from '../../../quotas/gateway-budget.ts';
 import { revisionOf } from '../../../service/entry.ts';
 import { keyspaceNotFound } from '../../../service/keyspaces/keyspace-errors.ts';
 import type { PushedSchema } from '../../../service/schemas/schema-records.ts';
 import type { ConsistencyOptions } from '../../../service/store.ts';
+import { mapMetered } from '../../execution/metered-events.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
 import type { EntryChangedEvent } from '../../resolvers/views.ts';
@@ -102,7 +102,8 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
         const request = { keyspace: model.name, ...select(args), ...options };
         events = await context.changes.subscribe(principal, request);
       }
-      return mapEvents(events, context, (event, responseSize) =>
+      // The meter counts the values that the event's relations read.
+      return mapMetered(events, context, (event, responseSize) =>
         toModelEvent(event, { level, responseSize }),
       );
     },
@@ -145,37 +146,6 @@ function createFilter(
   const scope = { models, principal: context.principal, argument, info };
   const filter = allOf([own(model, args), toFilter(model, args[argument], scope)]);
   return toLiveFilter(model, filter, { context, models, level });
-}
-
-/**
- * Gives each event its own response size meter for its relations, which holds its bytes until the next event is
- * requested. This is not an async generator, whose `return()` would wait for the next event.
- */
-function mapEvents(
-  events: AsyncIterableIterator<ChangeEvent>,
-  { admission, principal }: RequestContext,
-  map: (event: ChangeEvent, meter: ConsistencyOptions['responseSize']) => object,
-): AsyncIterableIterator<object> {
-  const { budget } = admission;
-  let reservation: Reservation | undefined;
-  let isClosed = false;
-  const mapped: AsyncIterableIterator<object> = {
-    [Symbol.asyncIterator]: () => mapped,
-    async next() {
-      reservation?.release();
-      const step = await events.next();
-      if (step.done === true || isClosed) return { done: true, value: undefined };
-      reservation = budget.reserve(admission.holderOf(principal));
-      return { done: false, value: map(step.value, budget.createResponseMeter(reservation)) };
-    },
-    async return() {
-      isClosed = true;
-      reservation?.release();
-      await events.return?.();
-      return { done: true, value: undefined };
-    },
-  };
-  return mapped;
 }
 
 function toModelEvent(event: ChangeEvent, options: ConsistencyOptions): object {
