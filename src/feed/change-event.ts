@@ -1,4 +1,5 @@
 import type { Caller, Entry } from '../service/store.ts';
+import type { FeedMemory } from './feed-memory.ts';
 import type { KeyHistory } from './history/past-versions.ts';
 import type { LevelName } from '../service/levels.ts';
 
@@ -67,6 +68,8 @@ export interface ChangesArguments {
 
 /** The change feed's API for the GraphQL layer. Methods reject only with `StoreError`. */
 export interface Feed {
+  /** Bounds what all subscriptions keep. */
+  readonly memory?: FeedMemory;
   /**
    * Resolves once the subscription is live. The first event is a bookmark. `return()` releases all resources, even
    * while `next()` is pending.

@@ -1,4 +1,5 @@
 import type { Cell, Sibling } from '../causality/cell.ts';
+import { StoreError } from '../errors.ts';
 
 /** The approximate memory of a subscription's own reference to a cell, and of a version without its value. */
 const [referenceBytes, versionBytes] = [400, 300];
@@ -8,14 +9,14 @@ const cacheWeight = 8;
 const bytesOf = ({ value }: Sibling): number => versionBytes + 2 * (value?.length ?? 0);
 
 /**
- * Bounds the cells that all subscriptions of a gateway keep in queues, snapshots and caches. They are not requests, which
- * end by themselves, so the largest holders give way instead of new ones being refused.
+ * Bounds the cells and lookups that all subscriptions of a gateway keep. Subscriptions are not requests, which end
+ * by themselves, so the largest holders give way instead of new ones being refused.
  */
 export class FeedMemory {
   readonly #maxBytes: number;
   readonly #holdings = new Set<Holding>();
-  /** The number of holdings of each version. A change reaches all subscribers as one object, which counts once. */
-  readonly #holders = new Map<Sibling, number>();
+  /** The number of holdings of each version or looked-up value. A change reaches all subscribers as one object, which counts once. */
+  readonly #holders = new Map<object, number>();
   #bytes = 0;
   #isReclaiming = false;
 
@@ -33,11 +34,11 @@ export class FeedMemory {
   }
 
   /** For `Holding`. */
-  count(version: Sibling, change: 1 | -1): void {
-    const before = this.#holders.get(version) ?? 0;
-    if (before + change === 0) this.#holders.delete(version);
-    else this.#holders.set(version, before + change);
-    if (before === 0 || before + change === 0) this.#bytes += change * bytesOf(version);
+  count(item: object, bytes: number, change: 1 | -1): void {
+    const before = this.#holders.get(item) ?? 0;
+    if (before + change === 0) this.#holders.delete(item);
+    else this.#holders.set(item, before + change);
+    if (before === 0 || before + change === 0) this.#bytes += change * bytes;
   }
 
   /** For `Holding`, after its references have changed. */
@@ -60,12 +61,20 @@ export class FeedMemory {
   }
 }
 
-/** The cells of one queue or cache. */
+/** Returns the error that ends an evicted subscription. */
+export function evictedError(): StoreError {
+  const message =
+    'The gateway has too little memory for this subscription. Subscribe again with your last cursor as "after".';
+  return new StoreError('OVERLOADED', message, { retryAfterMs: 1_000 });
+}
+
+/** The cells of one queue or cache, or the lookups of one view. */
 export class Holding {
   readonly evict: () => void;
   readonly #memory: FeedMemory;
   readonly #factor: number;
   readonly #counts = new Map<Sibling, number>();
+  #values: ReadonlyMap<object, number> = new Map();
   #references = 0;
   #versionBytes = 0;
   #isClosed = false;
@@ -89,10 +98,22 @@ export class Holding {
     this.#change(cells, -1);
   }
 
-  /** Removes all cells, and ignores later calls. */
+  /** Replaces the looked-up values, given with their sizes, and the number of references to them. */
+  setValues(values: ReadonlyMap<object, number>, references: number): void {
+    if (this.#isClosed) return;
+    for (const [value, bytes] of values) this.#countValue(value, bytes, 1);
+    for (const [value, bytes] of this.#values) this.#countValue(value, bytes, -1);
+    const change = references - this.#references;
+    [this.#values, this.#references] = [values, references];
+    this.#memory.resize(this, change);
+  }
+
+  /** Removes everything, and ignores later calls. */
   close(): void {
+    for (const [value, bytes] of this.#values) this.#countValue(value, bytes, -1);
+    this.#values = new Map();
     const references = this.#references;
-    for (const version of this.#counts.keys()) this.#memory.count(version, -1);
+    for (const version of this.#counts.keys()) this.#memory.count(version, bytesOf(version), -1);
     this.#counts.clear();
     [this.#references, this.#versionBytes, this.#isClosed] = [0, 0, true];
     this.#memory.resize(this, -references);
@@ -110,7 +131,11 @@ export class Holding {
     if (before + change === 0) this.#counts.delete(version);
     else this.#counts.set(version, before + change);
     if (before > 0 && before + change > 0) return;
-    this.#versionBytes += change * bytesOf(version);
-    this.#memory.count(version, change);
+    this.#countValue(version, bytesOf(version), change);
+  }
+
+  #countValue(value: object, bytes: number, change: 1 | -1): void {
+    this.#versionBytes += change * bytes;
+    this.#memory.count(value, bytes, change);
   }
 }

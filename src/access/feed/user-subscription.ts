@@ -1,5 +1,6 @@
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import type { ChangeEvent, ChangesArguments, Feed } from '../../feed/change-event.ts';
+import { evictedError } from '../../feed/feed-memory.ts';
 import { eventSize } from '../../feed/subscription/contract.ts';
 import { EventQueue } from '../../feed/subscription/event-queue.ts';
 import type { Cancel } from '../../runtime/clock.ts';
@@ -55,7 +56,20 @@ export async function subscribeAsUser(
 ): Promise<AsyncIterableIterator<ChangeEvent>> {
   const request = await startUserRequest(deps, caller, args.keyspace);
   const watched = parseWatched(request.keyspace, args);
-  const view = await View.open(request, watched);
+  const view = await View.open(request, watched, deps.feed.memory);
+  try {
+    return await subscribeToView(deps, { caller, args, watched, view });
+  } catch (error) {
+    view.close();
+    throw error;
+  }
+}
+
+async function subscribeToView(
+  deps: SubscriptionDeps,
+  { caller, args, watched, view }: Omit<Opened, 'source'>,
+): Promise<AsyncIterableIterator<ChangeEvent>> {
+  const { request } = view;
   if (watched.kind === 'keys') await checkKeys(request, watched.keys);
   const { extent } = view;
   const isWholeKeyspace = watched.kind === 'index';
@@ -134,6 +148,7 @@ class UserSubscription implements Watcher {
     const { rulesChangedAtMs = -Infinity } = this.view.request.keyspace;
     const waitMs = rulesSpreadMs - Math.max(0, clock.nowMs() - rulesChangedAtMs);
     if (waitMs > 0) await clock.sleep(waitMs);
+    this.#adopt(this.view);
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     const { after } = this.#opened.args;
     this.#push({
@@ -141,6 +156,7 @@ class UserSubscription implements Watcher {
       cursor: needsGap && after ? after : this.#userCursor(),
     });
     if (needsGap) this.#pushGap(gapReasons.resumed);
+    if (this.#hasFailed) return;
     this.#stopWatching = this.#deps.views.watch(this);
     this.#pump().catch((error: unknown) => this.#fail(error));
   }
@@ -262,10 +278,19 @@ class UserSubscription implements Watcher {
   async #refresh(reason?: string): Promise<void> {
     const { caller, args, watched } = this.#opened;
     const old = this.view;
-    const view = await View.open(
-      await startUserRequest(this.#deps, caller, args.keyspace),
-      watched,
-    );
+    const request = await startUserRequest(this.#deps, caller, args.keyspace);
+    const view = await View.open(request, watched, this.#deps.feed.memory);
+    try {
+      await this.#replaceView(view, reason);
+    } finally {
+      if (this.view !== old) old.close();
+      if (this.view !== view || this.queue.closed) view.close();
+    }
+  }
+
+  async #replaceView(view: View, reason: string | undefined): Promise<void> {
+    const { args } = this.#opened;
+    const old = this.view;
     checkVisibleIndex(view.request.keyspace, args.index);
     // A view without keys keeps the old source, so that the client still gets bookmarks.
     const { extent = this.#source.extent } = view;
@@ -273,11 +298,21 @@ class UserSubscription implements Watcher {
       extent.from !== this.#source.extent.from || extent.to !== this.#source.extent.to;
     if (isMoved) await this.#replaceSource(extent);
     await view.seed();
-    this.view = view;
+    this.#adopt(view);
     if (isMoved) this.#cursor = this.#source.start;
     const isSame = view.id === old.id && (!old.isOutdated || view.showsSameKeysAs(old));
     if (!isSame) this.#gaps.repeatAfter(this.#deps.coordinator.clock.monotonicMs());
     if (!isSame || reason !== undefined) this.#pushGap(reason ?? gapReasons.changed);
+  }
+
+  /** Ends the subscription if the view has been evicted, or when it is. */
+  #adopt(view: View): void {
+    this.view = view;
+    view.onEvicted = () => {
+      this.#fail(evictedError());
+      this.#close();
+    };
+    if (view.isEvicted) view.onEvicted();
   }
 
   async #replaceSource(extent: KeyBounds): Promise<void> {
@@ -320,6 +355,7 @@ class UserSubscription implements Watcher {
 
   #close(): void {
     this.#stopWatching?.();
+    this.view.close();
     void this.#source.events.return?.();
   }
 }

@@ -1,11 +1,12 @@
 import { hash } from 'node:crypto';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import { badInput, StoreError } from '../../errors.ts';
+import { evictedError, type FeedMemory, type Holding } from '../../feed/feed-memory.ts';
 import { VisibleKeys } from '../../feed/live/visible-keys.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Entry } from '../../service/store.ts';
-import { LookupMemory } from '../lookups/lookup-memory.ts';
+import { heapBytesOf, LookupMemory } from '../lookups/lookup-memory.ts';
 import type { Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
@@ -44,6 +45,8 @@ export class View {
   readonly isDecided: boolean;
   /** Two decided views with the same ID show the same keys. */
   readonly id: string;
+  /** Called if the gateway needs the memory of the view's lookups. The view is then unusable. */
+  onEvicted: (() => void) | undefined;
   readonly #watched: Watched;
   readonly #candidates: readonly Candidate[];
   readonly #visible = new VisibleKeys();
@@ -52,10 +55,13 @@ export class View {
   readonly #looksUp: boolean;
   readonly #planBytes: number;
   readonly #maxLookupBytes: number;
+  readonly #holding: Holding | undefined;
+  #chargedLookups = 0;
+  #isEvicted = false;
   #isOutdated = false;
 
-  /** Throws BAD_USER_INPUT if a list of keys needs too many lookups. */
-  static async open(request: UserRequest, watched: Watched): Promise<View> {
+  /** Throws BAD_USER_INPUT if a list of keys needs too many lookups. The caller must close the view. */
+  static async open(request: UserRequest, watched: Watched, memory?: FeedMemory): Promise<View> {
     const candidates = await request.settle(
       () => planView(request, watched),
       () => true,
@@ -65,10 +71,15 @@ export class View {
       const message = `The access rules need ${size} lookups for these keys (limit ${maxLookups}). Watch fewer keys in one subscription.`;
       throw badInput(message, 'keys', { limit: maxLookups, value: size });
     }
-    return new View(request, watched, candidates);
+    return new View(request, watched, candidates, memory);
   }
 
-  private constructor(request: UserRequest, watched: Watched, candidates: readonly Candidate[]) {
+  private constructor(
+    request: UserRequest,
+    watched: Watched,
+    candidates: readonly Candidate[],
+    feedMemory: FeedMemory | undefined,
+  ) {
     this.request = request;
     // The feed's spare EntryLeft events depend on how many keys match, so they are filtered if any key may be hidden.
     this.isDecided =
@@ -85,6 +96,16 @@ export class View {
     const memory = new LookupMemory(request.deps.openWorkspace, request.caller);
     this.#maxLookupBytes = lookupShare * memory.maxBytes;
     memory.release();
+    this.#holding = this.#looksUp ? feedMemory?.open(() => this.#evict()) : undefined;
+    this.#charge();
+  }
+
+  close(): void {
+    this.#holding?.close();
+  }
+
+  get isEvicted(): boolean {
+    return this.#isEvicted;
   }
 
   /** The range to narrow the subscription to. Undefined if no key can be visible. */
@@ -184,6 +205,7 @@ export class View {
       (reads.size === 0 || request.lookups.confirm(reads)) &&
       (!this.#readsTime || this.#hasSamePlan());
     if (!isSame) this.#isOutdated = true;
+    if (reads.size > 0) this.#charge();
   }
 
   /**
@@ -267,13 +289,37 @@ export class View {
   /** Keeps only the lookups that the plan itself needs. */
   async #dropLookups(): Promise<void> {
     this.request.lookups.clear();
+    this.#charge();
     this.#visible.forget();
     if (!(await this.#settle(() => this.#hasSamePlan()))) this.#isOutdated = true;
   }
 
   /** A denial may rest on a cached lookup here, because the subscriber gets a gap when that lookup changes. */
   #settle<T>(evaluate: () => T): T | Promise<T> {
-    return this.request.settle(evaluate, () => false);
+    if (this.#isEvicted) throw evictedError();
+    const charged = (result: T): T => {
+      if (this.request.lookups.size !== this.#chargedLookups) this.#charge();
+      return result;
+    };
+    const settling = this.request.settle(evaluate, () => false);
+    return settling instanceof Promise ? settling.then(charged) : charged(settling);
+  }
+
+  /** Views that have taken a value from the same read share it, so it counts once. */
+  #charge(): void {
+    const { lookups } = this.request;
+    this.#chargedLookups = lookups.size;
+    const values = new Map<object, number>();
+    for (const { result } of lookups.values())
+      if ('value' in result && result.value) values.set(result.value, heapBytesOf(result));
+    this.#holding?.setValues(values, lookups.size);
+  }
+
+  #evict(): void {
+    this.#isEvicted = true;
+    this.close();
+    this.onEvicted?.();
+    this.request.lookups.clear();
   }
 }
 

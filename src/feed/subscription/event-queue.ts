@@ -1,6 +1,5 @@
 import type { Cell } from '../../causality/cell.ts';
-import { StoreError } from '../../errors.ts';
-import type { FeedMemory, Holding } from '../feed-memory.ts';
+import { evictedError, type FeedMemory, type Holding } from '../feed-memory.ts';
 
 /** A producer that can wait, such as a snapshot, stays no further ahead than this. */
 const maxSizeAhead = 262_144;
@@ -124,9 +123,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
 
   /** Drops the queued items. The cursor of the last consumed one still covers them. */
   #abort(): void {
-    const message =
-      'The gateway has too little memory for this subscription. Subscribe again with your last cursor as "after".';
-    this.fail(new StoreError('OVERLOADED', message, { retryAfterMs: 1_000 }));
+    this.fail(evictedError());
     this.#close();
   }
 
