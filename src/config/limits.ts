@@ -31,7 +31,7 @@ export const limitsSchema = z
       .max(64 * 1_073_741_824)
       .default(64 * 1_048_576)
       .describe(
-        'Memory per process for the results of reads, up to an eighth of the heap. 0 turns off validated reads and the cache.',
+        'Memory per process for the results of reads, up to its share of the heap. 0 turns off validated reads and the cache.',
       ),
     readCacheTenantBytes: count(64 * 1_073_741_824)
       .default(16 * 1_048_576)

@@ -60,7 +60,7 @@ export interface ValidationScope {
 }
 
 export interface EngineLimits extends DocumentLimits {
-  /** Limit on the estimated memory of tenants' schemas, capped at an eighth of the heap. Default: 256 MiB. */
+  /** Limit on the estimated memory of tenants' schemas, capped at `heapShareBytes`. Default: 256 MiB. */
   readonly schemaCacheBytes?: number;
 }
 

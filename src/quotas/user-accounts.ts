@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { Clock } from '../runtime/clock.ts';
+import { smallCacheBytes } from '../runtime/heap.ts';
 import type { Account } from './account.ts';
 import { UserAccount } from './user-account.ts';
 import {
@@ -13,7 +14,7 @@ export interface UserAccountsOptions {
   readonly clock: Clock;
   /** The gateway's limit on WebSocket connections. Default: none. */
   readonly maxSockets?: number | undefined;
-  /** Memory for the accounts of recent users. Default: 16 MiB, or about 20,000 users. */
+  /** Memory for the accounts of recent users. Default: `smallCacheBytes`, or up to about 20,000 users. */
   readonly userCacheBytes?: number | undefined;
 }
 
@@ -38,7 +39,7 @@ export class UserAccounts {
   constructor(options: UserAccountsOptions) {
     this.#options = options;
     this.#recent = new LRUCache({
-      maxSize: options.userCacheBytes ?? 16_777_216,
+      maxSize: options.userCacheBytes ?? smallCacheBytes(),
       sizeCalculation: (_user, key) => accountBytes + 2 * key.length,
       dispose: (user, key, reason) => {
         if (reason === 'evict' && user.hasOpen) this.#busy.set(key, user);

@@ -4,17 +4,36 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Clock } from './clock.ts';
 
-/** Returns the V8 heap limit: `--max-old-space-size`, or Node's default for this machine. */
+const mebibyte = 1_048_576;
+/** The young generation, with the recommended `--max-semi-space-size=16`. */
+const youngBytes = 48 * mebibyte;
+
+/** Heap that a gateway uses without any request or cache: code, and uncollected garbage. */
+export const baselineHeapBytes = 128 * mebibyte;
+
+const oldSpaceMb = [process.env['NODE_OPTIONS'], ...process.execArgv]
+  .join(' ')
+  .match(/(?<=--max[-_]old[-_]space[-_]size=)[1-9]\d*/g)
+  ?.at(-1);
+
+/**
+ * Returns the heap limit: `--max-old-space-size` plus 48 MiB, or Node's default for this machine. V8's own figure can
+ * include a young generation of 192 MiB, where nothing stays.
+ */
 export function heapLimitBytes(): number {
-  return getHeapStatistics().heap_size_limit;
+  const configured = Number(oldSpaceMb ?? Infinity) * mebibyte + youngBytes;
+  return Math.min(getHeapStatistics().heap_size_limit, configured);
 }
 
-/** Returns the most that each long-lived use of memory may take: schemas, cached reads, and subscriptions. */
+/**
+ * Returns the unit in which long-lived memory is limited. All its uses take 6.5 shares (docs/reference/limits.md), and
+ * with the requests' half of the heap above the baseline, they must fit in the old generation.
+ */
 export function heapShareBytes(): number {
-  return Math.floor(heapLimitBytes() / 8);
+  return Math.max(16 * mebibyte, Math.floor((heapLimitBytes() - baselineHeapBytes) / 11));
 }
 
-/** Returns the limit of a cache whose misses only cost a round trip. It is lower for a heap below about 1 GB. */
+/** Returns the limit of a cache whose misses cost little. It is lower for a heap below about 1.5 GB. */
 export function smallCacheBytes(): number {
   return Math.min(16_000_000, Math.floor(heapShareBytes() / 8));
 }

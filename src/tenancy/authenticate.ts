@@ -2,6 +2,7 @@ import { LRUCache } from 'lru-cache';
 import type { ApiKeyConfig } from '../config/config.ts';
 import { StoreError } from '../errors.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { smallCacheBytes } from '../runtime/heap.ts';
 import { looksLikeApiKey, type ApiKeys } from './api-keys.ts';
 import { configuredKeys, directoryKeys } from './credentials.ts';
 import { looksLikeToken, type TokenVerifier } from './json-web-tokens.ts';
@@ -49,8 +50,8 @@ interface AuthenticatorOptions {
 
 const bearerFormat = 'Bearer <API key or token>';
 
-/** Limits the cache of verified tokens by their total length: about 16,000 typical tokens. */
-const maxCachedTokenCharacters = 16 * 1_048_576;
+/** Limits the cache of verified tokens by their total length: up to about 16,000 typical tokens. */
+const maxCachedTokenCharacters = smallCacheBytes();
 
 /**
  * Creates an authenticator that accepts configured keys, directory keys and JWTs.

@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 
-/** Prints the heap limit, and the limits of the caches that some writes and reads have filled. */
+/** Prints the memory for requests, a share of the heap, and the limits of the caches that some writes and reads have filled. */
 const script = `
-  import { getHeapStatistics } from 'node:v8';
+  import { heapLimitBytes, heapShareBytes } from '${new URL('../../src/runtime/heap.ts', import.meta.url).href}';
+  import { byteLimitsFor, memoryPerByte } from '${new URL('../../src/quotas/gateway-budget.ts', import.meta.url).href}';
   import { LRUCache } from 'lru-cache';
   import { openCache } from '${new URL('../service/cache/support.ts', import.meta.url).href}';
   const [limits, { set }] = [new Set(), LRUCache.prototype];
@@ -18,13 +19,15 @@ const script = `
       await here.get({ level });
     }
   }
-  console.log(JSON.stringify([getHeapStatistics().heap_size_limit, ...limits]));`;
+  console.log(JSON.stringify([memoryPerByte * byteLimitsFor(heapLimitBytes(), {}).heldBytes, heapShareBytes(), ...limits]));`;
 
-test('the caches that writes fill shrink with the heap', () => {
+test('caches shrink with the heap, and fit in it beside the requests', () => {
   const args = ['--max-old-space-size=256', '--input-type=module', '--eval', script];
-  const [heapBytes, ...limits] = JSON.parse(
+  const [requestBytes, shareBytes, ...limits] = JSON.parse(
     execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }),
   );
-  expect(limits).toContain(Math.floor(heapBytes / 64));
+  expect(limits).toContain(Math.floor(shareBytes / 8));
+  // An idle gateway uses about 60 MiB.
+  expect(60 + (requestBytes + 6.5 * shareBytes) / 2 ** 20).toBeLessThan(256);
   expect(limits).not.toContain(16_000_000);
 }, 60_000);

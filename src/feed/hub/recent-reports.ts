@@ -4,6 +4,7 @@ import { hasCandidates } from '../../causality/provisional.ts';
 import { includes } from '../../causality/version-vector.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import type { Change, ChangedKey } from '../../replica/change-source.ts';
+import { smallCacheBytes } from '../../runtime/heap.ts';
 import { withoutIntent } from '../../transactions/lock-changes.ts';
 import { newestTimeUs } from '../dedup/newest.ts';
 
@@ -12,7 +13,7 @@ export type Reports = ReadonlyMap<string, Cell>;
 
 const noReports: Reports = new Map();
 /** In UTF-16 code units. With the overhead per key, at most 16,000 keys are kept. */
-const maxSize = 16_000_000;
+const maxSize = smallCacheBytes();
 const keyOverhead = 1_000;
 
 /**

@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import { heapShareBytes } from '../../runtime/heap.ts';
 
 export interface PersistedQueryLimits {
   readonly documentsPerTenant: number;
@@ -24,7 +25,7 @@ export class PersistedQueryCache {
   #bytes = 0;
 
   constructor(limits: PersistedQueryLimits) {
-    this.#limits = limits;
+    this.#limits = { ...limits, bytes: Math.min(limits.bytes, heapShareBytes() / 4) };
   }
 
   get(tenant: string, hash: string): string | undefined {

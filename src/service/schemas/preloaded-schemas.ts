@@ -1,6 +1,7 @@
 import type { Listing, RecordMirror } from '../system/record-mirror.ts';
 import type { Saveable } from '../system/record-snapshots.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 import {
   packSchema,
   type PushedSchema,
@@ -14,7 +15,7 @@ interface Deps {
 }
 
 /** Counted in characters of compressed text. Schemas beyond it are loaded when they are used. */
-const maxSize = 16 * 1_048_576;
+const maxSize = Math.min(16 * 1_048_576, heapShareBytes() / 4);
 const maxConcurrentLoads = 8;
 
 /** Holds every tenant's current schema in compressed form, so that a region can serve it while it is cut off. */

@@ -5,6 +5,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { SystemRecords } from '../system/system-records.ts';
 import { readOrUseMirror, type RecordMirror } from '../system/record-mirror.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 import { PreloadedSchemas } from './preloaded-schemas.ts';
 import { PushLease } from './push-lease.ts';
 import { SchemaHistory } from './schema-history.ts';
@@ -40,7 +41,7 @@ interface SchemaOptions {
   readonly cacheSize?: number;
 }
 
-const defaultCacheSize = 64 * 1_048_576;
+const defaultCacheSize = Math.min(64 * 1_048_576, Math.floor(heapShareBytes() / 2));
 
 /** The tenants' pushed schemas, stored on the replicas as `SystemRecords`. */
 export class SchemaDirectory implements SchemaLookup {
