@@ -26,12 +26,14 @@ export function assembleAccess(options: {
   const { assembled, store, explainsDenials = false } = options;
   const { deps: coordinator, cluster, directory, signer, timeouts } = assembled;
   const sessions = new SessionManager({ coordinator, cluster, directory, signer });
+  const { unlimitedStore = assembled.store } = options;
+  const getMany: Store['getMany'] = (...request) => unlimitedStore.getMany(...request);
   const deps: AccessDeps = {
     ...{ store, directory, signer, coordinator, timeouts, explainsDenials },
-    unlimitedStore: options.unlimitedStore ?? assembled.store,
+    unlimitedStore,
     openWorkspace: options.openWorkspace,
     transactionRecords: assembled.intents.records,
-    lookupReader: new LookupReader(assembled.store, coordinator.clock, (keyspace) =>
+    lookupReader: new LookupReader({ ...assembled.store, getMany }, coordinator.clock, (keyspace) =>
       sessions.quorums.hasLocalCopies(keyspace),
     ),
     sessions,

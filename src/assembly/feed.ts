@@ -1,6 +1,7 @@
 import type { Config } from '../config/config.ts';
 import { signSessionForEntry } from '../service/sessions/session-token.ts';
 import { createFeed, type Feed } from '../feed/feed.ts';
+import type { FeedDeps } from '../feed/feed-options.ts';
 import { isKeyMoving } from '../feed/keyspaces/moves.ts';
 import { startTrimming } from '../feed/trim.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -23,10 +24,11 @@ export function openFeed(deps: {
   log: Log;
   metrics: Metrics;
   assembled: AssembledStore;
+  store: FeedDeps['store'];
   connections: Connections;
 }): AssembledFeed {
-  const { clock, random, config, log, metrics, assembled, connections } = deps;
-  const { store, cluster, signer } = assembled;
+  const { clock, random, config, log, metrics, assembled, store, connections } = deps;
+  const { cluster, signer } = assembled;
   const sources = () => connections.sources;
   const feed = createFeed({
     // Use cluster time, because the feed evaluates expiry.

@@ -136,12 +136,13 @@ function openComponents(
   const connections = new Connections({ config, clock, log, metrics, weights });
   const assembled = openStore({ ...options, clock, connections });
   scheduler.stayActiveWhile(() => hasBackgroundWork(assembled));
-  const changes = openFeed({ clock, random, config, log, metrics, assembled, connections });
   const tenancy = openTenancy({ config, mode, assembled });
   const { tenants, authenticator, audit } = tenancy;
   const gossipTables = () => connections.gossipTables;
   const quotas = openQuotas({ config, assembled, tenants, weights, gossipTables, idle: scheduler });
   const { admission } = quotas.services;
+  const store = quotas.meteredStore;
+  const changes = openFeed({ clock, random, config, log, metrics, assembled, store, connections });
   const access = assembleAccess({
     assembled,
     store: quotas.services.store,

@@ -14,6 +14,7 @@ import { StorageUsage } from '../quotas/storage-usage.ts';
 import { UsageReport } from '../quotas/usage.ts';
 import { WorkQueue } from '../quotas/work-queue.ts';
 import type { GossipTable } from '../replica/gossip-table.ts';
+import { meterReads } from '../quotas/metered-reads.ts';
 import { heapLimitBytes } from '../runtime/heap.ts';
 import type { IdleScheduler } from '../runtime/idle-scheduler.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
@@ -27,6 +28,8 @@ export interface Quotas {
   };
   /** Reads that no tenant quota applies to. Long scans still count against a user's own limits. */
   readonly unlimitedStore: Pick<Store, 'get' | 'getMany' | 'range' | 'find'>;
+  /** Charges reads to the gateway's budget, and applies no other limit. */
+  readonly meteredStore: Store;
   readonly checkPush: ReturnType<typeof pushQuotaCheck>;
   close(): void;
 }
@@ -70,7 +73,7 @@ export function openQuotas(deps: {
   const gossip =
     assembled.topology?.gossip ?? new Gossip({ clock, gatewayId, tables: gossipTables });
   const exchange = new DemandExchange({ clock, log, admission, gossip });
-  const store = withSignedWriteIds(assembled.store, assembled.signer);
+  const store = meterReads(withSignedWriteIds(assembled.store, assembled.signer), admission);
   const sizes = new StorageUsage({
     clock,
     log,
@@ -92,6 +95,7 @@ export function openQuotas(deps: {
       usage: new UsageReport({ clock, admission, exchange, sizes, store }),
     },
     unlimitedStore: toStore({ ...store, scan: meterScans(store, admission) }),
+    meteredStore: store,
     checkPush: pushQuotaCheck({ store, admission, sizes }),
     close: () => exchangeLoop.stop(),
   };

@@ -1,5 +1,5 @@
 import { StoreError } from '../errors.ts';
-import { StaleTopologyError } from '../replica/replica.ts';
+import { InFlightLimitError, StaleTopologyError } from '../replica/replica.ts';
 import { defaultInFlightLimits } from '../replica/guard/traffic.ts';
 import { inRegion, unmetGroup, type GroupQuorum } from './region-quorum.ts';
 import { votersOf, type Plan, type PlacedKey, type Target } from './plan.ts';
@@ -149,6 +149,9 @@ function classifyReadError(round: Round<unknown>, plan: Plan, subject: ErrorSubj
     });
   if (alive.length < plan.need)
     return quorumUnavailable(subject, { required: plan.need, alive: alive.length, perReplica });
+  const others = alive.filter(({ error }) => !(error instanceof InFlightLimitError));
+  if (others.length < plan.need || unmetGroup(plan.groups, isAmong(others)))
+    return overloaded(subject);
   const silent = unmetGroup(plan.groups, isAmong(round.replies));
   const required = silent?.need ?? plan.need;
   const received = (silent?.replicas.filter(isAmong(round.replies)) ?? round.replies).length;

@@ -1,7 +1,9 @@
 import type { ResponseSizeMeter } from '../service/store.ts';
 import { transactionLimits } from '../service/transactions/transaction-api.ts';
 import { StoreError, withoutStack } from '../errors.ts';
+import { discardReads } from '../replica/read-meter.ts';
 import { systemClock } from '../runtime/clock.ts';
+import { baselineHeapBytes } from '../runtime/heap.ts';
 import { addCounter, addGauge, type Metrics } from '../runtime/metrics.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -20,9 +22,6 @@ export const defaultBudgetLimits: BudgetLimits = {
   bytes: 134_217_728,
   answerBytes: 16_777_216,
 };
-
-/** Heap that a gateway uses without any request: code, caches and uncollected garbage. */
-const baselineHeapBytes = 134_217_728;
 
 /** The memory that one byte of the budget stands for. */
 export const memoryPerByte = 8;
@@ -332,6 +331,11 @@ export class ResponseMeter implements ResponseSizeMeter {
     this.#chargedBytes += missing;
   }
 
+  /** Throws LIMIT_EXCEEDED if this much heap would not fit beside the response even on an idle gateway. */
+  checkRoomFor(heapBytes: number): void {
+    this.#checkShare(heapBytes / memoryPerByte);
+  }
+
   #checkShare(adding: number): void {
     const { bytes, maxBytes } = this.#reservation;
     if (bytes + adding >= maxBytes) throw outputTooLargeError(Math.floor(maxBytes));
@@ -342,6 +346,8 @@ export class ResponseMeter implements ResponseSizeMeter {
    * never be read.
    */
   add(bytes: number): void {
+    // The response takes over the charge for the values that the request has read.
+    discardReads();
     const isFirst = this.#bytes === 0;
     if (!isFirst && this.#bytes + bytes > this.#maxBytes)
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);

@@ -187,6 +187,8 @@ export interface ScanRequest {
  * once. Caching pages across requests costs more in garbage collection than it saves.
  */
 export class SharedPages {
+  static #count = 0;
+  readonly id = (SharedPages.#count += 1);
   text = '';
   /** The raw text of each row. `cells` holds the decoded rows in the same order. */
   rows: readonly string[] = [];
@@ -289,9 +291,16 @@ export class DeadlinePassedError extends ReplicaError {
 
 /** The gateway's limit on in-flight calls to the replica was reached. The replica is not at fault. */
 export class InFlightLimitError extends ReplicaError {
-  constructor() {
-    super('REFUSED', 'too many calls are in flight to this replica', false);
+  constructor(reason = 'too many calls are in flight to this replica') {
+    super('REFUSED', reason, false);
     this.name = 'InFlightLimitError';
+  }
+}
+
+/** The request had no memory for the cells in the response. See `ReadMeter`. A swap that returns a cell wrote nothing. */
+export class ResponseDroppedError extends InFlightLimitError {
+  constructor() {
+    super('the gateway had no memory for the response');
   }
 }
 

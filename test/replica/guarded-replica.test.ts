@@ -1,7 +1,11 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { seenNothing, emptyCell, write } from '../../src/causality/cell.ts';
 import { GuardedReplica } from '../../src/replica/guard/guarded-replica.ts';
-import { NeverSentError, ConnectTimeoutError } from '../../src/replica/replica.ts';
+import {
+  InFlightLimitError,
+  NeverSentError,
+  ConnectTimeoutError,
+} from '../../src/replica/replica.ts';
 import { createMetrics } from '../../src/runtime/metrics.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
@@ -81,6 +85,15 @@ describe('the in-flight limit', () => {
     expect(inner.calls('read')).toHaveLength(71);
     await clock.settled(Promise.all(open));
     expect(replica.isFullFor('acme')).toBe(false);
+  });
+
+  test('fails a read with OVERLOADED if the replicas fill up after the first check', async () => {
+    const bench = new Bench();
+    const refuse = () => Promise.reject(new InFlightLimitError());
+    for (const { replica } of bench.place(await bench.keyspace('carts'), 'k').targets)
+      Object.assign(replica, { read: refuse, readMany: refuse, readDigests: refuse });
+    const reading = bench.store.get(me, { keyspace: 'carts', key: 'k' }, { level: 'QUORUM' });
+    expect(await rejectionOf(bench.run(reading))).toMatchObject({ code: 'OVERLOADED' });
   });
 
   test('fails a request with OVERLOADED before sending if too many replicas are full', async () => {
@@ -220,6 +233,20 @@ describe('multi-key reads', () => {
     await clock.settled(Promise.all(open));
     expect(replica.isFullFor('acme')).toBe(false);
   });
+
+  test('that exceed the limit leave room for the small reads of another tenant', async () => {
+    const { clock, inner, replica, read, swap } = guarded({ calls: 1_000, chars: 10_000 });
+    await swap('a', 'x'.repeat(1_000));
+    await read('a');
+    inner.all('frozen');
+    const options = { deadlineMs: clock.monotonicMs() + 1_000 };
+    const large = replica.readMany([...'abcdefghijkl'].map(refOf), options);
+    const small = [...'abc'].map((key) =>
+      replica.read({ ...refOf(key), tenant: 'other' }, options),
+    );
+    expect(inner.calls('read')).toHaveLength(1 + 12 + 3);
+    await clock.settled(Promise.allSettled([large, ...small]));
+  });
 });
 
 describe('range pages', () => {
@@ -234,7 +261,7 @@ describe('range pages', () => {
     );
     // Two pages of five 1,000-character rows reach the limit.
     expect(inner.calls('scan')).toHaveLength(1 + 2);
-    expect([replica.isFullFor('acme'), replica.isFullFor('other')]).toEqual([true, true]);
+    expect([replica.isFullFor('acme'), replica.isFullFor('other')]).toEqual([true, false]);
     await expect(read('a')).rejects.toMatchObject(refused);
     await clock.settled(Promise.all(open));
     expect(replica.isFullFor('acme')).toBe(false);

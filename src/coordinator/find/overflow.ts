@@ -80,7 +80,9 @@ async function* overflowEntries(
   { selection: { index }, request }: { selection: Selection; request: ScanRequest },
   options: CallOptions,
 ): AsyncGenerator<Entries[number]> {
-  const scan = { ...request, ...overflowPage, reverse: false, summed: false };
+  // Pages that share a cache are charged as one, and the caller may keep all of these.
+  const { shared: _shared, ...unshared } = request;
+  const scan = { ...unshared, ...overflowPage, reverse: false, summed: false };
   for (const prefix of overflowPrefixes) {
     const start = skippedTerm(index) + prefix;
     for (let from: string | undefined = start; from !== undefined;) {

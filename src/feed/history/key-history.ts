@@ -2,6 +2,8 @@ import { checkInteger } from '../../service/request/validation.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { StoreError } from '../../errors.ts';
 import type { ChangeSource } from '../../replica/change-source.ts';
+import { charsOf } from '../../replica/guard/traffic.ts';
+import { readMeterOf } from '../../replica/read-meter.ts';
 import { QueueFullError, type Limiter } from '../../runtime/limiter.ts';
 import { collectPastVersions, type KeyHistory, type LoggedStates } from './past-versions.ts';
 import { parseSelector } from '../selector.ts';
@@ -25,13 +27,17 @@ export async function readKeyHistory(
 ): Promise<KeyHistory> {
   const ageMs = (checkInteger('minutes', minutes, { min: 1, max: maxMinutes }) ?? 60) * 60_000;
   const range = parseSelector({ tenant, storageName }, { keyspace, key });
+  const meter = readMeterOf(tenant);
   const searchLog = async (source: ChangeSource): Promise<LoggedStates & { complete: boolean }> => {
+    if (meter?.refusal) throw meter.refusal;
     const session = await source.open({ onLost: () => undefined });
     try {
       const position = await session.head();
       const [recent] = await session.recent([{ position, range, ageMs }]);
       const { changes = [], complete = false } = recent ?? {};
       const cells = changes.filter(({ isLock }) => !isLock).map(({ cell }) => cell);
+      meter?.take(source.id, 2 * cells.reduce((chars, cell) => chars + charsOf(cell), 0));
+      if (meter?.refusal) throw meter.refusal;
       return { replica: source.id, cells, complete };
     } finally {
       session.close();
@@ -41,6 +47,7 @@ export async function readKeyHistory(
   const searches = await Promise.allSettled(
     keySources.map((source) => searchLimiter.run(() => searchLog(source))),
   );
+  if (meter?.refusal) throw meter.refusal;
   const logs = searches.flatMap((search) => (search.status === 'fulfilled' ? [search.value] : []));
   if (logs.length === 0) throw searchError(searches);
   const complete = logs.length === replicas.length && logs.every((log) => log.complete);

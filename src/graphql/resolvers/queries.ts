@@ -1,4 +1,5 @@
 import { StoreError } from '../../errors.ts';
+import { withReadMeter } from '../../quotas/metered-reads.ts';
 import { canAccessKeyspace } from '../../tenancy/keyspace-patterns.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { auditLog } from '../audit.ts';
@@ -22,8 +23,11 @@ export const queryResolvers: Pick<Resolvers, 'Query' | 'Node'> = {
       store.range(principal, rangeArguments(args), consistency),
     copies: (consistency, { keyspace, key }, { store, principal }) =>
       store.copies(principal, { keyspace, key }, consistency),
-    history: async ({ responseSize }, { keyspace, key, minutes }, { changes, principal }) => {
-      const history = await changes.history(principal, { keyspace, key, minutes });
+    history: async ({ responseSize }, { keyspace, key, minutes }, context) => {
+      const { admission, changes, principal } = context;
+      const history = await withReadMeter(admission, { caller: principal, options: {} }, () =>
+        changes.history(principal, { keyspace, key, minutes }),
+      );
       for (const { version } of history.versions)
         responseSize?.add(Buffer.byteLength(version.value ?? ''));
       return history;

@@ -5,6 +5,8 @@ import { ReplicaError, type CellRef } from '../replica.ts';
 
 /** A tenant may use this multiple of the remaining capacity, so at most 7/8 of the total. */
 const maxShareRatio = 7;
+/** One large call can exceed the limit on characters. A tenant that uses less than this part of it is still served. */
+const guaranteedShare = 1 / 256;
 
 /** Limits on in-flight calls to one replica. `chars` counts the characters of their values. */
 export interface InFlightLimits {
@@ -54,18 +56,17 @@ export class Traffic {
   }
 
   /**
-   * Reports whether the overall limit or the tenant's share is reached. The share is `maxShareRatio` times the
+   * Reports whether the limit on calls or the tenant's share is reached. The share is `maxShareRatio` times the
    * remaining capacity, so one tenant cannot starve the others.
    *
    * Source: Choudhury and Hahne, "Dynamic queue length thresholds", 1998.
    */
   isFullFor(tenant: string): boolean {
-    if (this.isFull) return true;
-    const usage = this.#tenants.get(tenant);
-    if (!usage) return false;
     const { calls, chars } = this.#limits;
-    const hasCapacity = usage.calls < maxShareRatio * (calls - this.#calls);
-    return !hasCapacity || usage.chars >= maxShareRatio * (chars - this.#chars);
+    const usage = this.#tenants.get(tenant);
+    if (!usage) return this.#calls >= calls;
+    if (usage.calls >= maxShareRatio * (calls - this.#calls)) return true;
+    return usage.chars >= Math.max(guaranteedShare * chars, maxShareRatio * (chars - this.#chars));
   }
 
   statsFor(type: CallType): CallStats {

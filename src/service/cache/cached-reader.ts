@@ -1,4 +1,5 @@
 import { intentOf, pastOf, type Cell } from '../../causality/cell.ts';
+import { discardReads } from '../../replica/read-meter.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { StoreError } from '../../errors.ts';
@@ -73,7 +74,8 @@ export class CachedReader {
         if (omitValues) reads.set(key, { ...read, entry: withoutValues(read.entry) });
         else bytes += valueBytes(read.entry.cell);
       }
-      if (!omitValues) options.responseSize?.add(bytes);
+      if (omitValues) discardReads();
+      else options.responseSize?.add(bytes);
       // Most requests have one batch, whose map needs no copy.
       if (found) for (const [key, read] of reads) found.set(key, read);
       else found = reads;

@@ -1,5 +1,6 @@
 import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { combineReceipts, type Receipt } from '../../coordinator/receipt.ts';
+import { discardReads } from '../../replica/read-meter.ts';
 import { checkPage } from '../request/validation.ts';
 import { isInConflict } from '../entry.ts';
 import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
@@ -40,6 +41,7 @@ export async function findConflicts(
     edges.push(...conflicts);
     if (!options.omitValues)
       for (const { entry } of conflicts) options.responseSize?.add(valueBytes(entry.cell));
+    discardReads();
     receipts.push(page.receipt);
     session = page.session;
     after = endCursor ?? after;

@@ -1,4 +1,5 @@
 import type { Sibling } from '../../causality/cell.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { keyAfter, prefixBounds, type KeyBounds } from '../../placement/key-bounds.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
@@ -59,7 +60,12 @@ const omittedValuesPageFactor = 5;
 
 function withLargerPages(rangeDeps: RangeDeps): RangeDeps {
   const { deps } = rangeDeps;
-  return { ...rangeDeps, deps: { ...deps, pageBytes: omittedValuesPageFactor * deps.pageBytes } };
+  // On a small heap, the pages of several replicas must still fit in the memory of one request.
+  const larger = Math.min(
+    omittedValuesPageFactor * deps.pageBytes,
+    Math.floor(heapShareBytes() / 4),
+  );
+  return { ...rangeDeps, deps: { ...deps, pageBytes: Math.max(deps.pageBytes, larger) } };
 }
 
 /** Reads one page of a range. No entry is older than what the session has seen. */

@@ -6,6 +6,7 @@ import { readMany } from '../../coordinator/read/read-many.ts';
 import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { agreeOnConsensus, noOperation } from '../../paxos/proposer.ts';
+import { discardReads } from '../../replica/read-meter.ts';
 import type { Bound } from '../cache/bound.ts';
 import type { Reuse } from '../cache/cache-lookup.ts';
 import { readKeys } from '../cache/cached-keys.ts';
@@ -111,6 +112,7 @@ export class Reader {
         found.set(entry.key, omitValues ? { entry: withoutValues(entry), receipt } : result);
         if (!omitValues) responseSize?.add(valueBytes(entry.cell));
       }
+      if (omitValues) discardReads();
     }
     return found;
   }

@@ -1,4 +1,5 @@
 import { StoreError } from '../../errors.ts';
+import { discardReads } from '../../replica/read-meter.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { checkCount, checkPage, maxBatchSize } from '../request/validation.ts';
@@ -110,6 +111,7 @@ export async function deleteRange(
       }).catch(ignoreAfterProgress(deleted)));
     if (!batch)
       return { deleted, failed: [], session: session ?? '', hasNextPage: true, endCursor: after };
+    discardReads();
     deleted += batch.deleted;
     session = batch.session;
     const error = deleted === 0 ? batchError(batch.failed) : undefined;

@@ -1,5 +1,6 @@
 import type { Cancel } from '../../../runtime/clock.ts';
-import { ReadOnlyError, ReplicaError } from '../../replica.ts';
+import { readMeterOf } from '../../read-meter.ts';
+import { ReadOnlyError, ReplicaError, ResponseDroppedError } from '../../replica.ts';
 import type { ClockReading } from '../connection/clock-offset.ts';
 import { connect, type Connection, NotMigratedError } from '../connection/connection.ts';
 import { toReplicaError } from '../connection/errors.ts';
@@ -21,6 +22,7 @@ import {
   type PendingCall,
 } from './call-kind.ts';
 import { queueTimeout, responseTimeout } from './call-timeout.ts';
+import { isRefused, MeteredRows } from './metered-rows.ts';
 import { minDistantConnections, Pacing } from './pacing.ts';
 import { reportBacklog } from './report-backlog.ts';
 import { runBatch } from './run-batch.ts';
@@ -93,6 +95,7 @@ export class Batcher {
         call,
         key,
         flow,
+        meter: kind.cells && readMeterOf(flow),
         size: kind.sizeOf?.(call) ?? 1,
         rows: kind.rowsOf?.(call) ?? 1,
         queuedMs: this.#options.clock.monotonicMs(),
@@ -173,8 +176,9 @@ export class Batcher {
     return batch.toSorted((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  /** Returns true if the call should leave the queue unsent, and rejects it if it has just expired. */
+  /** Returns true if the call should leave the queue unsent, and rejects it if it has just expired or been refused. */
   readonly #dropIfExpired = (pending: PendingCall): boolean => {
+    if (isRefused(pending)) rejectCall(pending, new ResponseDroppedError());
     if (pending.settled) return true;
     if (pending.sendByMs > this.#nowMs) return false;
     rejectCall(pending, this.#queueTimeout(pending, this.#nowMs));
@@ -195,12 +199,13 @@ export class Batcher {
     const { kind } = first;
     const { clock, metrics, replica } = this.#options;
     occupy(slot, batch, clock.monotonicMs());
+    const metered = kind.cells && new MeteredRows(batch, replica);
     try {
       const size = batch.reduce((sum, { rows }) => sum + (rows === Infinity ? 1 : rows), 0);
       metrics.batchSize.observe({ replica, call: kind.name }, size);
       const sentMs = clock.nowMs();
       const calls = batch.map(({ call }) => call);
-      const rows = await runBatch(connection, kind, calls);
+      const rows = await runBatch(connection, kind, calls, metered?.onRow);
       // A distant replica's calls wait because of pacing, which is no sign of overload.
       if (this.#pacing) this.#pacing.observe(clock.monotonicMs() - slot.sentMs);
       else reportBacklog(batch, slot.sentMs, this.#options);
@@ -210,8 +215,11 @@ export class Batcher {
       if (xid !== undefined) this.#options.onCommitted?.(xid, connection);
       const fenceErrorFor = createFenceCheck(kind, rows);
       const replies = kind.replies(rows, calls);
+      const refused = metered?.refusedAmong(rows);
       batch.forEach((pending, index) => {
-        const reply = fenceErrorFor(pending) ?? replies[index];
+        const reply =
+          fenceErrorFor(pending) ??
+          (refused?.has(pending) ? new ResponseDroppedError() : replies[index]);
         if (reply instanceof ReplicaError) rejectCall(pending, reply);
         else resolveCall(pending, reply);
       });
@@ -226,6 +234,7 @@ export class Batcher {
         if (canRequeue(pending, failure) && !this.#closed) this.#queue.push(pending);
         else rejectCall(pending, failure);
     } finally {
+      metered?.release();
       vacate(slot);
       // Wait for the end of the tick, so that calls triggered by these responses join the next batch.
       this.#scheduleFlush();

@@ -1,3 +1,4 @@
+import type { ReadMeter } from '../../read-meter.ts';
 import { ReplicaError, StaleTopologyError } from '../../replica.ts';
 import { isEpochFenced } from '../../topology-fence.ts';
 import type { Connection, Row } from '../connection/connection.ts';
@@ -55,6 +56,13 @@ export interface CallKind<Call, Reply> {
   readonly incarnationColumn?: number;
   /** Index of the result column with the transaction ID, or the negated fence if it blocked the write. */
   readonly xidColumn?: number;
+  /** Set if the rows hold cells, which are then charged to the request. Their first column must be their position. */
+  readonly cells?: {
+    /** Returns the number of positions that the call takes. Default: 1. */
+    readonly count?: (call: Call) => number;
+    /** Returns a name under which the request keeps only one row. See `ReadMeter.take`. */
+    readonly nameOf: (call: Call, replica: string, index: number) => string;
+  };
   /** Returns one reply per call, in order. See `byPosition`. */
   readonly replies: (
     rows: readonly Row[],
@@ -99,6 +107,7 @@ export interface PendingCall {
   readonly key: string;
   /** The tenant, or '' for the gateway's own calls. */
   readonly flow: string;
+  readonly meter?: ReadMeter | undefined;
   readonly size: number;
   readonly rows: number;
   readonly queuedMs: number;

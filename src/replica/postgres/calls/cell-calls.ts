@@ -75,6 +75,8 @@ export const deltaThresholdChars = 100_000;
 
 /** This many terms count as another row of a batch, which bounds the index entries that one statement writes. */
 const termsPerRow = 16;
+/** So do this many characters, which bounds the time that encoding a statement takes. */
+const charsPerRow = 16_384;
 
 export const cellWriteDefaults = {
   writes: true,
@@ -84,7 +86,7 @@ export const cellWriteDefaults = {
   sizeOf: ({ next, terms }: WriteCall) => costOfChars(charsOf(next) + charsOfTerms(terms)),
   rowsOf: ({ next, terms }: WriteCall) =>
     charsOf(next) < soloStatementChars
-      ? 1 + Math.floor((terms?.terms.length ?? 0) / termsPerRow)
+      ? 1 + Math.floor((terms?.terms.length ?? 0) / termsPerRow + charsOf(next) / charsPerRow)
       : Infinity,
   sendByMs: effectDeadline,
 } as const;
@@ -111,6 +113,8 @@ export function callKinds(clock: Clock) {
         tokenColumn(calls),
         oldestEpochOf(calls),
       ],
+      // A round keeps each replica's cell.
+      cells: { nameOf: (call, replica) => `${keyOf(call)}\0${replica}` },
       replies: byPosition(prepareReply),
     } satisfies CallKind<PrepareCall, PrepareResult>,
   };
@@ -138,6 +142,7 @@ function swapKind(clock: Clock, isIndexed: boolean): CallKind<SwapCall, SwapResu
       ...(isIndexed ? termValues(calls) : []),
       oldestEpochOf(calls),
     ],
+    cells: { nameOf: keyOf },
     replies: byPosition(swapReply),
   };
 }
@@ -185,6 +190,10 @@ export const readKind: CallKind<ReadCall, readonly BriefCell[]> = {
   epochOf: ({ refs }) => oldestEpoch(refs),
   sizeOf: ({ refs }) => refs.length,
   rowsOf: ({ refs }) => refs.length,
+  cells: {
+    count: ({ refs }) => refs.length,
+    nameOf: ({ refs }, _replica, index) => refName(refs[index] as CellRef),
+  },
   values: (calls) => {
     const columns: [string[], string[], string[], boolean[]] = [[], [], [], []];
     for (const { refs, digestOnly } of calls)

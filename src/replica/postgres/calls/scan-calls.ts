@@ -75,6 +75,8 @@ function createPageKind(variant: ScanVariant): CallKind<ScanRequest, ScanPage> {
     statement: scanCells(variant),
     ...(variant.isSmall ? batched : unbatched),
     sizeOf: ({ limit }) => 1 + limit / rowsPerCostUnit,
+    // A range keeps only its latest page from each replica.
+    cells: { nameOf: ({ shared, from = '' }, replica) => `${replica}\0${shared?.id ?? from}` },
     values: (scans) => [
       ...boundColumns(scans, variant),
       scans.map(({ summed }) => summed === true),

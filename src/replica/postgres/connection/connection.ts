@@ -6,7 +6,7 @@ import { updateClockOffset, type ClockReading } from './clock-offset.ts';
 import { sqlStateOf, toReplicaError } from './errors.ts';
 import { gatewayName } from '../gateway-names.ts';
 import { parseIdentity } from '../identity-rows.ts';
-import { PreparedStatements, type Row } from './prepared.ts';
+import { PreparedStatements, type OnRow, type Row } from './prepared.ts';
 import { destroySession, openSession, streamOf } from './session.ts';
 import { identify } from '../statements/identity-statements.ts';
 import { checkClientConnection, type Statement } from '../statements/statements.ts';
@@ -19,7 +19,7 @@ export interface Connection {
   /** The replica's clock minus the gateway's. */
   readonly clockOffsetMs: number;
   observeClock(reading: ClockReading): void;
-  run(statement: Statement, values: readonly unknown[]): Promise<readonly Row[]>;
+  run(statement: Statement, values: readonly unknown[], onRow?: OnRow): Promise<readonly Row[]>;
   /** Sends several statements in one message, and returns the rows of the last. */
   runScript(text: string): Promise<readonly Row[]>;
   /** Closes the socket immediately, without waiting for the server. */
@@ -209,7 +209,7 @@ function wrapClient(
     observeClock(reading) {
       clockOffsetMs = updateClockOffset(clockOffsetMs, reading);
     },
-    run: (statement, values) => statements.run(statement, values),
+    run: (statement, values, onRow) => statements.run(statement, values, onRow),
     runScript: async (text) =>
       [await client.query({ text, rowMode: 'array' })].flat().at(-1)?.rows ?? [],
     destroy: () => destroySession(client),

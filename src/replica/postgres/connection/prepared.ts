@@ -4,6 +4,9 @@ import type { Statement } from '../statements/statements.ts';
 
 export type Row = readonly unknown[];
 
+/** Called with each row as it arrives. It may change the row. */
+export type OnRow = (row: unknown[]) => void;
+
 type Parser = (text: string) => unknown;
 type Callback = (error: Error | undefined, rows: readonly Row[]) => void;
 
@@ -21,7 +24,11 @@ export class PreparedStatements {
     this.#client = client;
   }
 
-  async run(statement: Statement, parameters: readonly unknown[]): Promise<readonly Row[]> {
+  async run(
+    statement: Statement,
+    parameters: readonly unknown[],
+    onRow?: OnRow,
+  ): Promise<readonly Row[]> {
     const { name, text } = statement;
     const values = encodeParameters(statement, parameters);
     const described = this.#described.get(name);
@@ -29,10 +36,16 @@ export class PreparedStatements {
       return new Promise((resolve, reject) => {
         const callback: Callback = (error, rows) => (error ? reject(error) : resolve(rows));
         this.#client.query(
-          new PreparedExecution({ statement: name, values }, described.columns, callback),
+          new PreparedExecution({ statement: name, values }, described.columns, callback, onRow),
         );
       });
-    const { rows, fields } = await this.#client.query({ ...statement, rowMode: 'array', values });
+    const { rows, fields } = await new Promise<pg.QueryResult<unknown[]>>((resolve, reject) => {
+      const config = { ...statement, rowMode: 'array', values };
+      const query = new pg.Query<unknown[]>(config, (error, result) =>
+        error ? reject(error) : resolve(result),
+      );
+      this.#client.query(onRow ? query.on('row', onRow) : query);
+    });
     const columns = fields.map(({ dataTypeID }) => parserOf(dataTypeID));
     this.#described.set(name, { text, columns });
     return rows;
@@ -45,9 +58,11 @@ class PreparedExecution implements pg.Submittable {
   callback: Callback;
   readonly #bound: pg.BindConfig;
   readonly #columns: readonly Parser[];
+  readonly #onRow: OnRow | undefined;
   readonly #rows: Row[] = [];
 
-  constructor(bound: pg.BindConfig, columns: readonly Parser[], callback: Callback) {
+  constructor(bound: pg.BindConfig, columns: readonly Parser[], callback: Callback, onRow?: OnRow) {
+    this.#onRow = onRow;
     this.#bound = bound;
     this.#columns = columns;
     this.callback = callback;
@@ -62,9 +77,9 @@ class PreparedExecution implements pg.Submittable {
   }
 
   handleDataRow({ fields }: { fields: readonly (string | null)[] }): void {
-    this.#rows.push(
-      fields.map((text, index) => (text === null ? null : this.#columns[index]?.(text))),
-    );
+    const row = fields.map((text, index) => (text === null ? null : this.#columns[index]?.(text)));
+    this.#onRow?.(row);
+    this.#rows.push(row);
   }
 
   handleCommandComplete(): void {
