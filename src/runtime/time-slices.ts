@@ -108,6 +108,12 @@ export function mapInSlices<Item, Result>(
   return waiting ? waiting.then(() => done) : done;
 }
 
+/** Runs one step that cannot pause, as soon as the slice has time left. Returns a promise only if it has to wait. */
+export function inSlice<Result>(clock: SliceClock, step: () => Result): Result | Promise<Result> {
+  const done = mapInSlices(clock, [step], (run) => run());
+  return done instanceof Promise ? done.then(([result]) => result as Result) : (done[0] as Result);
+}
+
 /** A computation that can pause at each `yield`. */
 export type Steps<Result> = Generator<void, Result, void>;
 

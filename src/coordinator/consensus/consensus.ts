@@ -14,6 +14,7 @@ import { runProposal } from './run-proposal.ts';
 import type { ConsensusDeps, RunDeps } from './run.ts';
 import { holdUntilMs, isContended, ContentionScheduler, type RoundDelay } from './contention.ts';
 import { SlotMap } from '../../runtime/slots.ts';
+import { charsOf } from '../../replica/guard/traffic.ts';
 import { smallCacheBytes } from '../../runtime/heap.ts';
 
 interface KeyQueue {
@@ -30,6 +31,8 @@ interface KeyQueue {
 }
 
 const maxGroupSize = 64;
+/** Each operation of a round may process the whole value, without a pause. A MERGE document costs more. */
+const maxCharsPerRound = { plain: 2_000_000, merging: 200_000 } as const;
 const reservationCacheBytes = smallCacheBytes();
 const yieldMs = 1;
 /** How long to wait for rejected clients to retry: `min` ms plus the duration of `rounds` rounds, up to `max` ms. */
@@ -151,13 +154,16 @@ export class ConsensusCoordinator implements Consensus {
   }
 
   #nextGroup(queue: KeyQueue): readonly PendingOperation[] {
-    const { key, waiting, scheduler } = queue;
-    if (!key.lead || !scheduler) return waiting.splice(0, maxGroupSize);
+    const { key, waiting, scheduler, latest } = queue;
+    const size = groupSizeFor(latest);
+    if (!key.lead || !scheduler) return waiting.splice(0, size);
     const { clock, random } = this.#deps;
-    const group = scheduler.nextGroup(waiting, {
-      nowMs: clock.monotonicMs(),
-      random: random.next(),
-    });
+    const group = scheduler
+      .nextGroup(waiting, {
+        nowMs: clock.monotonicMs(),
+        random: random.next(),
+      })
+      .slice(0, size < maxGroupSize ? size : undefined);
     const taken = new Set(group);
     queue.waiting = waiting.filter((pending) => !taken.has(pending));
     return group;
@@ -213,6 +219,14 @@ export class ConsensusCoordinator implements Consensus {
     const positions = new Map(queue.waiting.map((pending) => [pending, random.next()]));
     queue.waiting.sort((a, b) => (positions.get(a) ?? 0) - (positions.get(b) ?? 0));
   }
+}
+
+/** The first round of a queue has one operation, so later ones know the size of the cell. */
+function groupSizeFor(latest: Cell | undefined): number {
+  if (!latest) return maxGroupSize;
+  const maxChars =
+    maxCharsPerRound[latest.siblings.some(({ parts }) => parts) ? 'merging' : 'plain'];
+  return Math.max(1, Math.min(maxGroupSize, Math.floor(maxChars / charsOf(latest))));
 }
 
 function wasRejected({ writeId, wrote, willWrite }: PendingOperation): boolean {

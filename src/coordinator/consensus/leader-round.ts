@@ -19,6 +19,7 @@ import { accept, type AcceptRequest } from './accept.ts';
 import { resolveAll, rejectOperation, type PendingOperation } from './consensus-call.ts';
 import { findChosen } from './find-chosen.ts';
 import {
+  decideInSlice,
   handleAccepted,
   isUnapplied,
   handleAcceptFailure,
@@ -59,13 +60,12 @@ export async function runAtLeader(deps: RunDeps, run: Run): Promise<boolean> {
   const number = await deps.ballots.number();
   if (!proposal.dropSettled()) return true;
   const reserved = cached && reservedBallotAfter(deps, run, { stored: cached, number });
-  const step =
+  const deciding =
     reserved &&
-    proposal.onCachedPromise({
-      ballot: reserved.ballot,
-      cell: reserved.stored.cell,
-      reserves: reserved.reserves,
-    });
+    decideInSlice(deps, run, () =>
+      proposal.onCachedPromise({ ...reserved, cell: reserved.stored.cell }),
+    );
+  const step = deciding instanceof Promise ? await deciding : deciding;
   let outcome =
     step?.kind === 'accept' && reserved
       ? await acceptViaLeader(deps, run, { ...reserved, exact: true }, step)
@@ -94,7 +94,10 @@ async function readAndPropose(deps: RunDeps, run: Run, number: number): Promise<
     proposal.onPrepareFailed(chosen.promised, deps.clock.monotonicMs());
     return 'failed';
   }
-  const { lost, step } = proposal.onPromised(reserved.ballot, [stored.cell], reserved.reserves);
+  const deciding = decideInSlice(deps, run, () =>
+    proposal.onPromised(reserved.ballot, [stored.cell], reserved.reserves),
+  );
+  const { lost = [], step } = (deciding instanceof Promise ? await deciding : deciding) ?? {};
   for (const pending of lost) rejectOperation(run.key, pending);
   if (!step) return 'settled';
   return step.kind === 'answer' ? respond(step) : acceptViaLeader(deps, run, reserved, step);

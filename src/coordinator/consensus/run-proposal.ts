@@ -4,6 +4,7 @@ import { StoreError } from '../../errors.ts';
 import { Proposal } from '../../paxos/proposal.ts';
 import { stateOf } from '../../paxos/proposer.ts';
 import { reserve } from '../../paxos/reservation.ts';
+import { ResponseDroppedError } from '../../replica/replica.ts';
 import { readError } from '../errors.ts';
 import { planForKey, type PlacedKey } from '../plan.ts';
 import type { Round } from '../scatter.ts';
@@ -13,6 +14,7 @@ import { resolveAll, rejectOperation, type PendingOperation } from './consensus-
 import { adoptLeaderTerm, cacheReservation, runAtLeader } from './leader-round.ts';
 import { prepare, type PrepareReply, type Promises } from './promises.ts';
 import {
+  decideInSlice,
   handleAccepted,
   handleAcceptFailure,
   planOf,
@@ -102,12 +104,11 @@ async function runRound(deps: RunDeps, run: Run): Promise<boolean> {
   const { round, promises } = await prepare(clock, key, { ballot, plan: planOf(run) });
   run.isStale = hasStaleTopology(round.attempts);
   if (!promises) return handlePrepareFailure(deps, run, round);
-  // Operations that timed out during the prepare have reported that nothing was written, so they must not be proposed.
-  proposal.dropSettled();
   const cells = cellsOf(promises);
   const leaderTerm = key.lead && adoptLeaderTerm(run, stateOf(cells));
   const reserves = leaderTerm && reserve(leaderTerm, { ballot, nowMs: clock.nowMs() });
-  const { lost, step } = proposal.onPromised(ballot, cells, reserves);
+  const deciding = decideInSlice(deps, run, () => proposal.onPromised(ballot, cells, reserves));
+  const { lost = [], step } = (deciding instanceof Promise ? await deciding : deciding) ?? {};
   for (const pending of lost) rejectOperation(key, pending);
   if (!step) return true;
   if (step.kind === 'accept') {
@@ -136,7 +137,8 @@ async function runWithEarlyPromises(
   if (!promises || promises.ballot <= proposal.above) return false;
   const { keepEarlyBallot } = deps.rules;
   const ballot = keepEarlyBallot ? promises.ballot : await deps.ballots.next(key.ref, 0);
-  const { step } = proposal.onPromised(ballot, cellsOf(promises));
+  const deciding = decideInSlice(deps, run, () => proposal.onPromised(ballot, cellsOf(promises)));
+  const { step } = (deciding instanceof Promise ? await deciding : deciding) ?? {};
   if (step?.kind !== 'accept') return false;
   const stateOfReplica = acceptorsOf(promises);
   return sendAccept(deps, run, { step, usesCachedPromise: keepEarlyBallot, stateOfReplica });
@@ -161,7 +163,10 @@ async function runWithCachedPromise(deps: RunDeps, run: Run): Promise<boolean> {
   const promise = deps.promiseCache.take(key);
   if (!promise) return false;
   const { ballot, stored, by } = promise;
-  const step = proposal.onCachedPromise({ ballot, cell: stored.cell });
+  const deciding = decideInSlice(deps, run, () =>
+    proposal.onCachedPromise({ ballot, cell: stored.cell }),
+  );
+  const step = deciding instanceof Promise ? await deciding : deciding;
   if (!step) return false;
   if (step.kind === 'answer') return resolveAll(deps.clock, key, { ...step.planned, attempts: [] });
   deps.ballots.markUsed(key.ref, ballot);
@@ -210,6 +215,8 @@ function handlePrepareFailure(
   const higherPromises = promises.attempts.flatMap(({ reply }) =>
     reply && !reply.promised ? [reply.stored.promised] : [],
   );
+  // Another round would fetch the same cells again.
+  const lacksMemory = promises.attempts.some(({ error }) => error instanceof ResponseDroppedError);
   proposal.onPrepareFailed(higherPromises, clock.monotonicMs());
   for (const pending of proposal.group) {
     const subject = {
@@ -217,7 +224,9 @@ function handlePrepareFailure(
       keyspace: key.keyspace,
     } as const;
     const error = readError(promises, pending.plan, subject);
-    const isFatal = error.code === 'QUORUM_UNAVAILABLE' && !isStale;
+    const isFinal =
+      error.code === 'QUORUM_UNAVAILABLE' || (error.code === 'OVERLOADED' && lacksMemory);
+    const isFatal = isFinal && !isStale;
     // Nothing was written, so a write whose prepare failed for any transient reason reports CONTENDED.
     pending.error =
       isFatal || (subject.verb === 'read' && higherPromises.length === 0) ? error : undefined;

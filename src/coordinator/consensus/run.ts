@@ -1,4 +1,5 @@
 import type { Proposal, Step } from '../../paxos/proposal.ts';
+import { inSlice } from '../../runtime/time-slices.ts';
 import type { ConsensusRules } from '../../paxos/proposer.ts';
 import type { JoinOutcome } from '../../repair/join-into.ts';
 import type { Deps } from '../deps.ts';
@@ -77,4 +78,17 @@ export function isUnapplied(attempts: readonly Attempt<JoinOutcome>[]): boolean 
   return attempts.every(
     ({ reply, error }) => reply?.status === 'refused' || error?.maybeApplied === false,
   );
+}
+
+/**
+ * Evaluates a round's operations in the event loop's shared time slice, because the rounds of many large keys can start
+ * together. Returns undefined if all have timed out, and a promise only if it has to wait.
+ */
+export function decideInSlice<Result>(
+  { clock }: RunDeps,
+  { proposal }: Run,
+  decide: () => Result,
+): Result | undefined | Promise<Result | undefined> {
+  // Operations that have timed out have reported that nothing was written, so they must not be proposed.
+  return inSlice(clock, () => (proposal.dropSettled() ? decide() : undefined));
 }

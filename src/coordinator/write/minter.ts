@@ -6,12 +6,13 @@ import type { Clock } from '../../runtime/clock.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import type { DeletionMarker } from '../../repair/retirement/deletion-marker.ts';
 import type { HybridClock } from '../../runtime/hybrid-clock.ts';
-import { CellCache } from './cell-cache.ts';
+import { CellCache, type CachedCell } from './cell-cache.ts';
 import type { Change } from './change.ts';
 import { compose } from './compose.ts';
 import { createMinted, type Minted } from './minted.ts';
 import { SlotMap } from '../../runtime/slots.ts';
 import { smallCacheBytes } from '../../runtime/heap.ts';
+import { inSlice } from '../../runtime/time-slices.ts';
 
 /** The change may not take effect after `applyByMs`. The caller stops waiting at `deadlineMs`. */
 export interface MintDeadlines {
@@ -97,7 +98,9 @@ export class Minter {
 
   async #drain(name: string, queue: MintQueue): Promise<void> {
     while (queue.waiting.length > 0) {
-      const group = this.#rejectExpired(queue.waiting.splice(0, this.#groupSizeFor(name, queue)));
+      const group = this.#rejectExpired(
+        queue.waiting.splice(0, groupSizeFor(this.#cache.get(name) ?? absentCell, queue.waiting)),
+      );
       if (group.length === 0) continue;
       const minting = this.#mintGroup(name, queue, group).catch((error: unknown) => {
         this.#cache.take(name);
@@ -110,25 +113,15 @@ export class Minter {
     this.#queues.delete(name);
   }
 
-  /** Each change processes the whole document, so large ones get smaller batches to avoid blocking the event loop. */
-  #groupSizeFor(name: string, { waiting }: MintQueue): number {
-    const current = waiting[0]?.change.merging && this.#cache.get(name);
-    if (!current) return maxGroupSize;
-    return Math.max(
-      1,
-      Math.min(maxGroupSize, Math.floor(maxDocumentCharsPerSwap / (charsOf(current.cell) + 1))),
-    );
-  }
-
   /** Rejects expired changes, so that they do not shorten the batch's deadline, and returns the rest. */
-  #rejectExpired(group: readonly PendingMint[]): readonly PendingMint[] {
+  #rejectExpired(group: PendingMint[]): PendingMint[] {
     const nowMs = this.#clock.monotonicMs();
     const late = group.filter(({ applyByMs }) => applyByMs <= nowMs);
     for (const { reject } of late) reject(queueTimeout());
     return late.length === 0 ? group : group.filter((pending) => !late.includes(pending));
   }
 
-  async #mintGroup(name: string, queue: MintQueue, group: readonly PendingMint[]): Promise<void> {
+  async #mintGroup(name: string, queue: MintQueue, group: PendingMint[]): Promise<void> {
     // Use the earliest time, because after it that writer may have moved on to another replica.
     const applyByMs = Math.min(...group.map((pending) => pending.applyByMs));
     const deadlineMs = Math.max(...group.map((pending) => pending.deadlineMs));
@@ -138,10 +131,18 @@ export class Minter {
     const clocks = { clock: this.#clock, hybridClock: this.#hybridClock };
     while (this.#clock.monotonicMs() < applyByMs) {
       const { site } = queue;
-      const { cell, applied, rejected } = compose(current, group, {
-        ...clocks,
-        incarnation: queue.replica.incarnation,
-      });
+      // The cell may be larger than the one that the group was sized for.
+      if (this.#queues.get(name) === queue)
+        queue.waiting.unshift(...group.splice(groupSizeFor(current, group)));
+      const step = () => {
+        const isLate = this.#clock.monotonicMs() >= applyByMs;
+        const args = { ...clocks, incarnation: queue.replica.incarnation };
+        return isLate ? undefined : compose(current, group, args);
+      };
+      const composing = group[0]?.change.merging ? inSlice(this.#clock, step) : step();
+      const composed = composing instanceof Promise ? await composing : composing;
+      if (!composed) break;
+      const { cell, applied, rejected } = composed;
       const isGuess = !verified && cell === current.cell;
       if (isGuess && (rejected.length > 0 || group.some(({ change }) => change.renews))) {
         // Never reject a write based on a cached cell. Another gateway may have resolved the conflict since.
@@ -182,6 +183,17 @@ export class Minter {
       false,
     );
   }
+}
+
+/** Each change processes the whole document, so large ones get smaller batches to avoid blocking the event loop. */
+function groupSizeFor({ cell }: CachedCell, waiting: readonly PendingMint[]): number {
+  if (!waiting[0]?.change.merging) return maxGroupSize;
+  let [documentChars, totalChars] = [charsOf(cell), 0];
+  const excess = waiting.slice(0, maxGroupSize).findIndex(({ change }) => {
+    documentChars = Math.max(documentChars, change.value?.length ?? 0);
+    return (totalChars += documentChars) > maxDocumentCharsPerSwap;
+  });
+  return excess < 0 ? maxGroupSize : Math.max(1, excess);
 }
 
 function queueTimeout(): ReplicaError {

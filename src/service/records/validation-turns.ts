@@ -1,6 +1,6 @@
 import { hasChecks } from '../../models/validation/field-checker.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { mapInSlices } from '../../runtime/time-slices.ts';
+import { inSlice } from '../../runtime/time-slices.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 
 /**
@@ -12,7 +12,5 @@ export function inTurn<Result>(
   { model }: Keyspace,
   validate: () => Result,
 ): Result | Promise<Result> {
-  if (!model || !hasChecks(model)) return validate();
-  const done = mapInSlices(clock, [validate], (run) => run());
-  return done instanceof Promise ? done.then(([result]) => result as Result) : (done[0] as Result);
+  return model && hasChecks(model) ? inSlice(clock, validate) : validate();
 }

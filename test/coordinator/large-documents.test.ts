@@ -1,0 +1,53 @@
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { DocumentEditor } from '../../src/merging/editor.ts';
+import { Bench, me } from '../support/bench.ts';
+
+afterEach(() => jest.restoreAllMocks());
+
+/** Makes each edit take longer than a time slice. Returns the number of edits in each turn of the event loop. */
+function countEdits(clock) {
+  const perTurn = [0];
+  const [now, endOfTick] = [clock.monotonicMs.bind(clock), clock.endOfTick.bind(clock)];
+  const { place } = DocumentEditor.prototype;
+  let spentMs = 0;
+  clock.monotonicMs = () => now() + spentMs;
+  clock.endOfTick = (task) => endOfTick(() => (perTurn.push(0), task()));
+  jest.spyOn(DocumentEditor.prototype, 'place').mockImplementation(function (...args) {
+    spentMs += 30;
+    perTurn[perTurn.length - 1] += 1;
+    place.apply(this, args);
+  });
+  return perTurn;
+}
+
+const onlyConsensus = { minimumWriteLevel: 'LINEARIZABLE', defaultWriteLevel: 'LINEARIZABLE' };
+
+test.each([
+  ['a quorum', {}, 'QUORUM'],
+  ['consensus', {}, 'LINEARIZABLE'],
+  ['consensus with kept promises', onlyConsensus, 'LINEARIZABLE'],
+  ['a leader', { replication: 'LEADER' }, 'LINEARIZABLE'],
+])('concurrent edits of large documents by %s take turns', async (_, settings, level) => {
+  const bench = new Bench();
+  await bench.keyspace('docs', { conflicts: 'MERGE', ...settings });
+  const options = { level, timeoutMs: 10_000 };
+  const keys = ['a', 'b', 'c'];
+  const value = JSON.stringify({ text: 'x'.repeat(150_000) });
+  for (const key of keys)
+    await bench.run(bench.store.put(me, { keyspace: 'docs', key, value }, options));
+  const perTurn = countEdits(bench.clock);
+  // The second gateway has seen none of the documents.
+  for (const [name, { store }] of Object.entries({
+    warm: bench.gateway,
+    cold: bench.addGateway(),
+  })) {
+    const updates = [...keys, ...keys, ...keys, ...keys].map((key, n) => {
+      const changes = [{ kind: 'set', path: `/${name}${n}`, value: '1' }];
+      return store.update(me, { keyspace: 'docs', key, changes }, options);
+    });
+    await bench.run(Promise.all(updates));
+  }
+  expect(Math.max(...perTurn)).toBe(1);
+  const { entry } = await bench.run(bench.store.get(me, { keyspace: 'docs', key: 'a' }, options));
+  expect(Object.keys(JSON.parse(entry.live[0].value))).toHaveLength(1 + 2 * 4);
+});
