@@ -7,6 +7,7 @@ import { keyspaceNotFound } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../levels.ts';
 import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
+import { reserveFor } from '../sessions/session-size.ts';
 import type {
   Call,
   Caller,
@@ -66,9 +67,10 @@ export async function deleteMany(
   const nearby = replicas === undefined ? undefined : await read({ level: undefined, replicas });
   const found = nearby?.entries.every(isDecidedByOverlap) ? nearby : await read();
   return deleteEntries(store, caller, {
-    keyspace: args.keyspace,
+    keyspace,
     entries: found.entries.filter(({ live }) => live.length > 0),
-    consistency: { ...options(), session: found.session },
+    consistency: options(),
+    afterRead: found.session,
   });
 }
 
@@ -105,9 +107,10 @@ export async function deleteRange(
     const batch =
       found &&
       (await deleteEntries(store, caller, {
-        keyspace: args.keyspace,
+        keyspace,
         entries: found.edges.map(({ entry }) => entry),
-        consistency: { ...options(), session: found.session },
+        consistency: options(),
+        afterRead: found.session,
       }).catch(ignoreAfterProgress(deleted)));
     if (!batch)
       return { deleted, failed: [], session: session ?? '', hasNextPage: true, endCursor: after };
@@ -144,13 +147,31 @@ function resumeCursor(
   return firstFailed >= 0 ? edges[firstFailed - 1]?.cursor : (endCursor ?? edges.at(-1)?.cursor);
 }
 
+interface Deletion {
+  readonly keyspace: Keyspace;
+  readonly entries: readonly Entry[];
+  /** The caller's options, with the caller's own session token if there is one. */
+  readonly consistency: ConsistencyOptions;
+  /** The session token of the read that found the entries. */
+  readonly afterRead: string;
+}
+
+/** A token raises a batch that is too large to list to a majority. Only a caller who uses a session needs that. */
+function sessionFor({ keyspace, entries, consistency, afterRead }: Deletion): string | undefined {
+  const usesSession =
+    consistency.session !== undefined ||
+    levels[writeLevelOf(keyspace, consistency)].floor !== 'none';
+  const keys = entries.map(({ key }) => key);
+  return usesSession || reserveFor(keyspace, keys) ? afterRead : undefined;
+}
+
 /** Deletes each entry with the context it was read with, so that newer versions survive. */
 async function deleteEntries(
   store: DeletionStore,
   caller: Caller,
-  args: { keyspace: string; entries: readonly Entry[]; consistency: ConsistencyOptions },
+  deletion: Deletion,
 ): Promise<DeleteManyResult> {
-  const { keyspace, entries, consistency } = args;
+  const { keyspace, entries, consistency } = deletion;
   const items = entries.map((entry) => {
     // `overwrite` bypasses `strictContext`, because the caller passed no context to check.
     return {
@@ -160,7 +181,11 @@ async function deleteEntries(
       overwrite: true,
     };
   });
-  const { results, session } = await store.putMany(caller, { keyspace, items }, consistency);
+  const { results, session } = await store.putMany(
+    caller,
+    { keyspace: keyspace.name, items },
+    { ...consistency, session: sessionFor(deletion) },
+  );
   const failed = results.filter((item) => 'error' in item);
   return { deleted: results.length - failed.length, failed, session };
 }
@@ -189,13 +214,21 @@ async function startRequest(
   };
 }
 
+function writeLevelOf(
+  { defaultWriteLevel }: Keyspace,
+  { level, replicas }: ConsistencyOptions,
+): LevelName {
+  return level ?? (replicas === undefined ? defaultWriteLevel : 'QUORUM');
+}
+
 /** Returns the level of the read that precedes a deletion: the write's level, raised to the minimum read level. */
 function readLevelFor(
-  { defaultWriteLevel, minimumReadLevel }: Keyspace,
-  { level, replicas }: ConsistencyOptions,
+  keyspace: Keyspace,
+  consistency: ConsistencyOptions,
   path?: 'range',
 ): Pick<ConsistencyOptions, 'level' | 'replicas' | 'maxStalenessMs'> {
-  const writeLevel: LevelName = level ?? (replicas === undefined ? defaultWriteLevel : 'QUORUM');
+  const { minimumReadLevel } = keyspace;
+  const writeLevel = writeLevelOf(keyspace, consistency);
   const read =
     levels[writeLevel].strength < levels[minimumReadLevel].strength ? minimumReadLevel : writeLevel;
   // Ranges do not support LINEARIZABLE. The individual deletions still use it.
