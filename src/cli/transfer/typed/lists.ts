@@ -96,13 +96,7 @@ export class ListReader {
     // Postgres writes no space outside quotes, so a cell that has one is from another program.
     const isSpaced = new RegExp(`[${spaces}]`).test(unquoted);
     const isMap = isSpaced && /: |=| -> /.test(unquoted);
-    if (array?.length && !isMap && !this.#hasLists) {
-      if (resemblesMap(unquoted))
-        throw new CellError(
-          `${excerpt(text)} may be a map. If it is a Postgres array, pass --list-quotes double`,
-        );
-      this.#hasLists = true;
-    }
+    if (array?.length && !isMap) this.#checkNotMap(text, unquoted);
     if (this.#quotes === 'double' || !/[{,]\s*'/.test(unquoted)) return isMap ? undefined : array;
     const set = parse(text, singleQuoted);
     if (set && (isSpaced || !array)) this.#quotes = 'single';
@@ -110,6 +104,14 @@ export class ListReader {
     if (!set) return array;
     throw new CellError(
       `the apostrophes in ${excerpt(text)} may be quotes, as in Cassandra, or text, as in Postgres. Pass --list-quotes single if they are quotes, or --list-quotes double`,
+    );
+  }
+
+  #checkNotMap(text: string, unquoted: string): void {
+    this.#hasLists ||= !resemblesMap(unquoted);
+    if (this.#hasLists) return;
+    throw new CellError(
+      `${excerpt(text)} may be a map. If it is a Postgres array, pass --list-quotes double`,
     );
   }
 }
