@@ -16,6 +16,9 @@ import { listOf } from './user-lists.ts';
 /** Takes the JSON text of a key before and after a write, and throws BAD_USER_INPUT to refuse the write. */
 export type ListCheck = (before: string | null, after: string) => void;
 
+/** Every query reads a key with an overflow entry in full, so a USER cannot enlarge its value beyond this. */
+const smallValueChars = 16_384;
+
 /** Returns the check of a USER's writes, if the keyspace needs one. A list that is too long already can only shrink. */
 export function listCheckOf(
   { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Credentials },
@@ -26,8 +29,9 @@ export function listCheckOf(
   if (indexes.length === 0) return undefined;
   return (before, after) => {
     const value = parseValue(after);
+    const isGrowing = after.length > Math.max(before?.length ?? 0, smallValueChars);
     for (const index of indexes)
-      if (overflows(index, value) && !isShrinking(index, before, value))
+      if (overflows(index, value) && (isGrowing || !isShrinking(index, before, value)))
         throw tooLongError(keyspace, key, index);
   };
 }

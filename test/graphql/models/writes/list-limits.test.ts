@@ -161,6 +161,7 @@ describe('a list that is too long for its index', () => {
         refused,
       );
       expect(await errorsOf({ title: 't', tags: { remove: ['w0'] } })).toBeUndefined();
+      expect(await errorsOf({ title: 't'.repeat(20_000) })).toMatchObject(refused);
     }));
 
   test('is refused in a keyspace without a model', () =>
