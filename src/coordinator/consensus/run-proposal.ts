@@ -116,9 +116,13 @@ async function runRound(deps: RunDeps, run: Run): Promise<boolean> {
     return sendAccept(deps, run, { step, usesCachedPromise: false, stateOfReplica });
   }
   resolveAll(clock, run.key, { ...step.planned, attempts: round.attempts });
-  if (proposal.group.some(({ willWrite }) => willWrite) && key.isConsensusOnly && !key.lead)
-    deps.earlyPromises.store(key, Promise.resolve(promises));
+  if (keepsPromises(key, proposal.group)) deps.earlyPromises.store(key, Promise.resolve(promises));
   return true;
+}
+
+/** Reports whether a write follows that can use the promises of a round that wrote nothing. */
+function keepsPromises(key: PlacedKey, group: readonly PendingOperation[]): boolean {
+  return group.some(({ willWrite }) => willWrite) && key.isConsensusOnly && !key.lead;
 }
 
 /**

@@ -121,6 +121,24 @@ export class Minter {
     return late.length === 0 ? group : group.filter((pending) => !late.includes(pending));
   }
 
+  /** Returns undefined if the group's time has run out, and a promise only if it has to wait. */
+  #composeInTurn(name: string, queue: MintQueue, group: PendingMint[], current: CachedCell) {
+    // The cell may be larger than the one that the group was sized for.
+    if (this.#queues.get(name) === queue)
+      queue.waiting.unshift(...group.splice(groupSizeFor(current, group)));
+    const step = () => {
+      const nowMs = this.#clock.monotonicMs();
+      if (group.some(({ applyByMs }) => applyByMs <= nowMs)) return undefined;
+      const { incarnation } = queue.replica;
+      return compose(current, group, {
+        clock: this.#clock,
+        hybridClock: this.#hybridClock,
+        incarnation,
+      });
+    };
+    return group[0]?.change.merging ? inSlice(this.#clock, step) : step();
+  }
+
   async #mintGroup(name: string, queue: MintQueue, group: PendingMint[]): Promise<void> {
     // Use the earliest time, because after it that writer may have moved on to another replica.
     const applyByMs = Math.min(...group.map((pending) => pending.applyByMs));
@@ -128,23 +146,13 @@ export class Minter {
     queue.busyUntilMs = applyByMs;
     let current = this.#cache.get(name) ?? absentCell;
     let verified = false;
-    const clocks = { clock: this.#clock, hybridClock: this.#hybridClock };
     while (this.#clock.monotonicMs() < applyByMs) {
       const { site } = queue;
-      // The cell may be larger than the one that the group was sized for.
-      if (this.#queues.get(name) === queue)
-        queue.waiting.unshift(...group.splice(groupSizeFor(current, group)));
-      const step = () => {
-        const isLate = this.#clock.monotonicMs() >= applyByMs;
-        const args = { ...clocks, incarnation: queue.replica.incarnation };
-        return isLate ? undefined : compose(current, group, args);
-      };
-      const composing = group[0]?.change.merging ? inSlice(this.#clock, step) : step();
+      const composing = this.#composeInTurn(name, queue, group, current);
       const composed = composing instanceof Promise ? await composing : composing;
       if (!composed) break;
       const { cell, applied, rejected } = composed;
-      const isGuess = !verified && cell === current.cell;
-      if (isGuess && (rejected.length > 0 || group.some(({ change }) => change.renews))) {
+      if (!verified && cell === current.cell && needsRead(group, rejected.length)) {
         // Never reject a write based on a cached cell. Another gateway may have resolved the conflict since.
         current = await queue.replica.read(site.ref, { deadlineMs });
         verified = true;
@@ -169,10 +177,7 @@ export class Minter {
       const deletion = this.#deletions.track(site.ref, cell, site);
       deletion?.recordHolder(queue.replica);
       const minted = createMinted({ cell, previous: current, deletion });
-      this.#cache.set(
-        name,
-        cell === current.cell ? current : { ...current, cell, digest: digestOf(cell) },
-      );
+      this.#cache.set(name, withCell(current, cell));
       for (const { resolve } of applied) resolve(minted);
       for (const [{ reject }, error] of rejected) reject(error);
       return;
@@ -194,6 +199,14 @@ function groupSizeFor({ cell }: CachedCell, waiting: readonly PendingMint[]): nu
     return (totalChars += documentChars) > maxDocumentCharsPerSwap;
   });
   return excess < 0 ? maxGroupSize : Math.max(1, excess);
+}
+
+function needsRead(group: readonly PendingMint[], rejectedCount: number): boolean {
+  return rejectedCount > 0 || group.some(({ change }) => change.renews);
+}
+
+function withCell(current: CachedCell, cell: CachedCell['cell']): CachedCell {
+  return cell === current.cell ? current : { ...current, cell, digest: digestOf(cell) };
 }
 
 function queueTimeout(): ReplicaError {

@@ -20,7 +20,6 @@ import type { PushedSchema } from '../../../service/schemas/schema-records.ts';
 import type { ConsistencyOptions } from '../../../service/store.ts';
 import { mapMetered } from '../../execution/metered-events.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
-import type { RequestContext } from '../../request-context.ts';
 import type { EntryChangedEvent } from '../../resolvers/views.ts';
 import { allOf, toFilter, type FilterScope } from '../queries/arguments.ts';
 import { indexQuery } from '../queries/index-query.ts';

@@ -199,13 +199,13 @@ export class Batcher {
     const { kind } = first;
     const { clock, metrics, replica } = this.#options;
     occupy(slot, batch, clock.monotonicMs());
-    const metered = kind.cells && new MeteredRows(batch, replica);
+    const metered = new MeteredRows(batch, replica);
     try {
       const size = batch.reduce((sum, { rows }) => sum + (rows === Infinity ? 1 : rows), 0);
       metrics.batchSize.observe({ replica, call: kind.name }, size);
       const sentMs = clock.nowMs();
       const calls = batch.map(({ call }) => call);
-      const rows = await runBatch(connection, kind, calls, metered?.onRow);
+      const rows = await runBatch(connection, kind, calls, metered.onRow);
       // A distant replica's calls wait because of pacing, which is no sign of overload.
       if (this.#pacing) this.#pacing.observe(clock.monotonicMs() - slot.sentMs);
       else reportBacklog(batch, slot.sentMs, this.#options);
@@ -215,7 +215,7 @@ export class Batcher {
       if (xid !== undefined) this.#options.onCommitted?.(xid, connection);
       const fenceErrorFor = createFenceCheck(kind, rows);
       const replies = kind.replies(rows, calls);
-      const refused = metered?.refusedAmong(rows);
+      const refused = metered.refusedAmong(rows);
       batch.forEach((pending, index) => {
         const reply =
           fenceErrorFor(pending) ??
@@ -234,7 +234,7 @@ export class Batcher {
         if (canRequeue(pending, failure) && !this.#closed) this.#queue.push(pending);
         else rejectCall(pending, failure);
     } finally {
-      metered?.release();
+      metered.release();
       vacate(slot);
       // Wait for the end of the tick, so that calls triggered by these responses join the next batch.
       this.#scheduleFlush();

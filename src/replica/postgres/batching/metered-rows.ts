@@ -8,6 +8,12 @@ const minChars = 1_024;
 const isLong = (column: unknown): column is string =>
   typeof column === 'string' && column.length >= minChars;
 
+function bytesOf(row: Row): number {
+  let bytes = 0;
+  for (const column of row) if (isLong(column)) bytes += heapBytesOfText(column);
+  return bytes;
+}
+
 /**
  * Charges the rows of one statement to the requests that asked for them. It drops those that do not fit as they arrive,
  * because a whole result can be larger than the heap.
@@ -26,22 +32,29 @@ export class MeteredRows {
   }
 
   readonly onRow = (row: unknown[]): void => {
-    let bytes = 0;
-    for (const column of row) if (isLong(column)) bytes += heapBytesOfText(column);
+    const bytes = this.#batch[0]?.kind.cells ? bytesOf(row) : 0;
     if (bytes === 0) return;
     this.#owners ??= this.#batch.flatMap((pending) => {
       const length = pending.kind.cells?.count?.(pending.call) ?? 1;
       return Array.from({ length }, (_, index) => [pending, index] as const);
     });
     const [pending, index = 0] = this.#owners[(row[0] as number) - 1] ?? [];
-    if (!pending?.meter || !pending.kind.cells) return;
-    const { meter, kind, call } = pending;
+    if (pending?.meter) this.#charge(row, pending, pending.meter, { index, bytes });
+  };
+
+  #charge(
+    row: unknown[],
+    pending: PendingCall,
+    meter: ReadMeter,
+    { index, bytes }: { index: number; bytes: number },
+  ): void {
+    const { kind, call } = pending;
     const name = kind.cells?.nameOf(call, this.#replica, index) ?? '';
     const copyBytes = pending.settled || isRefused(pending) ? undefined : meter.take(name, bytes);
     if (copyBytes !== undefined) return void this.#copies.push([meter, copyBytes]);
     row.forEach((column, at) => isLong(column) && (row[at] = null));
     (this.#dropped ??= new Map()).set(row, pending);
-  };
+  }
 
   /** Returns the calls that have lost a row. It takes the final rows, because a statement can be retried. */
   refusedAmong(rows: readonly Row[]): ReadonlySet<PendingCall | undefined> | undefined {
