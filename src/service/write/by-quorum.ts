@@ -33,7 +33,7 @@ import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import { toEntry } from '../entry.ts';
 import { policies } from '../policies.ts';
-import { existsError, notFoundError } from '../records/record-errors.ts';
+import { notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
 import { mayCreateByEdits } from './cascade-writes.ts';
 import { checkExistence, withKeptExpiry } from './evaluate.ts';
@@ -98,7 +98,7 @@ async function readAndStore(
   const found = isLookUp ? await lookUp(deps, write, route) : undefined;
   if (found?.repeated) return { ...found.repeated, isRepeated: true };
   const earlier = found && findEarlierCreation(write, found.cell);
-  if (earlier === 'taken') throw existsError({ keyspace: write.keyspace.name, key: key.ref.key });
+  if (earlier instanceof StoreError) throw earlier;
   if (earlier)
     return { ...(await read(deps, key, { ...route.plan, writeBack: true })), isRepeated: true };
   if (found && key.regions) checkCapacity(deps, write, found.cell);

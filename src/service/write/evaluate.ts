@@ -130,7 +130,7 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
   if (earlier)
     return retryable && earlier === 'repeated'
       ? { kind: 'answer', result: { applied: true, overwritten: 0, isRepeated: true } }
-      : refuse(existsError(refOf(before)), { isHidden: true });
+      : refuse(earlier === 'repeated' ? existsError(refOf(before)) : earlier, { isHidden: true });
   const refusal = checkExistence(write, before);
   if (refusal) return refusal;
   const change = completeChange(write, before, time);

@@ -1,12 +1,13 @@
 /** Applies the creation of a `@generated` ID at most once. See docs/internals/access-rules.md. */
-import { pastOf, visibleVersions, type Cell } from '../../causality/cell.ts';
+import { pastOf, visibleVersions, type Cell, type Sibling } from '../../causality/cell.ts';
 import { covers } from '../../causality/version-vector.ts';
 import { parseTransactionWriteId } from '../../causality/write-id.ts';
-import { badInput } from '../../errors.ts';
+import { badInput, StoreError } from '../../errors.ts';
 import { findChanged } from '../../json/equal.ts';
 import { creationDot } from '../../merging/document.ts';
 import { fixedFieldsOf } from '../../models/protected-fields.ts';
 import { toEntry } from '../entry.ts';
+import { existsError, recordName, type RecordRef } from '../records/record-errors.ts';
 import { createsGenerated } from '../records/record-write.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 
@@ -19,26 +20,38 @@ export const maxCreationAgeMs = maxCreationAgeDays * 86_400_000;
 
 /**
  * For a creation with a `@generated` ID, returns `repeated` if an earlier attempt was applied, even if the record has
- * been deleted since, and `taken` if an import has given the ID to another record.
+ * been deleted since, and CONFLICT if an import has given the ID to another record or has begun to.
  *
  * Throws BAD_USER_INPUT if the creation is so old that the tombstone of an earlier attempt may have been purged.
  */
 export function findEarlierCreation(
   write: PreparedWrite,
   cell: Cell,
-): 'repeated' | 'taken' | undefined {
-  const { record, change } = write;
+): 'repeated' | StoreError | undefined {
+  const { keyspace, key, record, change } = write;
   if (!record || !createsGenerated(record)) return undefined;
-  if (visibleVersions(cell).length === 0) {
+  const versions = visibleVersions(cell);
+  if (versions.length === 0) {
     checkAge(write);
     return undefined;
   }
-  if (!change.merging || covers(pastOf(cell), creationDot)) return 'repeated';
+  if (change.merging && covers(pastOf(cell), creationDot)) return 'repeated';
+  const ref = { keyspace: keyspace.name, key: key.ref.key };
+  if (versions.every(({ writeId, value }) => value === null && isReuseMarker(writeId)))
+    return unfinishedImportError(ref);
+  // An expired record counts, as a gateway whose clock is behind still sees it.
+  const { live } = toEntry(keyspace, ref.key, { cell, nowMs: 0 });
+  // Only a document's context shows whether a deleted record came from this creation.
+  if (live.length === 0 && !change.merging) return 'repeated';
   // An import may have brought this very record back.
-  const stored = storedValue(write, cell);
-  const isSame =
-    stored && change.value && !findChanged(fixedFieldsOf(record.shape), stored, change.value);
-  return isSame ? 'repeated' : 'taken';
+  const isSame = ({ value }: Sibling): boolean =>
+    !!value && !!change.value && !findChanged(fixedFieldsOf(record.shape), value, change.value);
+  return live.some(isSame) ? 'repeated' : existsError(ref);
+}
+
+function unfinishedImportError(ref: RecordRef): StoreError {
+  const message = `Cannot create ${recordName(ref)}: an import of a record with this ID has not finished. Run the import again, or use a new idempotencyKey, which gives another ID.`;
+  return new StoreError('CONFLICT', message, { ...ref });
 }
 
 function checkAge({ keyspace, record, startedUs }: PreparedWrite): void {
@@ -48,11 +61,6 @@ function checkAge({ keyspace, record, startedUs }: PreparedWrite): void {
     `Cannot create a ${keyspace.name}: its idempotencyKey dates from ${new Date(keyTimeMs).toISOString()} (limit ${maxCreationAgeDays} days ago), so an earlier attempt may have created a record that has been deleted since. To create it anyway, use a new idempotencyKey. If the key is new, correct the client's clock.`,
     'idempotencyKey',
   );
-}
-
-/** Returns the record even if it has expired, as a gateway whose clock is behind still sees it. */
-function storedValue({ keyspace, key }: PreparedWrite, cell: Cell): string | undefined {
-  return toEntry(keyspace, key.ref.key, { cell, nowMs: 0 }).live[0]?.value ?? undefined;
 }
 
 /**

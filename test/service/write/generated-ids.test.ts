@@ -34,14 +34,14 @@ const retitle = { kind: 'set', path: '/title', value: '"second"' };
 const takeSeat = edit({ kind: 'increment', path: '/seats', value: '1' });
 
 /** `eu` has a majority of all replicas. */
-async function open() {
+async function open(conflicts = 'MERGE') {
   const bench = new RegionBench({ eu: 3, us: 2 });
   const {
     regions: _,
     replicationFactor: __,
     ...settings
   } = targetFor(model, undefined, 3).settings;
-  const keyspace = await bench.keyspace('Post', settings);
+  const keyspace = await bench.keyspace('Post', { ...settings, conflicts });
   for (const assembled of bench.gateways.values())
     await bench.run(new Mirrors(assembled, { credentials: [], maxCutOffMs: 3_600_000 }).start());
   const placed = bench.gateways.get('eu').cluster.placeKey(keyspace, at.key);
@@ -177,11 +177,31 @@ describe('an import of a generated ID', () => {
     expect(await send('eu', write, undefined)).toMatchObject({ applied: true });
   });
 
+  test.each(['MERGE', 'SIBLINGS'])(
+    'that an older gateway has left unfinished makes the creation fail until it is repeated, with %s',
+    async (conflicts) => {
+      const { bench, placed, send, read } = await open(conflicts);
+      const writtenAtUs = Math.floor(bench.clock.nowMs()) * 1_000;
+      const dot = { actor: PI, counter: nextBallot(0, { number: 1, nowMs: bench.clock.nowMs() }) };
+      const marker = { dot, writeId: `import-${writtenAtUs}`, writtenAtUs, value: null };
+      const cell = { context: new Map([[PI, dot.counter]]), siblings: [marker] };
+      for (const { inner } of bench.replicas)
+        await joinInto(inner, { ...placed, cell }, { deadlineMs: Infinity });
+      for (const level of ['LOCAL_QUORUM', 'QUORUM', 'LINEARIZABLE'])
+        await expect(send('eu', creation, level)).rejects.toThrow(/an import .* has not finished/);
+      await send('eu', { ...importing, value: valueOf('ada') }, 'ALL');
+      await send('eu', creation, 'QUORUM');
+      expect(await read()).toMatchObject({ owner: 'ada' });
+    },
+  );
+
   test.each([
-    ['another record', 'bob', 'CONFLICT'],
-    ['the same record', 'ada', undefined],
-  ])('for %s is not replaced by the creation', async (_name, owner, code) => {
-    const { bench, send, read } = await open();
+    ['another record', 'MERGE', 'bob', 'CONFLICT'],
+    ['the same record', 'MERGE', 'ada', undefined],
+    ['another record', 'SIBLINGS', 'bob', 'CONFLICT'],
+    ['the same record', 'SIBLINGS', 'ada', undefined],
+  ])('for %s is not replaced by the creation, with %s', async (_name, conflicts, owner, code) => {
+    const { bench, send, read } = await open(conflicts);
     await send('eu', { ...importing, value: valueOf(owner) }, 'QUORUM');
     await send('eu', edit(retitle), 'ALL');
     await bench.clock.advance(1_000);
