@@ -8,11 +8,28 @@ export interface Generation {
   readonly created?: Dot;
 }
 
+/** The paths that one write left without a value, as fingerprints. See merging/removals. */
+export interface Removal {
+  /** The write's context. */
+  readonly seen: Readonly<Record<string, number>>;
+  readonly unset: readonly string[];
+  /** The members of objects that the write replaced as a whole. */
+  readonly replaced: readonly string[];
+}
+
+/** What a version stores about its document besides the parts. An older gateway's write drops it. */
+export interface Annotations extends Generation {
+  /** The latest first. */
+  readonly removals?: readonly Removal[];
+  /** The types of a record's counters, by path. An index has no model to look them up in. */
+  readonly counterTypes?: Readonly<Record<string, string>>;
+}
+
 /**
  * CRDT metadata that attributes each part of a MERGE document to a write (see src/merging). It is stored beside the
  * plain JSON value, and omitted if the whole value comes from the version's own write.
  */
-export interface StoredParts extends Generation {
+export interface StoredParts extends Annotations {
   /** The dots of the contributing writes. */
   readonly dots: readonly (readonly [actor: string, counter: number])[];
   /**

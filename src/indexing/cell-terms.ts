@@ -1,5 +1,6 @@
 import { ordinaryPart, pastOf, registerOf, type Cell, type Sibling } from '../causality/cell.ts';
 import { PI } from '../causality/dot.ts';
+import { storedTypesIn, withCountersInRange } from '../merging/counter-limits.ts';
 import { creationDot } from '../merging/document.ts';
 import { mergedVersions } from '../merging/merged-cell.ts';
 import { memoize } from '../runtime/memoize.ts';
@@ -68,5 +69,8 @@ export function listedVersions(
 function documentsOf(cell: Cell): readonly Sibling[] {
   const mayHideVersions = cell.siblings.length > 1 && registerOf(cell) !== undefined;
   const states = mayHideVersions ? [cell, ordinaryPart(cell)] : [cell];
-  return states.flatMap((state) => mergedVersions(state, 0).slice(0, 1));
+  const exact = states.flatMap((state) => mergedVersions(state, 0).slice(0, 1));
+  // An overflowed counter reads as its limit, unless a push has widened its type since.
+  const inRange = withCountersInRange(exact, cell.siblings, storedTypesIn(cell.siblings));
+  return [...new Set([...exact, ...inRange])];
 }

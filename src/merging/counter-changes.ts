@@ -1,20 +1,33 @@
 import { compareDots } from '../causality/dot.ts';
-import { distinctIncrements, isSameIncrement, latestReset, resetTotalOf } from './counter.ts';
+import {
+  distinctIncrements,
+  isSameIncrement,
+  latestReset,
+  resetParts,
+  resetTotalOf,
+} from './counter.ts';
 import { sumOf } from './decimal.ts';
 import type { DocumentEditor } from './editor.ts';
 import type { Part, PartOf } from './document.ts';
 
-/** Adds to the running total of the minting replica. */
-export function addToTotal(editor: DocumentEditor, at: string, amount: string): void {
+/** Adds to the running total of the minting replica. `foldedUpTo` is set if the amount is that of `once` parts. */
+export function addToTotal(
+  editor: DocumentEditor,
+  at: string,
+  amount: string,
+  foldedUpTo?: number,
+): void {
   const { dot } = editor.by;
   const partsHere = editor.at(at);
   const own = partsHere.find(
     (part): part is PartOf<'total'> => part.kind === 'total' && part.dot.actor === dot.actor,
   );
   const text = sumOf([own?.text ?? '0', amount]);
-  const next: Part = own
-    ? { ...own, dot, text }
-    : { at, dot, kind: 'total', text, from: dot.counter };
+  const [counter, sum] = own?.folded ?? [0, '0'];
+  const next: Part = {
+    ...(own ? { ...own, dot, text } : { at, dot, kind: 'total', text, from: dot.counter }),
+    ...(foldedUpTo && { folded: [Math.max(counter, foldedUpTo), sumOf([sum, amount])] }),
+  };
   editor.set(at, [...partsHere.filter((part) => part !== own), next]);
 }
 
@@ -40,8 +53,7 @@ export function addIdempotent(
  * Folds resets, and increments whose idempotency records have expired, into the minting replica's own totals. This is
  * safe because the document contains everything that this replica has minted.
  *
- * Until then, an increment stays separate so that a retry on another replica counts once. It survives a reset that is
- * concurrent with its folding.
+ * Until then, an increment stays separate so that a retry on another replica counts once.
  */
 export function compactCounters(editor: DocumentEditor): void {
   for (const at of [...editor.subtree('')]) {
@@ -68,7 +80,9 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
     at,
     remaining.filter((part) => !isDue(part)),
   );
-  if (counted.length > 0) addToTotal(editor, at, sumOf(counted.map(({ text }) => text)));
+  if (counted.length === 0) return;
+  const latest = Math.max(...counted.map((part) => part.dot.counter));
+  addToTotal(editor, at, sumOf(counted.map(({ text }) => text)), latest);
 }
 
 function foldResets(editor: DocumentEditor, at: string): void {
@@ -79,9 +93,9 @@ function foldResets(editor: DocumentEditor, at: string): void {
       const less = latestReset(part, partsHere);
       return [less && less !== part.less ? { ...part, dot, less } : part];
     }
-    if (part.kind !== 'taken' || !resetTotalOf(part, dot.actor)) return [part];
-    const others = Object.entries(part.totals).filter(([actor]) => actor !== dot.actor);
-    return others.length === 0 ? [] : [{ ...part, dot, totals: Object.fromEntries(others) }];
+    if (part.kind !== 'taken' || !(resetTotalOf(part, dot.actor) ?? part.once?.[dot.actor]))
+      return [part];
+    return resetParts({ at, dot }, part.totals, part.once ?? {});
   });
   editor.set(at, next);
 }

@@ -1,8 +1,8 @@
 import { formatDot, type Dot } from '../causality/dot.ts';
 import { covers, merge, type VersionVector } from '../causality/version-vector.ts';
 
-/** A replica's running total as a reset observed it. */
-export type SeenTotal = readonly [counter: number, total: string];
+/** A replica's running total as a reset observed it, and how much of it came from `once` parts, if that is known. */
+export type SeenTotal = readonly [counter: number, total: string, folded?: string];
 
 /**
  * An immutable piece of a document, identified by the dot of the write that created it. Its keys and `kind` values are
@@ -31,18 +31,26 @@ type Content =
   | { readonly kind: 'gone'; readonly text: string; readonly of: string }
   /**
    * The running total of the minting replica, which started at dot counter `from`. `less` is the amount observed by the
-   * latest reset that the replica knows of.
+   * latest reset that the replica knows of. `folded` has the latest dot counter and the sum of the `once` parts in it.
    */
   | {
       readonly kind: 'total';
       readonly text: string;
       readonly from: number;
       readonly less?: SeenTotal;
+      readonly folded?: readonly [counter: number, sum: string];
     }
   /** An increment with an idempotency key. It counts once, however many replicas minted it. */
   | { readonly kind: 'once'; readonly text: string; readonly id: string }
-  /** The totals that a reset observed, by actor. Newer values of those totals may still arrive. */
-  | { readonly kind: 'taken'; readonly totals: Readonly<Record<string, SeenTotal>> };
+  /**
+   * The totals that a reset observed, by actor. Newer values of those totals may still arrive. The reset also removed
+   * each actor's `once` parts up to the dot counter in `once`, which that actor may be folding into its total.
+   */
+  | {
+      readonly kind: 'taken';
+      readonly totals: Readonly<Record<string, SeenTotal>>;
+      readonly once?: Readonly<Record<string, number>>;
+    };
 
 export type PartOf<Kind extends Part['kind']> = Extract<Part, { readonly kind: Kind }>;
 

@@ -2,6 +2,7 @@ import { withoutSucceeded } from '../causality/attempts.ts';
 import type { Sibling } from '../causality/cell.ts';
 import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import { noOutcomes, type OutcomeRecord, type Outcomes } from '../causality/outcomes.ts';
+import type { Removal } from '../causality/stored-parts.ts';
 import { covers } from '../causality/version-vector.ts';
 import { parseRetryableId } from '../causality/write-id.ts';
 import { isSameIncrement } from './counter.ts';
@@ -14,10 +15,20 @@ import {
 } from './document.ts';
 import { elementsOf } from '../json/tree.ts';
 import type { Basis } from './put.ts';
+import { removalTest } from './removals.ts';
 import { nodesOf, viewOf, type Node } from './view.ts';
 
 /** Maps the dot of each duplicated attempt to all attempts of its write, earliest first. */
 type AttemptsByDot = ReadonlyMap<string, readonly Dot[]>;
+
+/** What the cell knows about earlier writes. */
+interface History {
+  readonly attempts: AttemptsByDot;
+  /** Reports whether a write that had seen the part left its path without a value. */
+  readonly isRemoved: (part: Part) => boolean;
+  /** Like `isRemoved`, except for a write that replaced the enclosing object. */
+  readonly isUnset: (part: Part) => boolean;
+}
 
 /** One of the concurrent documents of a key. */
 interface Side extends MergingDocument {
@@ -33,6 +44,7 @@ interface Side extends MergingDocument {
 export function joinAttempts(
   documents: readonly MergingDocument[],
   outcomes: Outcomes | undefined,
+  removals: readonly Removal[],
 ): MergingDocument {
   if (documents.length < 2) return documents[0] ?? emptyDocument;
   const attempts = duplicateAttempts(outcomes ?? noOutcomes);
@@ -44,7 +56,12 @@ export function joinAttempts(
   for (const part of documents.flatMap(({ parts }) => parts))
     if (part.kind === 'leaf' && sides.some((side) => hasUndone(side, part, attempts)))
       contested.add(part.at);
-  const { parts, seen } = joinSides(sides, contested, attempts);
+  const testOf = (...ways: Parameters<typeof removalTest>[1]) => {
+    const test = removalTest(removals, ways);
+    return ({ at, dot }: Part) => test(at, attempts.get(formatDot(dot)) ?? [dot]);
+  };
+  const history = { attempts, isRemoved: testOf('unset', 'replaced'), isUnset: testOf('unset') };
+  const { parts, seen } = joinSides(sides, contested, history);
   const marked = parts.map((part) =>
     part.kind === 'leaf' && contested.has(part.at) ? { ...part, isContested: true as const } : part,
   );
@@ -58,8 +75,9 @@ export function joinAttempts(
 function joinSides(
   sides: readonly Side[],
   contested: ReadonlySet<string>,
-  attempts: AttemptsByDot,
+  history: History,
 ): MergingDocument {
+  const { attempts, isUnset } = history;
   const joined = sides
     .map(({ parts, seen }): MergingDocument => ({
       parts: parts.filter((part) => !sides.some((side) => hasUndone(side, part, attempts))),
@@ -72,13 +90,15 @@ function joinSides(
   // Sorting puts an object before its members.
   for (const at of emptied.sort()) {
     if (filled.has(at)) continue;
-    const agreeing = sidesOfWinner(sides, at, attempts);
+    const agreeing = sidesOfWinner(sides, at, history);
     if (agreeing.length === 0) continue;
     const below = agreeing.map((side) => ({ ...side, parts: partsUnder(side.nodes.get(at)) }));
     const inner = new Set(
       below.flatMap((side) => side.parts.map(pathOf)).filter((path) => contested.has(path)),
     );
-    const { parts: held } = joinSides(below, inner, attempts);
+    // The winner undoes the writes that replaced it, and with them their removal of its members.
+    const within = joinSides(below, inner, { ...history, isRemoved: isUnset });
+    const held = within.parts.filter((part) => part.kind === 'taken' || !isUnset(part));
     for (const part of held) if (!filled.has(part.at)) parts.set(partId(part), part);
     for (const leaf of held.filter(isLeaf)) filled.add(leaf.at);
   }
@@ -89,7 +109,7 @@ function joinSides(
 function sidesOfWinner(
   sides: readonly Side[],
   at: string,
-  attempts: AttemptsByDot,
+  { attempts, isRemoved }: History,
 ): readonly Side[] {
   const leavesOf = ({ nodes }: Side) => nodes.get(at)?.parts.filter(isLeaf) ?? [];
   const accepts = (side: Side, leaf: Part): boolean =>
@@ -98,9 +118,9 @@ function sidesOfWinner(
       : !hasUndone(side, leaf, attempts);
   const successorsOf = (leaf: Part) =>
     sides.filter((side) => !accepts(side, leaf)).map(({ nodes }) => nodes.get(at)?.base);
-  const leaves = sides.flatMap(leavesOf);
+  const leaves = sides.flatMap(leavesOf).filter((leaf) => !isRemoved(leaf));
   const [winner] = withoutSucceeded(leaves, (leaf) =>
-    successorsOf(leaf).flatMap((base) => base ?? []),
+    successorsOf(leaf).flatMap((base) => (base && !isRemoved(base) ? base : [])),
   )
     .filter((leaf) => !successorsOf(leaf).includes(undefined))
     .sort((a, b) => compareDots(b.dot, a.dot));

@@ -1,5 +1,6 @@
 import { compareDots, type Dot } from '../causality/dot.ts';
-import type { Part, PartOf, SeenTotal } from './document.ts';
+import { resetOf } from './counter.ts';
+import type { Part, PartOf } from './document.ts';
 import { elementsOf, equalityKey, pathCharsIn, type JsonTree } from '../json/tree.ts';
 import { parentOf, childPath } from '../json/pointer.ts';
 import { checkPathChars } from './path-checks.ts';
@@ -75,27 +76,20 @@ export class DocumentEditor {
   }
 
   /**
-   * Removes matching parts. Removed counter totals are recorded in a `taken` part, because they may have changed on
+   * Removes matching parts. Removed increments are recorded in a `taken` part, because they may have changed on
    * their own replicas.
    */
   clear(paths: Iterable<string>, shouldRemove: (part: Part) => boolean = () => true): void {
     const { dot } = this.by;
     for (const at of [...paths]) {
-      const totals: Record<string, SeenTotal> = {};
-      const recordReset = (actor: string, seen: SeenTotal): void => {
-        // This replica's own total cannot change anywhere else.
-        if (actor !== dot.actor && seen[0] > (totals[actor]?.[0] ?? 0)) totals[actor] = seen;
-      };
-      const remaining = this.at(at).filter((part) => {
+      const [removed, remaining]: [Part[], Part[]] = [[], []];
+      for (const part of this.at(at)) {
         const isOwnReset = part.kind === 'taken' && compareDots(part.dot, dot) === 0;
-        if (!isOwnReset && !shouldRemove(part)) return true;
-        if (part.kind === 'total') recordReset(part.dot.actor, [part.dot.counter, part.text]);
-        if (part.kind === 'taken')
-          for (const [actor, seen] of Object.entries(part.totals)) recordReset(actor, seen);
-        return false;
-      });
-      const hasResets = Object.keys(totals).length > 0;
-      this.set(at, hasResets ? [...remaining, { at, dot, kind: 'taken', totals }] : remaining);
+        (isOwnReset || shouldRemove(part) ? removed : remaining).push(part);
+      }
+      const isCounter = removed.some(({ kind }) => ['total', 'once', 'taken'].includes(kind));
+      if (isCounter) remaining.push(...resetOf({ at, dot }, removed, remaining));
+      this.set(at, remaining);
     }
   }
 

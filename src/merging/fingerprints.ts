@@ -1,4 +1,6 @@
 import { hash } from 'node:crypto';
+import { memoize } from '../runtime/memoize.ts';
+import { sharesOf, type Share } from './counter.ts';
 import { isCountable } from './decimal.ts';
 import { elementsOf } from '../json/tree.ts';
 import type { Node } from './view.ts';
@@ -12,6 +14,11 @@ export interface DocumentFingerprints {
   readonly prints: string;
   /** Counter values by path. */
   readonly counts: Readonly<Record<string, string>>;
+  /**
+   * For each actor, its `Share` of each counter, in the order of `counts`: "5,,3 2". An older gateway's context has
+   * none.
+   */
+  readonly shares?: Readonly<Record<string, string>>;
 }
 
 /** The summary of an absent, deleted or expired document. */
@@ -23,17 +30,37 @@ const fingerprintChars = 8;
 export function fingerprintDocument(root: Node | undefined): DocumentFingerprints {
   const prints: string[] = [];
   const counts: Record<string, string> = {};
+  const counters: ReadonlyMap<string, Share>[] = [];
   const visit = (node: Node): void => {
     prints.push(fingerprintOf(node.at, node.kind === 'object' ? '{}' : node.text));
-    if (isCounter(node)) counts[node.at] = node.text;
+    if (isCounter(node)) {
+      counts[node.at] = node.text;
+      counters.push(sharesOf(node.parts));
+    }
     if (isSet(node))
       for (const element of elementsOf(node.text))
         prints.push(fingerprintOf(setElementPath(node.at), element));
     node.members.forEach(visit);
   };
   if (root) visit(root);
-  return { prints: prints.join(''), counts };
+  const actors = new Set(counters.flatMap((shares) => [...shares.keys()]));
+  const columnOf = (actor: string): string =>
+    counters.map((shares) => shares.get(actor)?.join(' ').replace(/ 0$/, '')).join(',');
+  const shares = Object.fromEntries([...actors].map((actor) => [actor, columnOf(actor)]));
+  return { prints: prints.join(''), counts, ...(actors.size > 0 && { shares }) };
 }
+
+/** Returns a lookup of what an actor had added to a counter, or undefined if the context does not say. */
+export const sharesIn = memoize(({ counts, shares }: DocumentFingerprints) => {
+  if (!shares) return undefined;
+  const positions = new Map(Object.keys(counts).map((at, position) => [at, position]));
+  const columns = new Map(Object.entries(shares).map(([actor, text]) => [actor, text.split(',')]));
+  return (at: string, actor: string): Share => {
+    const text = columns.get(actor)?.[positions.get(at) ?? -1];
+    const [total = '0', separate = '0'] = text ? text.split(' ') : [];
+    return [total, separate];
+  };
+});
 
 /** Returns a lookup of the positions at which a context lists a text at a path. Only list elements can have several. */
 export function positionsIn({
@@ -65,6 +92,6 @@ export function isCounter({ kind, base, parts }: Node): boolean {
   return isSum && parts.some((part) => part.kind === 'total' || part.kind === 'once');
 }
 
-function fingerprintOf(at: string, text: string): string {
+export function fingerprintOf(at: string, text: string): string {
   return hash('sha1', `${at}\0${text}`, 'base64url').slice(0, fingerprintChars);
 }

@@ -26,7 +26,8 @@ export function documentOf(
   versions: readonly Sibling[],
   { outcomes }: Pick<Cell, 'outcomes'> = {},
 ): MergingDocument {
-  const joined = joinAttempts(versions.map(decodeDocument), outcomes);
+  const removals = versions.flatMap(({ parts }) => parts?.removals ?? []);
+  const joined = joinAttempts(versions.map(decodeDocument), outcomes, removals);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
   if (restartedAtUs === 0) return joined;
   // Resets are retained, because the totals they subtract from may still arrive.

@@ -1,6 +1,7 @@
 import { covers, withDot, type VersionVector } from '../causality/version-vector.ts';
-import { addToTotal, compactCounters } from './counter-changes.ts';
-import { differenceOf, isCountable } from './decimal.ts';
+import { compactCounters } from './counter-changes.ts';
+import { removeReadCount } from './counter-reset.ts';
+import { isCountable } from './decimal.ts';
 import { DocumentEditor, partsOf, type EditContext } from './editor.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { pathCharsIn, parseTree } from '../json/tree.ts';
@@ -80,8 +81,8 @@ function removeOmitted(
     if (submitted.has(at)) continue;
     const node = nodes.get(at);
     const wasCounterRead = node !== undefined && isReadCounter(node, args);
-    editor.clear([at], (part) => part.kind !== 'taken' && (wasCounterRead || hasSeen(part)));
-    if (wasCounterRead) reapplyLaterIncrements(editor, node, basis);
+    if (basis && wasCounterRead) removeReadCount(editor, node, { basis, hasSeen });
+    else editor.clear([at], (part) => part.kind !== 'taken' && hasSeen(part));
   }
 }
 
@@ -97,30 +98,19 @@ function putLeaf(
   // Of the leaves that the writer did not see, only the visible one is retained as a conflict.
   const isOld = (part: Part): boolean => part.kind === 'leaf' && part !== node?.base;
   const paths = text === '{}' ? [at] : editor.subtree(at);
-  editor.clear(
-    paths,
-    (part) => hasSeen(part) || (part.at === at && (wasCounterRead || isOld(part))),
-  );
+  const keepsIncrements = basis !== undefined && wasCounterRead && isCountable(text);
+  editor.clear(paths, (part) => {
+    if (part.at !== at) return hasSeen(part);
+    return !keepsIncrements && (hasSeen(part) || wasCounterRead || isOld(part));
+  });
+  if (keepsIncrements) removeReadCount(editor, node, { basis, hasSeen });
   editor.add({ at, dot: editor.by.dot, kind: 'leaf', text });
-  if (wasCounterRead && isCountable(text)) reapplyLaterIncrements(editor, node, basis);
 }
 
-/**
- * Reports whether the basis records the counter value that the writer read. If so, the totals are replaced and later
- * increments are reapplied.
- */
+/** Reports whether the basis records the counter value that the writer read. If so, later increments stay. */
 function isReadCounter(node: Node, { basis, hasSeen }: PutContext): boolean {
   const wasRead = basis !== undefined && Object.hasOwn(basis.counts, node.at);
   return wasRead && isCounter(node) && (!node.base || hasSeen(node.base));
-}
-
-function reapplyLaterIncrements(
-  editor: DocumentEditor,
-  { at, text }: Node,
-  basis: Basis | undefined,
-): void {
-  const later = differenceOf(text, basis?.counts[at] ?? text);
-  if (later !== '0') addToTotal(editor, at, later);
 }
 
 /** Reports whether the path already has this value, unless a counter reached it through concurrent increments. */

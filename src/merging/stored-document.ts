@@ -1,6 +1,6 @@
 import type { Sibling } from '../causality/cell.ts';
 import { compareDots, formatDot, PI, type Dot } from '../causality/dot.ts';
-import type { Generation, StoredParts } from '../causality/stored-parts.ts';
+import type { Annotations, StoredParts } from '../causality/stored-parts.ts';
 import { withDot, emptyVector } from '../causality/version-vector.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { parseTree, type JsonTree } from '../json/tree.ts';
@@ -52,7 +52,7 @@ function dotAt(stored: StoredParts | undefined, write: number): Dot | undefined 
 export function encodeDocument(
   { parts }: Pick<MergingDocument, 'parts'>,
   ownDot: Dot,
-  generation: Generation = {},
+  annotations: Annotations = {},
 ): Pick<Sibling, 'value' | 'parts'> {
   const { root, lost } = viewOf(parts);
   const dots = new Map<string, { readonly index: number; readonly dot: Dot }>();
@@ -80,14 +80,15 @@ export function encodeDocument(
   const [first] = runs;
   const isOwn = runs.length === 1 && first?.[0] === 0 && areAllSameDot(dots.values(), ownDot);
   const value = root ? textOf(root) : null;
-  if (more.length === 0 && (isOwn || !root) && !generation.created) return { value };
+  const isAnnotated = annotations.created ?? annotations.removals;
+  if (more.length === 0 && (isOwn || !root) && !isAnnotated) return { value };
   const stored: StoredParts = {
     dots: [...dots.values()].map(({ dot }) => [dot.actor, dot.counter]),
     runs,
     ...(more.length > 0 ? { more } : {}),
     ...(lost.length > 0 ? { hasLost: true } : {}),
     ...(more.some(changesList) ? { exactLists: true } : {}),
-    ...generation,
+    ...annotations,
   };
   return { value, parts: stored };
 }

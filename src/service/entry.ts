@@ -7,13 +7,14 @@ import {
   type Cell,
   type Sibling,
 } from '../causality/cell.ts';
+import { withCountersInRange } from '../merging/counter-limits.ts';
 import { mergedRecord, mergedVersions } from '../merging/merged-cell.ts';
 import { detached } from '../runtime/detached.ts';
 import { memoize } from '../runtime/memoize.ts';
 import { detachedSibling, detachedVector } from './cache/sizes.ts';
 import type { Keyspace } from './keyspaces/keyspace.ts';
 import { policies } from './policies.ts';
-import { withCountersInRange } from './records/counter-range.ts';
+import { scalarTypesIn } from './records/counter-range.ts';
 import { resolutions } from './resolution.ts';
 import type { ConsistencyOptions, Entry } from './store.ts';
 
@@ -27,7 +28,7 @@ export function toEntry(
   if (policies[keyspace.conflicts].merges) {
     const { model } = keyspace;
     const merged = model
-      ? withCountersInRange(model, recordOf(cell), cell.siblings)
+      ? withCountersInRange(recordOf(cell), cell.siblings, scalarTypesIn(model))
       : documentOf(cell);
     // The first version carries the expiry of the whole document.
     const isExpired = (merged[0]?.expiresAtMs ?? Infinity) <= nowMs;

@@ -6,6 +6,7 @@ import {
   type Sibling,
 } from '../../causality/cell.ts';
 import type { Attempts } from '../../causality/outcomes.ts';
+import type { TypeAt } from '../../merging/counter-limits.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Basis } from '../../merging/put.ts';
 
@@ -18,6 +19,7 @@ export interface DocumentSchema {
   readonly fixedFields?: readonly string[];
   /** The fields that a gateway sets to the time of the write. */
   readonly timeFields?: readonly string[];
+  readonly typeAt?: TypeAt;
   /** If true, the write deletes the record that `checkBefore` has found, even if its first read missed it. */
   readonly deletesRecord?: boolean;
   /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */

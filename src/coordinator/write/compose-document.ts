@@ -18,6 +18,7 @@ import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import { childPath } from '../../json/pointer.ts';
 import { memberTexts } from '../../json/source.ts';
+import { counterTypesOf } from '../../merging/counter-limits.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
@@ -28,6 +29,7 @@ import { inWrittenOrder } from '../../merging/member-order.ts';
 import { documentOf, hasRoot, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
 import { checkPathChars } from '../../merging/path-checks.ts';
 import { applyPut } from '../../merging/put.ts';
+import { nextRemovals } from '../../merging/removals.ts';
 import { encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';
 
@@ -187,7 +189,11 @@ export function documentVersion(
     merging,
     isEmpty && value !== null ? mint.dot : undefined,
   );
-  const next = encodeDocument(after, mint.dot, generation);
+  const next = encodeDocument(after, mint.dot, {
+    ...generation,
+    ...nextRemovals(versions, cell.outcomes, { before, after, dot: by.dot }),
+    ...counterTypesOf(after, schema?.typeAt),
+  });
   checkDocument(merging, { ...after, previous, value: next.value });
   const text = next.value && inWrittenOrder(next.value, { previous, edits, value });
   const version = {

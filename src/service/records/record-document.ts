@@ -20,7 +20,7 @@ import {
   type Members,
   type Misfit,
 } from '../../models/validation/misfit.ts';
-import { nearsRange } from './counter-range.ts';
+import { nearsRange, scalarTypesIn } from './counter-range.ts';
 import { existsError, notFoundError, recordName, type RecordRef } from './record-errors.ts';
 import type { RecordWrite } from './record-write.ts';
 import { countedText, withStoredElements } from './removed-members.ts';
@@ -40,6 +40,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
     fixedFields: fixedFieldsOf(shape),
     deletesRecord: action === 'delete',
     timeFields: timeFieldsOf(shape),
+    typeAt: scalarTypesIn(shape),
     checkBefore(before, isRetry) {
       // Another attempt of this write may be what created or deleted the record.
       if (isRetry && action !== 'update') return;

@@ -9,7 +9,12 @@ const sdl = `
     createdAt: DateTime! @createdAt
     updatedAt: DateTime! @updatedAt
   }
-  type Score @model { id: ID!  name: String  points: Int! @counter  weight: Float! @counter  plain: Int }`;
+  type Score @model
+    @index(name: "byPoints", fields: ["points"])
+    @index(name: "byWeight", fields: ["weight"])
+    @index(name: "byPlain", fields: ["plain", "points"]) {
+    id: ID!  name: String  points: Int! @counter  weight: Float! @counter  plain: Int
+  }`;
 
 test('the times of an acknowledged creation stay when an attempt that reached one replica returns', () =>
   withModels(sdl, async ({ world, run, there }) => {
@@ -51,6 +56,9 @@ test.each([
       const { data } = await run(`{ score(id: "s", consistency: ALL) { ${field} }
         get(keyspace: "Score", key: "s") { entry { current { value } } } }`);
       expect(data.get.entry.current.value[field]).toBe(data.score[field]);
+      const equal = `{ ${field}: { eq: ${data.score[field]} } }`;
+      const found = await run(`{ scores(where: ${equal}) { nodes { id } } }`);
+      expect(found).toMatchObject({ data: { scores: { nodes: [{ id: 's' }] } } });
       return data.score[field];
     };
     await whileSplit(world, async () => {

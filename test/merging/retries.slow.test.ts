@@ -14,13 +14,15 @@ const writes = {
   title: (n) => ({ edits: [set('/title', n)], sets: ['title'] }),
   member: (n) => ({ edits: [set('/place/x', n)], sets: ['x'] }),
   object: (n) => ({ edits: [set('/place', { x: n, y: n, [`z${n}`]: n })], sets: ['x', 'y'] }),
+  extra: (n) => ({ edits: [set('/place/z1', n)] }),
+  unsetExtra: () => ({ edits: [{ kind: 'unset', path: '/place/z1', value: '' }] }),
   list: () => ({ edits: [set('/tags', start.tags)], clears: ['added'] }),
   add: (n) => ({ edits: [{ kind: 'add', path: '/tags', value: `${n}` }] }),
   remove: () => ({ edits: [{ kind: 'remove', path: '/tags', value: '"a"' }] }),
   increment: (n) => ({ edits: [{ kind: 'increment', path: '/likes', value: `${100 ** n}` }] }),
   reset: () => ({ edits: [set('/likes', 0)], clears: ['likes'] }),
   unset: () => ({ edits: [{ kind: 'unset', path: '/title', value: '' }], clears: ['title'] }),
-  put: (n) => ({ value: { ...start, title: n }, hasContext: true, puts: 'title' }),
+  put: (n) => ({ value: { ...start, title: n }, read: created, puts: 'title' }),
   overwrite: (n) => ({
     value: { ...start, title: n, place: { x: n, y: n } },
     sets: ['title', 'x', 'y'],
@@ -44,11 +46,9 @@ const schema = {
   checkResult() {},
 };
 
-function documentChange({ edits = 'PUT', value = null, hasContext = false }) {
-  const basis = hasContext
-    ? { seen: created.context, ...documentFingerprints(created) }
-    : undefined;
-  const isWhole = !hasContext && value !== null;
+function documentChange({ edits = 'PUT', value = null, read }) {
+  const basis = read ? { seen: read.context, ...documentFingerprints(read) } : undefined;
+  const isWhole = !read && value !== null;
   return {
     value: value && JSON.stringify(value),
     merging: { edits, basis, isWhole, schema, maxValueBytes: 1e6, keyspace: 'k' },
@@ -141,9 +141,9 @@ describe('attempts of several writes to a document, in any order', () => {
         if (name.startsWith('z') || (value === undefined && clearing(name).length > 0)) continue;
         const setters = sent.filter((n) => writeOf(n).sets?.includes(name));
         const putters = sent.filter((n) => writeOf(n).puts === name);
-        // A document does not record whether a retried value was unset or replaced by another retried value.
-        const retried = sent.filter((n) => saw.get(n).length > 1);
-        const replacers = retried.length > 1 ? setters : [...setters, ...clearing(name)];
+        const replacers = [...setters, ...clearing(name)];
+        if (value !== undefined)
+          expect(clearing(name).filter((m) => saw.get(m).flat().includes(value))).toEqual([]);
         const last = [...setters, ...putters].filter(
           (n) => skewUs > 0 || !replacers.some((m) => follows(m, n)),
         );
@@ -170,11 +170,83 @@ describe('attempts of several writes to a document, in any order', () => {
     expect(record.place).toEqual({ x: 1, y: 1, z1: 1 });
   });
 
+  test.each([
+    ['another write replaces it', inTurn([1, 3, 2], [2, 1]), 2],
+    ['both values were unset', inTurn([1, 3, 2], [2, 4, 1]), undefined],
+    [
+      'a concurrent value takes its place',
+      [...inTurn([2, 1], [1, 3]), { write: 3, replica: 1, hears: 1 }],
+      2,
+    ],
+  ])('a retried value that was unset does not return after %s', (_, history, title) => {
+    expect(playDocument(history, ['title', 'title', 'unset', 'unset']).record.title).toBe(title);
+  });
+
+  test('a member that was unset does not return with its retried object', () => {
+    const { record } = playDocument(inTurn([1, 3, 2], [2, 1]), ['object', 'object', 'unsetExtra']);
+    expect(record.place).toEqual({ x: 1, y: 1 });
+  });
+
+  test('a member that an object has replaced does not return', () => {
+    const { record } = playDocument(inTurn([1, 3, 2], [2, 1]), ['extra', 'extra', 'object']);
+    expect(record.place.z1).toBe(2);
+  });
+
   test('a retry does not undo a later edit from a gateway whose clock is behind', () => {
     const title = (n) => ({ ...documentChange(writes.title(n)), ...keyed(n) });
     const replaced = mint(mint(created, 'a', 50, title(1)), 'b', 40, title(2));
     const [{ value }] = mergedRecord(join(replaced, mint(created, 'c', 60, title(1))), 0);
     expect(JSON.parse(value).title).toBe(2);
+  });
+});
+
+describe('puts that change a counter', () => {
+  const increments = fc.array(
+    fc.record({ replica: fc.nat(2), hears: fc.nat(2), hasKey: fc.boolean() }),
+    { maxLength: 5 },
+  );
+  const puts = fc.array(
+    fc.record({ replica: fc.nat(2), hears: fc.subarray([0, 1, 2]), write: fc.nat(1) }),
+    { minLength: 1, maxLength: 3 },
+  );
+
+  test('count each increment that their writer has not seen once', () => {
+    const property = (before, after, puts, expires) => {
+      let cells = [created, created, created];
+      let count = 0;
+      const write = (replica, hears, change) => {
+        const cell = hears.map((other) => cells[other]).reduce(join, cells[replica]);
+        count += 1;
+        cells[replica] = mint(cell, `r${replica}`, count * 10, { writeId: `w${count}`, ...change });
+      };
+      const add = ({ replica, hears, hasKey }) => {
+        const edits = [{ kind: 'increment', path: '/likes', value: `${2 ** count}` }];
+        write(replica, [hears], { ...documentChange({ edits }), ...(hasKey && keyed(count)) });
+      };
+      before.forEach(add);
+      const read = cells.reduce(join);
+      // The next write on a replica then moves its increments into its total.
+      if (expires) cells = cells.map(({ outcomes: _, ...cell }) => cell);
+      after.forEach(add);
+      cells = cells.map((cell) => join(cell, { ...read, outcomes: undefined }));
+      const put = documentChange({ value: { ...start, likes: 1e6 }, read });
+      for (const { replica, hears, write: n } of puts)
+        write(replica, hears, { ...put, ...keyed(100 + n) });
+      const { likes } = JSON.parse(mergedRecord(cells.reduce(join), 0)[0].value);
+      expect(likes).toBe(1e6 + 2 ** (before.length + after.length) - 2 ** before.length);
+    };
+    fc.assert(fc.property(increments, increments, puts, fc.boolean(), property), { numRuns });
+  });
+
+  test('do not subtract what another write has removed already', () => {
+    const add = (value) => ({ edits: [{ kind: 'increment', path: '/likes', value }] });
+    const apply = (cell, write, n) =>
+      mint(cell, 'a', 10 * n, { ...documentChange(write), writeId: `w${n}` });
+    const read = apply(created, add('5'), 1);
+    const unset = apply(read, { edits: [{ kind: 'unset', path: '/likes', value: '' }] }, 2);
+    const put = { value: { ...start, likes: 100 }, read };
+    const [{ value }] = mergedRecord(apply(apply(unset, add('1'), 3), put, 4), 0);
+    expect(JSON.parse(value).likes).toBe(101);
   });
 });
 
