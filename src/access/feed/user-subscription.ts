@@ -119,6 +119,7 @@ class UserSubscription implements Watcher {
   /** The source's cursor of the last event that was handled. */
   #cursor: string;
   #isInSnapshot: boolean;
+  #isOpen = false;
   #endsWithGap = false;
   #hasFailed = false;
   /** Events and view changes are handled one at a time, in order. */
@@ -137,7 +138,8 @@ class UserSubscription implements Watcher {
 
   /**
    * Holds the opening bookmark until the view is seeded, so that it knows every key that the client reads later. It also
-   * waits until no gateway has earlier rules, because no gap would correct a read under those.
+   * waits until no gateway has earlier rules, because no gap would correct a read under those, and until the
+   * lookups are followed.
    */
   async start(needsGap: boolean): Promise<void> {
     await this.view.seed().catch((error: unknown) => {
@@ -149,6 +151,12 @@ class UserSubscription implements Watcher {
     const waitMs = rulesSpreadMs - Math.max(0, clock.nowMs() - rulesChangedAtMs);
     if (waitMs > 0) await clock.sleep(waitMs);
     this.#adopt(this.view);
+    if (!this.#hasFailed) {
+      const { stop, started } = this.#deps.views.watch(this);
+      this.#stopWatching = stop;
+      await started;
+    }
+    this.#isOpen = true;
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     const { after } = this.#opened.args;
     this.#push({
@@ -157,11 +165,11 @@ class UserSubscription implements Watcher {
     });
     if (needsGap) this.#pushGap(gapReasons.resumed);
     if (this.#hasFailed) return;
-    this.#stopWatching = this.#deps.views.watch(this);
     this.#pump().catch((error: unknown) => this.#fail(error));
   }
 
   onPolled(mayHaveChanged: (keyspace: string) => boolean): void {
+    if (!this.#isOpen) return;
     const nowMs = this.#deps.coordinator.clock.monotonicMs();
     if (this.view.isOutdated) return this.#queueRefresh();
     if (this.view.untrackedKeyspaces.some(mayHaveChanged)) {
@@ -171,11 +179,6 @@ class UserSubscription implements Watcher {
     }
     const reason = this.#gaps.due(nowMs);
     if (reason !== undefined) this.#pushGap(reason);
-  }
-
-  onInterrupted(): void {
-    this.#gaps.repeatAfter(this.#deps.coordinator.clock.monotonicMs());
-    this.#pushGap(gapReasons.changed);
   }
 
   async #pump(): Promise<void> {
@@ -307,6 +310,7 @@ class UserSubscription implements Watcher {
 
   /** Ends the subscription if the view has been evicted, or when it is. */
   #adopt(view: View): void {
+    view.keyspacesWithoutFeed = this.view.keyspacesWithoutFeed;
     this.view = view;
     view.onEvicted = () => {
       this.#fail(evictedError());

@@ -1,22 +1,22 @@
 import { StoreError } from '../../errors.ts';
 import type { Feed } from '../../feed/change-event.ts';
+import { keyspacesDecidingReads } from '../../rules/lookup-effects.ts';
 import type { Cancel } from '../../runtime/clock.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import type { Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
-import { ChangeHints } from './change-hints.ts';
+import { ChangeHints, type StatesOf } from './change-hints.ts';
 import type { View } from './view.ts';
 
 export interface Watcher {
   readonly view: View;
   /** Called after every poll. `mayHaveChanged` reports changes to a looked-up keyspace since the previous one. */
   onPolled(mayHaveChanged: (keyspace: string) => boolean): void;
-  /** Called if a lookup has changed and changed back. The client may have read in between. */
-  onInterrupted(): void;
 }
 
 const pollMs = 400;
+const noStates: StatesOf = () => [];
 
 /** Notices when the rules or lookups of quiet subscriptions change. The subscriptions to one keyspace share a poll. */
 export class ViewWatch {
@@ -29,17 +29,18 @@ export class ViewWatch {
     this.#feed = feed;
   }
 
-  watch(watcher: Watcher): Cancel {
+  /** `started` resolves once no change of a lookup can pass unnoticed. */
+  watch(watcher: Watcher): { readonly stop: Cancel; readonly started: Promise<void> } {
     const { tenant, name } = watcher.view.request.keyspace;
     const id = `${tenant}/${name}`;
     const poll = this.#polls.get(id) ?? new KeyspacePoll(this.#deps, this.#feed, { tenant, name });
     this.#polls.set(id, poll);
-    poll.watchers.add(watcher);
-    return () => {
+    const stop = (): void => {
       if (!poll.watchers.delete(watcher) || poll.watchers.size > 0) return;
       poll.stop();
       this.#polls.delete(id);
     };
+    return { stop, started: poll.add(watcher) };
   }
 }
 
@@ -61,6 +62,13 @@ class KeyspacePoll {
     this.#loop = repeat({ clock, log, name: 'access', everyMs: pollMs }, () => this.#poll());
   }
 
+  async add(watcher: Watcher): Promise<void> {
+    this.watchers.add(watcher);
+    const keyspaces = [...keyspacesDecidingReads(watcher.view.request.rules)];
+    await Promise.all(keyspaces.map((keyspace) => this.#hintsOf(keyspace).started));
+    watcher.view.keyspacesWithoutFeed = this.#keyspacesWithoutFeed();
+  }
+
   stop(): void {
     this.#loop.stop();
     for (const hints of this.#hints.values()) hints.close();
@@ -69,6 +77,7 @@ class KeyspacePoll {
   async #poll(): Promise<void> {
     const { directory, lookupReader, coordinator } = this.#deps;
     const { tenant, name } = this.#keyspace;
+    const states = new Map([...this.#hints].map(([other, hints]) => [other, hints.takeStates()]));
     // A failed read changes no view. Events are not delivered on old lookups in any case.
     const [keyspace, reads = []] = await Promise.all([
       Promise.resolve(directory.findRecent(tenant, name)).catch(ignoreUnavailable),
@@ -78,15 +87,19 @@ class KeyspacePoll {
     this.#lastPollMs = coordinator.clock.monotonicMs();
     const latest = byId(reads);
     const mayHaveChanged = (other: string) => this.#hintsOf(other).mayHaveChangedSince(sinceMs);
-    const hasReturned = (lookup: Lookup) =>
-      this.#hintsOf(lookup.keyspace).hasReturnedSince(lookup, sinceMs);
+    const withoutFeed = this.#keyspacesWithoutFeed();
     for (const watcher of this.watchers) {
-      if (watcher.view.request.lookups.values().some(hasReturned)) watcher.onInterrupted();
+      watcher.view.keyspacesWithoutFeed = withoutFeed;
+      watcher.view.compareStates((lookup) => (states.get(lookup.keyspace) ?? noStates)(lookup.key));
       // The feed itself reports a dropped keyspace.
       if (keyspace) watcher.view.compare(keyspace, latest);
       watcher.onPolled(mayHaveChanged);
     }
     if (this.watchers.size > 0) for (const hints of this.#hints.values()) hints.maintain();
+  }
+
+  #keyspacesWithoutFeed(): readonly string[] {
+    return [...this.#hints].flatMap(([keyspace, { isLive }]) => (isLive ? [] : keyspace));
   }
 
   #dueLookups(): readonly Lookup[] {
@@ -97,20 +110,12 @@ class KeyspacePoll {
     return due;
   }
 
-  /** All views have the same rules, except for a moment after a change, which causes a gap anyway. */
-  #mayRead(member: string): boolean {
-    const [watcher] = this.watchers;
-    const { rules = [] } = watcher?.view.request.keyspace ?? {};
-    return rules.some(({ when }) => when?.includes(member));
-  }
-
   #hintsOf(keyspace: string): ChangeHints {
     let hints = this.#hints.get(keyspace);
     if (hints) return hints;
-    const subscribe = () => this.#feed.subscribe({ tenant: this.#keyspace.tenant }, { keyspace });
-    hints = new ChangeHints(this.#deps.coordinator.clock, subscribe, (member) =>
-      this.#mayRead(member),
-    );
+    const subscribe = () =>
+      this.#feed.subscribe({ tenant: this.#keyspace.tenant }, { keyspace, reportsSkipped: true });
+    hints = new ChangeHints(this.#deps.coordinator.clock, subscribe);
     this.#hints.set(keyspace, hints);
     return hints;
   }

@@ -4,10 +4,12 @@ import { badInput, StoreError } from '../../errors.ts';
 import { evictedError, type FeedMemory, type Holding } from '../../feed/feed-memory.ts';
 import { VisibleKeys } from '../../feed/live/visible-keys.ts';
 import type { Verdict } from '../../rules/decide.ts';
+import { hasSameEffect } from '../../rules/lookup-effects.ts';
+import type { LookupResult } from '../../rules/scope.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import type { Entry } from '../../service/store.ts';
 import { heapBytesOf, LookupMemory } from '../lookups/lookup-memory.ts';
-import type { Lookup } from '../lookups/lookup-reader.ts';
+import { lookupId, type Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
 import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
@@ -47,6 +49,8 @@ export class View {
   readonly id: string;
   /** Called if the gateway needs the memory of the view's lookups. The view is then unusable. */
   onEvicted: (() => void) | undefined;
+  /** The looked-up keyspaces in which a reread is the only way to notice a change. */
+  keyspacesWithoutFeed: readonly string[] = [];
   readonly #watched: Watched;
   readonly #candidates: readonly Candidate[];
   readonly #visible = new VisibleKeys();
@@ -59,6 +63,10 @@ export class View {
   #chargedLookups = 0;
   #isEvicted = false;
   #isOutdated = false;
+  /** True if the user may have had other access, and read under it, however the next view turns out. */
+  #isInterrupted = false;
+  /** The latest version of the keyspace that was compared. */
+  #version: number;
 
   /** Throws BAD_USER_INPUT if a list of keys needs too many lookups. The caller must close the view. */
   static async open(request: UserRequest, watched: Watched, memory?: FeedMemory): Promise<View> {
@@ -87,6 +95,7 @@ export class View {
         ? allowsEveryKey(candidates)
         : candidates.every(({ isDecided }) => isDecided);
     this.id = idOf(candidates);
+    this.#version = request.keyspace.version ?? 0;
     this.#watched = watched;
     this.#candidates = candidates;
     this.#scheduled = new ScheduledKeys(request);
@@ -121,7 +130,7 @@ export class View {
   }
 
   get isOutdated(): boolean {
-    return this.#isOutdated;
+    return this.#isOutdated || this.#isInterrupted;
   }
 
   /** The keyspaces in which the view may depend on lookups that it has not recorded. */
@@ -187,6 +196,7 @@ export class View {
 
   /** Returns true only if it is certain. Both views must be seeded, and have the same ID. */
   showsSameKeysAs(other: View): boolean {
+    if (other.#isInterrupted) return false;
     if (this.isDecided) return true;
     return this.request.rules === other.request.rules && this.#visible.equals(other.#visible);
   }
@@ -199,6 +209,12 @@ export class View {
   /** Marks the view as outdated if the rules, the time or the given reads of its lookups have changed it. */
   compare(keyspace: Keyspace, reads: ReadonlyMap<string, Lookup>): void {
     const { request } = this;
+    const { version = 0, rulesChangedAtMs } = keyspace;
+    // A version that the view has not seen may have had yet other rules.
+    if (version > this.#version + 1 && rulesChangedAtMs !== request.keyspace.rulesChangedAtMs)
+      this.#isInterrupted = true;
+    this.#version = Math.max(this.#version, version);
+    if (reads.size > 0) this.compareStates((known) => this.#statesSince(known, reads));
     const isSame =
       ruleSetOf(keyspace) === request.rules &&
       shapeTextOf(keyspace) === shapeTextOf(request.keyspace) &&
@@ -206,6 +222,22 @@ export class View {
       (!this.#readsTime || this.#hasSamePlan());
     if (!isSame) this.#isOutdated = true;
     if (reads.size > 0) this.#charge();
+  }
+
+  /** Interrupts the view if a lookup has had a state that matters to this user, or one that is not known. */
+  compareStates(statesOf: (known: Lookup) => readonly LookupResult[] | undefined): void {
+    const { request } = this;
+    const hasKeptEffect = (known: Lookup): boolean | undefined =>
+      statesOf(known)?.every((state) =>
+        hasSameEffect(request.rules, request, known.keyspace, [known.result, state]),
+      );
+    this.#isInterrupted ||= !request.lookups.values().every(hasKeptEffect);
+  }
+
+  #statesSince(known: Lookup, reads: ReadonlyMap<string, Lookup>): LookupResult[] | undefined {
+    const latest = reads.get(lookupId(known));
+    if (!latest || latest.readMs < known.readMs || latest.writeIds === known.writeIds) return [];
+    return this.keyspacesWithoutFeed.includes(known.keyspace) ? undefined : [latest.result];
   }
 
   /**
@@ -224,7 +256,7 @@ export class View {
       due.length === 0 ? [] : await deps.lookupReader.readSince(caller.tenant, due, seenMs);
     this.compare(keyspace, byId(reads));
     const old = [...lookups.values()].filter(({ readMs }) => nowMs - readMs > maxLookupAgeMs);
-    if (old.length === 0 || this.#isOutdated) return;
+    if (old.length === 0 || this.isOutdated) return;
     this.compare(keyspace, byId(await deps.lookupReader.getOrRead(caller.tenant, old)));
   }
 

@@ -18,6 +18,8 @@ export interface Lookup extends KeyRef {
   readonly result: LookupResult;
   /** The `shapeTextOf` the keyspace, whose defaults are part of the result. Undefined after an error. */
   readonly shapeText?: string;
+  /** Differs after any write to the key, even one that restores its value. Undefined after an error. */
+  readonly writeIds?: string;
   /** The start of the read, in monotonic time. The result includes every write acknowledged by a quorum before it. */
   readonly readMs: number;
   /** When the first of the key's versions expires, in Unix milliseconds. */
@@ -207,12 +209,13 @@ export class LookupReader {
 }
 
 function toLookup(entry: Entry, readMs: number): Lookup {
-  const { keyspace, key, live } = entry;
+  const { keyspace, key, cell, live } = entry;
   return {
     keyspace: keyspace.name,
     key,
     result: lookupResultOf(entry),
     shapeText: shapeTextOf(keyspace),
+    writeIds: cell.siblings.map(({ writeId }) => writeId).join(),
     readMs,
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };
