@@ -363,7 +363,9 @@ function outputTooLargeError(limit: number): StoreError {
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
 }
 
-function responseTooLargeError(limit: number, used: number): StoreError {
+/** Rounds the size down, because it includes members that a user may not see. */
+function responseTooLargeError(limit: number, bytes: number): StoreError {
+  const used = Math.max(limit + 1, bytes - (bytes % 1_048_576));
   const message = `Response is too large: at least ${used} bytes of values (limit ${limit}). Request fewer entries at a time.`;
   const details = { limit, used, retryable: false };
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, details));
