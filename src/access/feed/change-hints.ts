@@ -76,7 +76,9 @@ export class ChangeHints {
   /** Returns the states that were reported since the last call. A reread would miss those that have ended. */
   takeStates(): StatesOf {
     const [states, hasLost] = [this.#states, this.#hasLostStates];
-    [this.#states, this.#stateChars, this.#hasLostStates] = [new Map(), 0, false];
+    this.#states = new Map();
+    this.#stateChars = 0;
+    this.#hasLostStates = false;
     return (key) => (hasLost || states.get(key) === null ? undefined : (states.get(key) ?? []));
   }
 
