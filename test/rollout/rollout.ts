@@ -10,6 +10,7 @@ import {
   waitForOldSessions,
   type BackupContext,
 } from './backups.ts';
+import { CascadeChecks } from './cascades.ts';
 import { checkDetected, checkRefusal, checkSame } from './checks.ts';
 import { ClientChecks } from './client/client-checks.ts';
 import {
@@ -46,6 +47,7 @@ export async function runRollout(options: RolloutOptions): Promise<void> {
     state.load.add(gateway);
     const newBackup = await runSideBySide(state, gateway);
     await state.clients?.checkSideBySide(state.old, gateway);
+    await state.cascades?.checkSideBySide(state.old, gateway);
     await tryFeatures(state, gateway);
     await finishUpgrade(state, gateway);
     await checkBackups(state, newBackup);
@@ -83,6 +85,7 @@ async function runOldRelease(options: RolloutOptions) {
   const trials: Trial[] = [];
   for (const feature of features) trials.push(await prepareTrial(old, feature));
   const clients = await ClientChecks.prepare(report, old, oldRelease, oldLevel);
+  const cascades = await CascadeChecks.prepare(report, old, oldLevel);
   const oldBackup = hasBackups(oldLevel)
     ? await backUp(deployment, oldRelease, join(directory, 'old.backup'))
     : undefined;
@@ -104,6 +107,7 @@ async function runOldRelease(options: RolloutOptions) {
     oldBackup,
     load,
     clients,
+    cascades,
     allReplicas,
   };
 }
@@ -175,6 +179,10 @@ async function finishUpgrade(state: State, gateway: Gateway): Promise<void> {
   await old.stop();
   await waitForOldSessions(deployment);
   report.section('After the old gateway has stopped');
+  await state.cascades?.checkAfterUpgrade(gateway, () =>
+    deployment.serve('rollback', state.oldRelease, { replicas }),
+  );
+  await waitForOldSessions(deployment);
   const newer = state.trials.filter(({ level }) => level > oldLevel);
   for (const trial of newer) {
     await report.check(`works: ${trial.name}`, () => trial.expectSuccess(gateway));
