@@ -10,9 +10,6 @@ import {
 import type { Model } from './model.ts';
 import { slotsOf } from './slots.ts';
 
-/** A removed member may still write for this long, in nanoseconds. */
-const revocationNs = 2e9;
-
 /** Requires that no response or event shows what the rules hid when it was written, and that no denied write succeeds. */
 export function checkSecrecy(model: Model): readonly string[] {
   return model.subjects.flatMap((subject) => [
@@ -53,9 +50,8 @@ function findRemovedFields({ history }: Model, subject: Subject, view: View): re
 }
 
 function findIntrusion(model: Model, subject: Subject, write: Write): readonly string[] {
-  const { user, acknowledged } = write;
+  const { user, start, acknowledged } = write;
   if (!acknowledged || user === server || user === subject.owner) return [];
-  const start = write.start - revocationNs;
   if (model.mayBeMember(user, subject, { start, end: acknowledged.end, level: 'QUORUM' }))
     return [];
   return [`${nameOf(subject)} accepted ${describeWrite(write)}, although that user was no member`];

@@ -83,7 +83,7 @@ async function follow(team: Team, subject: Subject): Promise<void> {
   end();
 }
 
-/** Removes a member whose access a gateway has just looked up, and at once edits a record that they keep reading. */
+/** Removes a member whose access a gateway has just looked up, and at once edits a record that they keep using. */
 async function removeMember(team: Team, subject: Subject): Promise<void> {
   const { app } = team;
   const { client } = app;
@@ -98,7 +98,8 @@ async function removeMember(team: Team, subject: Subject): Promise<void> {
   await peek();
   await app.insist(change({ remove: [guest] }));
   await app.submit(client.update(app.writer(subject.owner), subject, team.edit(subject)));
-  await Promise.all([peek(), peek(), app.think(400)]);
+  const intrusion = client.update(app.writer(guest), subject, team.edit(subject));
+  await Promise.all([peek(), peek(), intrusion.attempt(gateway), app.think(400)]);
   end();
   if (app.chance(0.8)) await app.submit(change({ add: [guest] }));
 }
