@@ -21,23 +21,11 @@ export function removeReadCount(editor: DocumentEditor, node: Node, reader: Read
   const { at, parts } = node;
   const { basis, hasSeen } = reader;
   const { dot } = editor.by;
-  const shareOf = sharesIn(basis);
-  const unfolded = sharesOf(
-    parts.filter(({ dot }) => dot.counter <= (basis.seen.get(dot.actor) ?? 0)),
-  );
   const kept = new Set(parts.filter((part) => part.kind === 'once' && !hasSeen(part)));
   const totals: Record<string, SeenTotal> = {};
   let own: Part | undefined;
-  for (const total of parts) {
-    if (total.kind !== 'total' || hasSeen(total) || !shareOf) continue;
+  for (const { total, less } of grownTotals(node, reader)) {
     const { actor } = total.dot;
-    const read = readAmountOf(total, shareOf(at, actor), {
-      seenCounter: basis.seen.get(actor) ?? 0,
-      unfolded: unfolded.get(actor)?.[1] ?? '0',
-    });
-    const reset = latestReset(total, parts);
-    const less = read && read[0] > (reset?.[0] ?? 0) ? read : reset;
-    if (differenceOf(total.text, less?.[1] ?? '0') === '0') continue;
     if (actor === dot.actor) own = { ...total, dot, ...(less && { less }) };
     else kept.add(total);
     if (less) totals[actor] = less;
@@ -46,11 +34,33 @@ export function removeReadCount(editor: DocumentEditor, node: Node, reader: Read
   editor.clear([at], (part) => !kept.has(part));
   if (own) editor.add(own);
   // If nothing that the writer saw is left, another write may have removed it.
-  if (shareOf && !parts.some((part) => part.kind !== 'taken' && hasSeen(part))) return;
+  if (basis.shares && !parts.some((part) => part.kind !== 'taken' && hasSeen(part))) return;
   // Something is missing if the context has no shares, or if another actor has folded its attempt of a seen increment.
   const later = differenceOf(node.text, basis.counts[at] ?? node.text);
   const missing = differenceOf(later, counterValue(editor.at(at)) ?? '0');
   if (missing !== '0') addToTotal(editor, at, missing);
+}
+
+/** Returns the totals that have increments which the writer has not read, each with the amount to subtract. */
+function grownTotals(
+  { at, parts }: Node,
+  { basis, hasSeen }: Reader,
+): readonly { total: PartOf<'total'>; less: SeenTotal | undefined }[] {
+  const shareOf = sharesIn(basis);
+  if (!shareOf) return [];
+  const seenOf = (actor: string): number => basis.seen.get(actor) ?? 0;
+  const unfolded = sharesOf(parts.filter(({ dot }) => dot.counter <= seenOf(dot.actor)));
+  return parts.flatMap((total) => {
+    if (total.kind !== 'total' || hasSeen(total)) return [];
+    const { actor } = total.dot;
+    const read = readAmountOf(total, shareOf(at, actor), {
+      seenCounter: seenOf(actor),
+      unfolded: unfolded.get(actor)?.[1] ?? '0',
+    });
+    const reset = latestReset(total, parts);
+    const less = read && read[0] > (reset?.[0] ?? 0) ? read : reset;
+    return differenceOf(total.text, less?.[1] ?? '0') === '0' ? [] : { total, less };
+  });
 }
 
 /** Returns the part of a total that the writer has read, which includes the `once` parts that were folded into it since. */
