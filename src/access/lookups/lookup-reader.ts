@@ -1,4 +1,4 @@
-import type { Sibling } from '../../causality/cell.ts';
+import { unreplacedVersions, type Sibling } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import { recordTypeOf } from '../../models/record-type.ts';
 import { JsonInput } from '../../rules/json-input.ts';
@@ -215,7 +215,9 @@ function toLookup(entry: Entry, readMs: number): Lookup {
     key,
     result: lookupResultOf(entry),
     shapeText: shapeTextOf(keyspace),
-    writeIds: cell.siblings.map(({ writeId }) => writeId).join(),
+    writeIds: unreplacedVersions(cell)
+      .map(({ writeId }) => writeId)
+      .join(),
     readMs,
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };
