@@ -80,17 +80,19 @@ export function prepareContent(
     const message = `Model ${shape.name} uses ${keyspace.conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
     throw badInput(message, 'context');
   }
-  const content = record
-    ? { value: whole, edits }
-    : {
-        value: value && withDistinctSets(shape, value),
-        edits: edits?.map((edit) => withDistinctSet(shape, edit)),
-      };
+  const content = record ? { value: whole, edits } : withoutRepeats(shape, given);
   if (!isProtected(shape)) return content;
   return {
     value: content.value,
     edits: content.edits && completeEdits(shape, content.edits, nowMs),
     protection: { shape, author },
+  };
+}
+
+function withoutRepeats(shape: RecordShape, { value, edits }: Content): Content {
+  return {
+    value: value && withDistinctSets(shape, value),
+    edits: edits?.map((edit) => withDistinctSet(shape, edit)),
   };
 }
 
