@@ -7,6 +7,8 @@ export const patternLimits = {
   length: 500,
   /** Instructions of the compiled program. A repetition such as `{100}` multiplies them. */
   size: 1_000,
+  /** The characters in the ranges of a pattern that ignores case. Compiling looks up the case of each one. */
+  foldedChars: 500_000,
   /** Per write. Each character of a value, and its end, costs as many steps as the pattern has instructions. */
   steps: 2_000_000,
 } as const;
@@ -30,6 +32,28 @@ const cache = new LRUCache<string, PatternResult>({ max: 500, memoMethod: compil
 /** Compiles a pattern in RE2 syntax, or returns it from a cache. */
 export function compilePattern(source: string): PatternResult {
   return cache.memo(source);
+}
+
+export function isCompiled(source: string): boolean {
+  return cache.has(source);
+}
+
+const patternChar = String.raw`\\x\{[\da-fA-F]+\}|\\x[\da-fA-F]{2}|\\?[^]`;
+const charOrRange = new RegExp(`(${patternChar})(?:-(${patternChar}))?`, 'gu');
+/** No later code point has a case. */
+const lastCased = 0x1e943;
+
+/** Estimates `patternLimits.foldedChars` without compiling. Any hyphen counts as a range. */
+export function countFoldedChars(source: string): number {
+  if (!/\(\?[a-zA-Z]*i/.test(source)) return 0;
+  const codeOf = (char: string): number =>
+    /^\\x./.test(char)
+      ? Number.parseInt(char.replace(/[\\x{}]/g, ''), 16)
+      : (char.replace(/^\\(?=[^])/, '').codePointAt(0) ?? 0);
+  let count = 0;
+  for (const [, low = '', high] of source.matchAll(charOrRange))
+    if (high) count += Math.max(0, Math.min(codeOf(high), lastCased) - codeOf(low));
+  return count;
 }
 
 function compile(source: string): PatternResult {

@@ -1,4 +1,8 @@
 import { describe, expect, jest, test } from '@jest/globals';
+import { compileInSteps } from '../../../src/graphql/models/compile/compile-schema.ts';
+import { isCompiled } from '../../../src/models/validation/pattern.ts';
+import { inTurn } from '../../../src/service/records/validation-turns.ts';
+import { baseSchema } from '../../graphql/models/support.ts';
 import { executeSync, getIntrospectionQuery, parse } from 'graphql';
 import { validateDocument } from '../../../src/graphql/documents/documents.ts';
 import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
@@ -141,6 +145,28 @@ test('a large schema is built in slices, once for concurrent requests', async ()
   const [source, options] = build.mock.calls[0];
   build.mockRestore();
   expect([...TenantSchema.build(source, options)].length).toBeGreaterThan(500);
+});
+
+test('patterns are compiled one at a time, for a push and for the first write', async () => {
+  const patterns = (name) => times(30, (n) => `^${name}{${n}}$`);
+  const sdlOf = (name) =>
+    `type P @model { id: ID! ${patterns(name)
+      .map((one, n) => `f${n}: ID @check(pattern: "${one}")`)
+      .join(' ')} }`;
+  const compiled = (name) => patterns(name).filter(isCompiled).length;
+  const counts = Array.from(compileInSteps(sdlOf('x'), baseSchema), () => compiled('x'));
+  expect(new Set(counts).size).toBe(31);
+
+  const { shape } = pushedSchema(sdlOf('x')).compiled.models[0];
+  const model = JSON.parse(JSON.stringify(shape).replaceAll('^x{', '^y{'));
+  let nowMs = 0;
+  const turns = [];
+  const clock = {
+    monotonicMs: () => (nowMs += 100),
+    endOfTick: (resume) => setImmediate(() => (turns.push(compiled('y')), resume())),
+  };
+  expect(await inTurn(clock, { model }, () => compiled('y'))).toBe(30);
+  expect(new Set(turns).size).toBe(30);
 });
 
 describe('an event of a subscription', () => {

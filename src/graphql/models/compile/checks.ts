@@ -5,8 +5,13 @@ import { namedTypeOf } from '../../../models/field-types.ts';
 import type { Bounds, ExactScalarName, Field, FieldCheck } from '../../../models/model.ts';
 import { checkBounds } from '../../../models/validation/field-errors.ts';
 import { intRange } from '../../../models/validation/misfit.ts';
-import { compilePattern, patternLimits } from '../../../models/validation/pattern.ts';
+import {
+  compilePattern,
+  countFoldedChars,
+  patternLimits,
+} from '../../../models/validation/pattern.ts';
 import { parseExactLiteral } from '../../exact-scalars.ts';
+import type { Steps } from '../../../runtime/time-slices.ts';
 import type { Declarations, FieldDeclaration } from './declarations.ts';
 import { findDirective, stringArgument, type Directive } from './directives.ts';
 import { schemaLimits } from './limits.ts';
@@ -182,6 +187,9 @@ function checkPattern(directive: Directive, problems: Problems): void {
   } else if (/^\/\^|[^\\]\$\/[a-z]*$/.test(value)) {
     const hint = 'Remove the slashes around it. To ignore case, start it with (?i).';
     problems.add(node, 'The pattern is written as a JavaScript literal.', hint);
+  } else if (countFoldedChars(value) > patternLimits.foldedChars) {
+    const message = `The pattern ignores case in too many wide ranges (limit ${patternLimits.foldedChars} characters in all).`;
+    problems.add(node, message, String.raw`Remove (?i), or use a class such as \\pL.`);
   } else {
     const result = compilePattern(value);
     if ('syntaxError' in result) {
@@ -205,6 +213,18 @@ function checkMessage(directive: Directive, problems: Problems): void {
     const message = `The message is too long: ${value.length} characters (limit ${schemaLimits.messageLength}).`;
     problems.add(node, message, 'Shorten it.');
   }
+}
+
+/** Fills the cache of patterns ahead of `checkPattern`, which cannot pause. */
+export function* compilePatterns({ objects }: Declarations): Steps<void> {
+  for (const { fields } of objects.values())
+    for (const { directives } of fields.values()) {
+      const { value = '' } = stringArgument(findDirective(directives, 'check'), 'pattern') ?? {};
+      if (value === '' || value.length > patternLimits.length) continue;
+      if (countFoldedChars(value) > patternLimits.foldedChars) continue;
+      if ('excessiveSize' in compilePattern(value)) return;
+      yield;
+    }
 }
 
 /** Warns of patterns without an anchor, whose authors usually expect them to describe the whole value. */

@@ -12,7 +12,7 @@ import { removedNamesAfter } from '../evolution/removed-names.ts';
 import { finish, type Steps } from '../../../runtime/time-slices.ts';
 import { printApi } from './api/print-api.ts';
 import { withCascades } from './cascades.ts';
-import { warnOfPatterns } from './checks.ts';
+import { compilePatterns, warnOfPatterns } from './checks.ts';
 import { checkCollisions } from './collisions.ts';
 import type { Declarations, DeclaredModel, ObjectDeclaration } from './declarations.ts';
 import { readDefaults } from './defaults.ts';
@@ -69,6 +69,7 @@ export function* compileInSteps(
     if (document && checkSize(document, problems)) {
       yield;
       const declarations = readDeclarations(document, problems);
+      yield* compilePatterns(declarations);
       const declared = readModels(declarations, baseSchema, problems);
       yield;
       checkForgottenModels(declared, declarations, problems);

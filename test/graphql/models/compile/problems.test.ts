@@ -125,6 +125,11 @@ const cases = {
     [task('n: ID @check(pattern: »"/^a$/i")'), 'Remove the slashes'],
     [task(`n: ID @check(pattern: »"${'a'.repeat(501)}")`), 'limit 500'],
     [task('n: ID @check(pattern: »"^.{1,900}$")'), 'too complex'],
+    [task(`n: ID @check(pattern: »"(?i)${'[B-😀]'.repeat(5)}")`), 'too many wide ranges'],
+    [
+      task(`n: ID @check(pattern: »"(?si:[${'\\\\x80-\\\\x{10FFFF}'.repeat(5)}])")`),
+      'too many wide ranges',
+    ],
     [task(times(101, (i) => `f${i}: ID ${i === 100 ? '»' : ''}@check(pattern: "^a")`)), 'patterns'],
     [task('n: Int @check(min: 1) @default(value: »0)'), 'fails the @check of "n"'],
     [task('n: [ID] @check(minLength: 1) @default(value: »["a", ""])'), '"n[1]": Must not be empty'],
