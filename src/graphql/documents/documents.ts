@@ -1,7 +1,5 @@
 import {
-  getNamedType,
   GraphQLError,
-  GraphQLFloat,
   isInputObjectType,
   isLeafType,
   Kind,
@@ -76,8 +74,8 @@ const documentTime = { minChars: 512, charsPerMs: 100, maxMs: 30 };
 /** graphql-js counts the lines for each location in an error, so the errors of a longer document have none. */
 const maxLocatedLines = 2_000;
 
-const rules: readonly ValidationRule[] = specifiedRules.map((rule) =>
-  rule === ValuesOfCorrectTypeRule ? valuesOfCorrectType : rule,
+const rules: readonly ValidationRule[] = specifiedRules.flatMap((rule) =>
+  rule === ValuesOfCorrectTypeRule ? [valuesOfCorrectType, floatsInRange] : rule,
 );
 
 export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): Documents {
@@ -225,8 +223,6 @@ function explainAbort(error: GraphQLError): GraphQLError {
   return new GraphQLError(message, { extensions: { field: 'query', limit } });
 }
 
-type Visit = (node: IntValueNode | FloatValueNode) => void;
-
 /** Wraps `ValuesOfCorrectTypeRule` so that an invalid literal is BAD_USER_INPUT, like an invalid variable. */
 function valuesOfCorrectType(context: Parameters<ValidationRule>[0]): ReturnType<ValidationRule> {
   const taggingContext = Object.create(context, {
@@ -240,16 +236,24 @@ function valuesOfCorrectType(context: Parameters<ValidationRule>[0]): ReturnType
     taggingContext.reportError(error);
     return false; // skips the value, which would get a less helpful error
   };
-  const rule = ValuesOfCorrectTypeRule(taggingContext) as Record<'IntValue' | 'FloatValue', Visit>;
-  // graphql-js reads such a literal as Infinity, which JSON would store as null.
-  const checkNumber = (node: IntValueNode | FloatValueNode): void => {
-    rule[node.kind](node);
-    if (getNamedType(context.getInputType()) !== GraphQLFloat || Number.isFinite(+node.value))
+  return Object.assign(ValuesOfCorrectTypeRule(taggingContext), { Argument });
+}
+
+/** graphql-js reads a literal such as 1e999 as Infinity, which JSON would store as null. */
+function floatsInRange(context: Parameters<ValidationRule>[0]): ReturnType<ValidationRule> {
+  const check = (node: IntValueNode | FloatValueNode): void => {
+    if (Number.isFinite(Number(node.value))) return;
+    if (
+      context
+        .getInputType()
+        ?.toString()
+        .replace(/[[\]!]/g, '') !== 'Float'
+    )
       return;
     const message = `Float cannot represent a number beyond ±${Number.MAX_VALUE}.`;
-    taggingContext.reportError(new GraphQLError(message, { nodes: node }));
+    context.reportError(withCode(new GraphQLError(message, { nodes: node }), 'BAD_USER_INPUT'));
   };
-  return { ...rule, Argument, IntValue: checkNumber, FloatValue: checkNumber };
+  return { IntValue: check, FloatValue: check };
 }
 
 /** Explains a range that was given to an index argument that takes one value. */
