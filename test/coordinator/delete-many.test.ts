@@ -123,23 +123,20 @@ test('rejects a level below the keyspace minimum before deleting anything', asyn
 
 test.each([
   ['deleteRange', { first: 500 }],
-  ['deleteMany', { keys: names(150) }],
-] as const)('%s at ONE needs a majority only to keep a session', async (method, selection) => {
-  for (const conflicts of ['SIBLINGS', 'LAST_WRITE_WINS', 'MERGE']) {
-    const bench = await benchWith(names(150), { conflicts });
-    const remove = (session?: string) =>
-      bench.run(
-        bench.store[method](me, { keyspace: 'd', ...selection }, { level: 'ONE', session }),
-      );
-    const { session } = await bench.run(bench.store.get(me, { keyspace: 'd', key: 'x' }, {}));
-    for (const replica of bench.replicas.slice(1)) replica.all('down');
-    expect(await remove()).toMatchObject({ deleted: 150, failed: [] });
-
-    const items = names(150).map((key) => ({ key, value: '2' }));
-    await bench.run(bench.store.putMany(me, { keyspace: 'd', items }, { level: 'ONE' }));
-    expect((await remove(session).catch(() => ({ deleted: 0 }))).deleted).toBe(0);
-  }
-});
+  ['deleteMany', { keys: names(60) }],
+] as const)(
+  'a large %s at ONE needs the majority that its token relies on',
+  async (method, selection) => {
+    for (const reached of [1, 2]) {
+      const bench = await benchWith(names(60));
+      for (const replica of bench.replicas.slice(reached)) replica.all('down');
+      const { deleted } = await bench
+        .run(bench.store[method](me, { keyspace: 'd', ...selection }, { level: 'ONE' }))
+        .catch(() => ({ deleted: 0 }));
+      expect(deleted).toBe(reached === 1 ? 0 : 60);
+    }
+  },
+);
 
 test('a session does not see a range that it has deleted', async () => {
   const bench = await benchWith(names(60));

@@ -7,7 +7,6 @@ import { keyspaceNotFound } from '../keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../levels.ts';
 import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
-import { reserveFor } from '../sessions/session-size.ts';
 import type {
   Call,
   Caller,
@@ -67,10 +66,9 @@ export async function deleteMany(
   const nearby = replicas === undefined ? undefined : await read({ level: undefined, replicas });
   const found = nearby?.entries.every(isDecidedByOverlap) ? nearby : await read();
   return deleteEntries(store, caller, {
-    keyspace,
+    keyspace: args.keyspace,
     entries: found.entries.filter(({ live }) => live.length > 0),
-    consistency: options(),
-    afterRead: found.session,
+    consistency: { ...options(), session: found.session },
   });
 }
 
@@ -107,10 +105,9 @@ export async function deleteRange(
     const batch =
       found &&
       (await deleteEntries(store, caller, {
-        keyspace,
+        keyspace: args.keyspace,
         entries: found.edges.map(({ entry }) => entry),
-        consistency: options(),
-        afterRead: found.session,
+        consistency: { ...options(), session: found.session },
       }).catch(ignoreAfterProgress(deleted)));
     if (!batch)
       return { deleted, failed: [], session: session ?? '', hasNextPage: true, endCursor: after };
@@ -147,31 +144,13 @@ function resumeCursor(
   return firstFailed >= 0 ? edges[firstFailed - 1]?.cursor : (endCursor ?? edges.at(-1)?.cursor);
 }
 
-interface Deletion {
-  readonly keyspace: Keyspace;
-  readonly entries: readonly Entry[];
-  /** The caller's options, with the caller's own session token if there is one. */
-  readonly consistency: ConsistencyOptions;
-  /** The session token of the read that found the entries. */
-  readonly afterRead: string;
-}
-
-/** A token raises a batch that is too large to list to a majority. Only a caller who uses a session needs that. */
-function sessionFor({ keyspace, entries, consistency, afterRead }: Deletion): string | undefined {
-  const usesSession =
-    consistency.session !== undefined ||
-    levels[writeLevelOf(keyspace, consistency)].floor !== 'none';
-  const keys = entries.map(({ key }) => key);
-  return usesSession || reserveFor(keyspace, keys) ? afterRead : undefined;
-}
-
 /** Deletes each entry with the context it was read with, so that newer versions survive. */
 async function deleteEntries(
   store: DeletionStore,
   caller: Caller,
-  deletion: Deletion,
+  args: { keyspace: string; entries: readonly Entry[]; consistency: ConsistencyOptions },
 ): Promise<DeleteManyResult> {
-  const { keyspace, entries, consistency } = deletion;
+  const { keyspace, entries, consistency } = args;
   const items = entries.map((entry) => {
     // `overwrite` bypasses `strictContext`, because the caller passed no context to check.
     return {
@@ -181,11 +160,7 @@ async function deleteEntries(
       overwrite: true,
     };
   });
-  const { results, session } = await store.putMany(
-    caller,
-    { keyspace: keyspace.name, items },
-    { ...consistency, session: sessionFor(deletion) },
-  );
+  const { results, session } = await store.putMany(caller, { keyspace, items }, consistency);
   const failed = results.filter((item) => 'error' in item);
   return { deleted: results.length - failed.length, failed, session };
 }
@@ -214,21 +189,13 @@ async function startRequest(
   };
 }
 
-function writeLevelOf(
-  { defaultWriteLevel }: Keyspace,
-  { level, replicas }: ConsistencyOptions,
-): LevelName {
-  return level ?? (replicas === undefined ? defaultWriteLevel : 'QUORUM');
-}
-
 /** Returns the level of the read that precedes a deletion: the write's level, raised to the minimum read level. */
 function readLevelFor(
-  keyspace: Keyspace,
-  consistency: ConsistencyOptions,
+  { defaultWriteLevel, minimumReadLevel }: Keyspace,
+  { level, replicas }: ConsistencyOptions,
   path?: 'range',
 ): Pick<ConsistencyOptions, 'level' | 'replicas' | 'maxStalenessMs'> {
-  const { minimumReadLevel } = keyspace;
-  const writeLevel = writeLevelOf(keyspace, consistency);
+  const writeLevel: LevelName = level ?? (replicas === undefined ? defaultWriteLevel : 'QUORUM');
   const read =
     levels[writeLevel].strength < levels[minimumReadLevel].strength ? minimumReadLevel : writeLevel;
   // Ranges do not support LINEARIZABLE. The individual deletions still use it.
