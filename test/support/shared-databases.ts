@@ -40,7 +40,7 @@ async function refuseFault(): Promise<never> {
   );
 }
 
-function withDatabase(server: string, database: string): string {
+export function withDatabase(server: string, database: string): string {
   const url = new URL(server);
   url.pathname = `/${database}`;
   return url.href;
