@@ -95,8 +95,9 @@ test('every kind of write succeeds, and applies once, if its round trip exceeds 
 test('control: a write whose client waits only for mintMs fails', async () => {
   const store = await openDistantStore();
   const write = store.put(me, { ...at('hurried'), value: '1' }, { timeoutMs: mintMs });
+  // The code is OVERLOADED if the deadline passes while the write still waits for a connection.
   await expect(write).rejects.toMatchObject({
-    code: expect.stringMatching(/^(WRITE_UNCERTAIN|QUORUM_UNAVAILABLE)$/),
+    code: expect.stringMatching(/^(WRITE_UNCERTAIN|QUORUM_UNAVAILABLE|OVERLOADED)$/),
   });
 });
 
