@@ -120,14 +120,20 @@ describe('a watched list', () => {
         }
       }
     `;
+    // The read that follows the subscription starts with two rows loaded, and must still keep all five.
+    const reread = ada.device.hold('QuoratePage');
     const list = ada.watch(query, { boardId: board.boardId });
     await list.shows('cd');
+    await reread.arrived;
     await list.query.fetchMore({
       variables: { before: list.data().tasksByBoard.pageInfo.startCursor },
     });
     await list.shows('abcd');
     await board.update('e', { rank: 25 });
     await list.shows('abecd');
+    reread.release();
+    await until(() => expect(ada.device.named('QuoratePage').length).toBeGreaterThanOrEqual(3));
+    expect(list.titles()).toBe('abecd');
     await board.update('a', { rank: null });
     await list.shows('becd');
     expect(list.data().tasksByBoard.edges.map(({ node }) => node.title)).toEqual(

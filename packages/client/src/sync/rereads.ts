@@ -157,11 +157,17 @@ export class Rereads<Value> {
     const { data, source } = this.#deps;
     const { spec } = list;
     const startedAtMs = Date.now();
-    const loaded = list.edge && !list.isWindow ? data.confirmedRows(list) : [];
+    const loadedRows = () => (list.edge && !list.isWindow ? data.confirmedRows(list) : []);
+    let [loaded, edge] = [loadedRows(), list.edge];
+    const lastLoaded = () => {
+      // The application may load another page meanwhile, which this read must not cut off.
+      if (list.edge !== edge) [loaded, edge] = [loadedRows(), list.edge];
+      return loaded.at(-1);
+    };
     const maxRows = Math.max(spec.pageSize, maxPageSize);
     const wanted = Math.max(list.minRows, loaded.length);
     let all = await source.readPage(list, { ...spec, pageSize: Math.min(wanted, maxRows) });
-    while (all.hasMore && wanted > 0 && !isEnough(list, all, loaded.at(-1))) {
+    while (all.hasMore && wanted > 0 && !isEnough(list, all, lastLoaded())) {
       const missing = wanted - all.rows.length;
       const pageSize = Math.min(missing > 0 ? missing : spec.pageSize, maxRows);
       const page = await source.readPage(list, continuing(spec, all.lastCursor, pageSize));
