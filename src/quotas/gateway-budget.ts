@@ -136,8 +136,8 @@ export class GatewayBudget {
     return Math.floor(this.#limits.bytes * workspaceShare);
   }
 
-  openWorkspace(holder?: ByteHolder): Workspace {
-    return new Workspace(this.reserve(holder), this.maxWorkBytes * memoryPerByte);
+  openWorkspace(holder?: ByteHolder, maxBytes = this.maxWorkBytes * memoryPerByte): Workspace {
+    return new Workspace(this.reserve(holder), maxBytes);
   }
 
   /** Throws OVERLOADED if the holder may not take more bytes. Pass `adding` for a piece that can be large. */

@@ -1,8 +1,9 @@
+import { StoreError, withoutStack } from '../errors.ts';
 import { ReadMeter, type ReadMemory } from '../replica/read-meter.ts';
 import { toStore } from '../service/store-layer.ts';
 import type { Call, Store } from '../service/store.ts';
 import type { Admission } from './admission.ts';
-import { ResponseMeter } from './gateway-budget.ts';
+import { memoryPerByte, ResponseMeter } from './gateway-budget.ts';
 
 /** Runs a request, and charges the cells that it reads from the replicas to its caller. */
 export function withReadMeter<Result>(
@@ -11,18 +12,24 @@ export function withReadMeter<Result>(
   request: () => Promise<Result>,
 ): Promise<Result> {
   const open = (): ReadMemory => {
-    const workspace = admission.budget.openWorkspace(admission.holderOf(caller));
-    let total = 0;
-    const resize = (bytes: number): boolean => {
-      if (bytes > 0 && responseSize instanceof ResponseMeter)
-        responseSize.checkRoomFor(total + bytes);
-      const fits = workspace.resize(bytes);
-      if (fits) total += bytes;
-      return fits;
+    const { budget } = admission;
+    const workspace = budget.openWorkspace(admission.holderOf(caller), Infinity);
+    const limit = budget.maxWorkBytes * memoryPerByte;
+    return {
+      checkLimit(bytes) {
+        if (responseSize instanceof ResponseMeter) responseSize.checkRoomFor(bytes);
+        if (bytes > limit) throw tooLargeError(limit);
+      },
+      resize: (bytes) => void workspace.resize(bytes),
     };
-    return { maxBytes: workspace.maxBytes, resize };
   };
   return new ReadMeter(caller.tenant, open).run(request);
+}
+
+/** It states no size, because a user may not be allowed to read the keys. */
+function tooLargeError(limit: number): StoreError {
+  const message = `The stored values that the request reads need too much memory (limit ${limit} bytes). Read or change fewer keys at a time.`;
+  return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
 }
 
 /** Wraps a store so that each request is charged for its reads, whether or not it returns their values. */

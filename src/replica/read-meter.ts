@@ -1,11 +1,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { StoreError, withoutStack } from '../errors.ts';
+import { StoreError } from '../errors.ts';
 
 /** A part of the gateway's byte budget. Its sizes are bytes of heap. */
 export interface ReadMemory {
-  readonly maxBytes: number;
-  /** Returns false beyond `maxBytes`. Throws OVERLOADED. */
-  resize(bytes: number): boolean;
+  /** Throws LIMIT_EXCEEDED if a request that must keep this much could not run even on an idle gateway. */
+  checkLimit(bytes: number): void;
+  /** Takes more memory, or returns some if `bytes` is negative. Throws OVERLOADED. */
+  resize(bytes: number): void;
 }
 
 /** A request for a few small values costs no bookkeeping, and is never refused. */
@@ -25,7 +26,12 @@ export function discardReads(): void {
   current.getStore()?.discard();
 }
 
-/** Charges the cells that replicas send for one request, as they arrive. */
+/**
+ * Charges the cells that replicas send for one request, as they arrive.
+ *
+ * Copies from other replicas and late responses use the gateway's budget, but do not count toward the request's own
+ * limit. Their number depends on timing, and LIMIT_EXCEEDED tells a client that no retry can help.
+ */
 export class ReadMeter {
   readonly tenant: string;
   readonly #open: () => ReadMemory;
@@ -33,6 +39,9 @@ export class ReadMeter {
   /** The size of the largest response under each name. */
   #kept: Map<string, number> | undefined;
   #bytes = 0;
+  /** The part of `#bytes` that the current batch needs. */
+  #neededBytes = 0;
+  #batch = 0;
   #refusal: StoreError | undefined;
   #hasEnded = false;
 
@@ -44,6 +53,11 @@ export class ReadMeter {
   /** Set from the first refusal until the request ends. */
   get refusal(): StoreError | undefined {
     return this.#hasEnded ? undefined : this.#refusal;
+  }
+
+  /** Counts the calls of `discard`. */
+  get batch(): number {
+    return this.#batch;
   }
 
   /** Runs the request. If it fails for lack of memory, the error says whether a retry can help. */
@@ -62,15 +76,15 @@ export class ReadMeter {
 
   /**
    * Charges a response until the request ends. One with an earlier response's name is a copy or a replacement of it.
-   * Returns the bytes that the caller must `free` once it has decoded the response, or undefined if it must drop it.
+   * `batch` is that of the call. Returns the bytes that the caller must `free` once it has decoded the response, or
+   * undefined if it must drop it.
    */
-  take(name: string, bytes: number): number | undefined {
-    if (!this.#grow(bytes)) return undefined;
-    // Late responses, and the work that follows a request, keep nothing.
-    if (this.#hasEnded) return bytes;
-    const kept = this.#kept?.get(name) ?? 0;
-    if (bytes > kept) (this.#kept ??= new Map()).set(name, bytes);
-    return Math.min(bytes, kept);
+  take(name: string, bytes: number, batch = this.#batch): number | undefined {
+    // Responses after the end, and the work that follows a request, keep nothing.
+    const added = this.#hasEnded ? 0 : Math.max(0, bytes - (this.#kept?.get(name) ?? 0));
+    if (!this.#grow(bytes, batch === this.#batch ? added : 0)) return undefined;
+    if (added > 0) (this.#kept ??= new Map()).set(name, bytes);
+    return bytes - added;
   }
 
   free(bytes: number): void {
@@ -82,27 +96,28 @@ export class ReadMeter {
   discard(): void {
     for (const bytes of this.#kept?.values() ?? []) this.free(bytes);
     this.#kept = undefined;
+    this.#neededBytes = 0;
+    this.#batch += 1;
   }
 
-  #grow(bytes: number): boolean {
+  #grow(bytes: number, needed: number): boolean {
     const unpaid = Math.min(bytes, this.#bytes + bytes - freeBytes);
     try {
-      if (unpaid > 0 && !(this.#memory ??= this.#open()).resize(unpaid))
-        throw tooLargeError(this.#memory.maxBytes);
+      if (unpaid > 0) {
+        this.#memory ??= this.#open();
+        if (needed > 0)
+          this.#memory.checkLimit(Math.max(0, this.#neededBytes + needed - freeBytes));
+        this.#memory.resize(unpaid);
+      }
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       this.#refusal ??= error;
       return false;
     }
     this.#bytes += bytes;
+    this.#neededBytes += needed;
     return true;
   }
-}
-
-/** It states no size, because a user may not be allowed to read the keys. */
-function tooLargeError(limit: number): StoreError {
-  const message = `The stored values that the request reads need too much memory (limit ${limit} bytes). Read or change fewer keys at a time.`;
-  return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
 }
 
 /** V8 stores two bytes per character if any is beyond Latin-1. Otherwise it rules out a match without searching. */

@@ -89,13 +89,15 @@ export class Batcher {
       const reason = 'too many calls are queued for this replica';
       return Promise.reject(new ReplicaError('REFUSED', reason, false));
     }
+    const meter = kind.cells && readMeterOf(flow);
     return new Promise<Reply>((resolve, reject) => {
       const pending: PendingCall = {
         kind: kind as unknown as CallKind<unknown, unknown>,
         call,
         key,
         flow,
-        meter: kind.cells && readMeterOf(flow),
+        meter,
+        meterBatch: meter?.batch,
         size: kind.sizeOf?.(call) ?? 1,
         rows: kind.rowsOf?.(call) ?? 1,
         queuedMs: this.#options.clock.monotonicMs(),

@@ -108,6 +108,8 @@ export interface PendingCall {
   /** The tenant, or '' for the gateway's own calls. */
   readonly flow: string;
   readonly meter?: ReadMeter | undefined;
+  /** The meter's `batch` when the call was made. */
+  readonly meterBatch?: number | undefined;
   readonly size: number;
   readonly rows: number;
   readonly queuedMs: number;

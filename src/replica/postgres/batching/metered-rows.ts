@@ -48,9 +48,10 @@ export class MeteredRows {
     meter: ReadMeter,
     { index, bytes }: { index: number; bytes: number },
   ): void {
-    const { kind, call } = pending;
+    const { kind, call, meterBatch } = pending;
     const name = kind.cells?.nameOf(call, this.#replica, index) ?? '';
-    const copyBytes = pending.settled || isRefused(pending) ? undefined : meter.take(name, bytes);
+    const copyBytes =
+      pending.settled || isRefused(pending) ? undefined : meter.take(name, bytes, meterBatch);
     if (copyBytes !== undefined) return void this.#copies.push([meter, copyBytes]);
     row.forEach((column, at) => isLong(column) && (row[at] = null));
     (this.#dropped ??= new Map()).set(row, pending);

@@ -1,0 +1,30 @@
+import { expect, test } from '@jest/globals';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
+import { withReadMeter } from '../../src/quotas/metered-reads.ts';
+import { discardReads, readMeterOf } from '../../src/replica/read-meter.ts';
+
+/** A request may keep 3 MB, and its tenant may hold 7 MB. */
+const megabyte = 1_000_000;
+
+test.each([
+  ['different cells', ['a', 'b', 'c', 'd'], 'LIMIT_EXCEEDED'],
+  ['the same cells in turn', ['a', 'b', 'discard', 'c', 'd', 'discard', 'a', 'b'], undefined],
+  ['copies from other replicas', ['a', 'b', 'a', 'b', 'a', 'b'], undefined],
+  ['late responses', ['a', 'b', 'discard', 'late a', 'late b', 'c', 'd'], undefined],
+  ['more copies than the gateway has room for', Array(9).fill('a'), 'OVERLOADED'],
+])('only what a request keeps counts toward its limit: %s', async (_, responses, code) => {
+  const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
+  const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
+  const call = { caller: { tenant: 't' }, options: {} };
+  await withReadMeter(admission, call, async () => {
+    const meter = readMeterOf('t');
+    const first = meter.batch;
+    const copies = responses.map((response) => {
+      if (response === 'discard') return discardReads();
+      return meter.take(response.at(-1), megabyte, response.startsWith('late') ? first : undefined);
+    });
+    expect(meter.refusal?.code).toBe(code);
+    for (const bytes of copies) meter.free(bytes ?? 0);
+  });
+  expect(budget.bytes).toBe(0);
+});
