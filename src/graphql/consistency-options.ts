@@ -1,7 +1,7 @@
 import { getDirectiveValues, type GraphQLResolveInfo } from 'graphql';
 import type { LevelName } from '../service/levels.ts';
 import type { ConsistencyOptions } from '../service/store.ts';
-import { selectsValues } from './documents/selected-fields.ts';
+import { selectsSession, selectsValues } from './documents/selected-fields.ts';
 import { orUndefined } from './resolvers/arguments.ts';
 import type { Preferences, RequestContext } from './request-context.ts';
 import { adoptDirectiveSession, previousFieldSession } from './resolvers/sessions.ts';
@@ -36,7 +36,11 @@ export function resolveConsistency(
     responseSize: context.responseSize,
     ...(side === 'read' && inheritedBound(directive, context.preferences)),
   });
-  return side === 'read' && !selectsValues(info) ? { ...options, omitValues: true } : options;
+  if (side === 'read') return selectsValues(info) ? options : { ...options, omitValues: true };
+  return options.session === undefined &&
+    (context.preferences.startsSession || selectsSession(info))
+    ? { ...options, startsSession: true }
+    : options;
 }
 
 type InheritedBound = Pick<

@@ -13,7 +13,7 @@ export const schemaVersionHeader = 'quorate-schema-version';
  * trace context.
  *
  * `extensions.session` overrides the session header, because a WebSocket sends headers only once and a token can exceed
- * a proxy's header limit. An empty string means that there is no session yet.
+ * a proxy's header limit. An empty token starts a session.
  */
 export function parsePreferences(
   header: (name: string) => string | undefined,
@@ -27,10 +27,14 @@ export function parsePreferences(
     ...(noCache === true && { isNoCache: true, refusesStale: true }),
     ...(plan === true && { showsPlan: true }),
   };
-  if (session === undefined) return { ...preferences, session: header(sessionHeader) || undefined };
+  if (session === undefined) return { ...preferences, ...parseSession(header(sessionHeader)) };
   if (typeof session !== 'string')
     throw badInput('Extension "session" must be a string.', 'extensions.session');
-  return { ...preferences, session: session || undefined, sessionIn: 'extensions' };
+  return { ...preferences, ...parseSession(session), sessionIn: 'extensions' };
+}
+
+function parseSession(token: string | undefined): Pick<Preferences, 'session' | 'startsSession'> {
+  return token === '' ? { startsSession: true } : { session: token };
 }
 
 /** Reads the W3C trace context. `extensions` overrides headers, so WebSocket clients can set it per operation. */

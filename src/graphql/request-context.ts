@@ -57,6 +57,8 @@ export interface Preferences {
   readonly read?: LevelName | undefined;
   readonly write?: LevelName | undefined;
   readonly session?: string | undefined;
+  /** Set if the request sent an empty token. */
+  readonly startsSession?: boolean;
   /** Set if the response must return the session token in `extensions` instead of a header. */
   readonly sessionIn?: 'extensions' | undefined;
   readonly trace?: RemoteTrace | undefined;

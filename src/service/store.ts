@@ -68,6 +68,8 @@ export interface ConsistencyOptions {
   readonly omitValues?: boolean | undefined;
   /** Set for a count. A page of a range or `find` may then have some of its rows in `bareKeys`. */
   readonly allowsBareKeys?: boolean | undefined;
+  /** If true, the caller has no token yet but will use that of the result, so it must cover a write of any size. */
+  readonly startsSession?: boolean | undefined;
   /** If true, a read at a session level waits for a majority, so that its token need not list the keys. */
   readonly isUnlisted?: boolean | undefined;
   /** If true, a `getMany` at a majority does not list its keys in a token that already relies on a majority. */

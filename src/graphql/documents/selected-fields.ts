@@ -86,6 +86,22 @@ function containsValueField({
   return fieldNodes.some(hasValue);
 }
 
+/** Returns true if the operation or a fragment of its document has a field named `session`, even a skipped one. */
+export function selectsSession({ operation, fragments }: GraphQLResolveInfo): boolean {
+  const cached = selectsSessionCache.get(operation);
+  if (cached !== undefined) return cached;
+  const hasSession = (
+    node: OperationDefinitionNode | FragmentDefinitionNode | SelectionNode,
+  ): boolean =>
+    (node.kind === Kind.FIELD && node.name.value === 'session') ||
+    (node.kind !== Kind.FRAGMENT_SPREAD && !!node.selectionSet?.selections.some(hasSession));
+  const result = [operation, ...Object.values(fragments)].some(hasSession);
+  selectsSessionCache.set(operation, result);
+  return result;
+}
+
+const selectsSessionCache = new WeakMap<OperationDefinitionNode, boolean>();
+
 function isSelected(node: SelectionNode, variables: SelectionScope['variables']): boolean {
   if (!node.directives || node.directives.length === 0) return true;
   if (getDirectiveValues(GraphQLSkipDirective, node, variables)?.['if'] === true) return false;

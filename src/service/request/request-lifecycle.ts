@@ -100,6 +100,7 @@ export class RequestLifecycle {
       keys,
       session: this.#sessions.verify(caller.tenant, options.session),
       carriesSession: options.session !== undefined,
+      startsSession: options.startsSession,
       isUnlisted: options.isUnlisted,
       prefersUnlisted: options.prefersUnlisted,
     };

@@ -41,6 +41,8 @@ export interface TrackedRequest {
   readonly keys: readonly string[];
   readonly session: Session;
   readonly carriesSession: boolean;
+  /** See `ConsistencyOptions.startsSession`. */
+  readonly startsSession?: boolean | undefined;
   /** See `ConsistencyOptions.isUnlisted`. */
   readonly isUnlisted?: boolean | undefined;
   /** See `ConsistencyOptions.prefersUnlisted`. */
@@ -57,7 +59,7 @@ export type SessionTracking = Pick<RequestScope, 'resolved' | 'isListed' | 'isUn
  * Decides how a request's keys are tracked in its session, and how much token space to reserve.
  *
  * If the keys are too many to list, a request that uses a session is raised to a quorum, and its token becomes partial.
- * A read at ONE, or a write at ONE without a session, makes no promise to later requests and is not tracked.
+ * A read at ONE, or a write at ONE that neither has nor starts a session, makes no promise to later requests and is not tracked.
  */
 export function planSessionTracking(
   quorums: SessionQuorums,
@@ -100,13 +102,16 @@ function isCoveredUnlisted(
 function unlistedPlan(
   quorums: SessionQuorums,
   { keyspace, resolved, isListed }: Pick<RequestScope, 'keyspace' | 'resolved' | 'isListed'>,
-  { path, session, carriesSession }: TrackedRequest,
+  { path, session, carriesSession, startsSession = false }: TrackedRequest,
 ): Plan {
   const { level, plan } = resolved;
   const isSessionLevel = level.floor !== 'none';
   if (isSessionLevel && path !== 'write') return quorums.forUnlistedRead(keyspace, plan, session);
   if (level.route === 'consensus') return plan;
-  const isRecorded = carriesSession && (path === 'write' || !isUntracked(level, plan));
+  const isRecorded =
+    path === 'write'
+      ? carriesSession || startsSession
+      : carriesSession && !isUntracked(level, plan);
   const needsQuorum = !isListed && (isRecorded || isSessionLevel);
   // A plan that has a majority anyway gains no replicas here, but may come to stand for the local quorum.
   const hasMajority = plan.writeBack && reachesMajority(plan, keyspace.replicationFactor);

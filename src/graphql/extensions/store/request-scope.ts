@@ -126,7 +126,8 @@ export class RequestScope implements StoreScope {
     const own = options.session === undefined ? [] : [options.session];
     const session = side && (await sessions.toOption([...started, ...own]));
     return withMeter(this.#request, principal, (responseSize) => {
-      const consistency = { ...options, session, responseSize };
+      const startsSession = preferences.startsSession ?? this.#state.selectsSession;
+      const consistency = { ...options, session, startsSession, responseSize };
       return send({
         store,
         services: this.#request,
