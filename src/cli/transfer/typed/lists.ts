@@ -58,15 +58,23 @@ const singleQuoted: Syntax = {
   nullWord: /^(?:null|none)$/i,
 };
 
-/** A key and a value that are joined by `:` or `=`, unless they form a time or a URL. */
-const pairOf = (mark: string): RegExp =>
-  new RegExp(String.raw`^(?!\d\d?:\d\d$)\w+${mark}(?!//)[^${mark}]+$`);
-const pairs = [pairOf(':'), pairOf('=')];
+/** What other programs put between a key and its value. Either may contain any other text. */
+const pairMark = /[:=]|->/;
 
-/** Returns whether a Postgres array, without its double-quoted text, could also be a map. */
+/** The items in which such a mark is known to have another meaning: URLs, times, IPv6 addresses and Base64. */
+const markedItems = [
+  /^[a-z][a-z\d+.-]*:\/\/[^=?]*(?:\?.*)?$/i,
+  /^(?:\d{4}-\d\d-\d\dT\d\d:\d\d|\d\d:\d\d:\d\d)[\d:.+Z-]*$/,
+  /^(?=.*::|(?:\w+:){7})[\da-f:]+(?:\/\d+)?$/i,
+  /^[\w+/]+==$/,
+];
+
+/** Returns whether a Postgres array, without its double-quoted text, could also be a map. A map starts with a pair. */
 function resemblesMap(text: string): boolean {
-  const items = text.replace(/'[^']*'/g, 'text').match(/[^{},]+/g);
-  return items !== null && pairs.some((pair) => items.every((item) => pair.test(item.trim())));
+  const items = text.replace(/'[^']*'/g, 'text').match(/[^{},]+/g) ?? [];
+  const isPair = (item: string): boolean =>
+    pairMark.test(item) && !markedItems.some((form) => form.test(item.trim()));
+  return pairMark.test(items[0] ?? '') && items.some(isPair);
 }
 
 /** Reads the lists of one column. */
