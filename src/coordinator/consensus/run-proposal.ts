@@ -231,9 +231,9 @@ function handlePrepareFailure(
     const isFinal =
       error.code === 'QUORUM_UNAVAILABLE' || (error.code === 'OVERLOADED' && lacksMemory);
     const isFatal = isFinal && !isStale;
-    // Nothing was written, so a write whose prepare failed for any transient reason reports CONTENDED.
-    pending.error =
-      isFatal || (subject.verb === 'read' && higherPromises.length === 0) ? error : undefined;
+    // Nothing was written, so a write whose prepare timed out or met a rival reports CONTENDED.
+    const isCause = subject.verb === 'read' || error.code === 'OVERLOADED';
+    pending.error = isFatal || (isCause && higherPromises.length === 0) ? error : undefined;
     if (isFatal && !pending.proposed) rejectOperation(key, pending);
   }
   return proposal.group.every(({ settled }) => settled);
