@@ -16,6 +16,7 @@ export function withReadMeter<Result>(
     const workspace = budget.openWorkspace(admission.holderOf(caller), Infinity);
     const limit = budget.maxWorkBytes * memoryPerByte;
     return {
+      maxBytes: limit,
       checkLimit(bytes) {
         if (responseSize instanceof ResponseMeter) responseSize.checkRoomFor(bytes);
         if (bytes > limit) throw tooLargeError(limit);

@@ -3,6 +3,7 @@ import { StoreError } from '../errors.ts';
 
 /** A part of the gateway's byte budget. Its sizes are bytes of heap. */
 export interface ReadMemory {
+  readonly maxBytes: number;
   /** Throws LIMIT_EXCEEDED if a request that must keep this much could not run even on an idle gateway. */
   checkLimit(bytes: number): void;
   /** Takes more memory, or returns some if `bytes` is negative. Throws OVERLOADED. */
@@ -11,6 +12,9 @@ export interface ReadMemory {
 
 /** A request for a few small values costs no bookkeeping, and is never refused. */
 const freeBytes = 32_768;
+
+/** To change a stored value, a request also holds the new value, the encoded cell and the statement for each replica. */
+const rewriteFactor = 6;
 
 /** Every protocol reads through the same replica calls, so the meter follows the request instead of being passed on. */
 const current = new AsyncLocalStorage<ReadMeter>();
@@ -80,11 +84,31 @@ export class ReadMeter {
    * undefined if it must drop it.
    */
   take(name: string, bytes: number, batch = this.#batch): number | undefined {
-    // Responses after the end, and the work that follows a request, keep nothing.
-    const added = this.#hasEnded ? 0 : Math.max(0, bytes - (this.#kept?.get(name) ?? 0));
+    const added = this.#growthOf(name, bytes);
     if (!this.#grow(bytes, batch === this.#batch ? added : 0)) return undefined;
     if (added > 0) (this.#kept ??= new Map()).set(name, bytes);
     return bytes - added;
+  }
+
+  /**
+   * Charges the work of changing a cell of this size, once per key. Returns false if the request must drop the cell.
+   * One key takes at most half of the limit, so that a key with many large versions can still be resolved or deleted.
+   */
+  takeForRewrite(key: string, cellBytes: number, batch = this.#batch): boolean {
+    const name = `${key}\0\0`;
+    let bytes = rewriteFactor * cellBytes;
+    if (bytes > freeBytes)
+      bytes = Math.min(bytes, Math.floor((this.#memory ??= this.#open()).maxBytes / 2));
+    const added = this.#growthOf(name, bytes);
+    if (added === 0) return true;
+    if (!this.#grow(added, batch === this.#batch ? added : 0)) return false;
+    (this.#kept ??= new Map()).set(name, bytes);
+    return true;
+  }
+
+  /** Responses after the end, and the work that follows a request, keep nothing. */
+  #growthOf(name: string, bytes: number): number {
+    return this.#hasEnded ? 0 : Math.max(0, bytes - (this.#kept?.get(name) ?? 0));
   }
 
   free(bytes: number): void {

@@ -61,7 +61,21 @@ test.each([
     '{ get(keyspace: "large", key: "k0") { entry { current { value } } } }',
   );
   expect(get.entry.current.value.n).toBe(0);
-  await must(query, { v: listOf(5) });
+  await must(query, { v: listOf(3) });
+  await isIdle();
+});
+
+test('a transaction also pays for rewriting its values', async () => {
+  const snapshot = 'query($v: [KeyInput!]!) { snapshot(keys: $v) { entries { key } } }';
+  const keys = refs(40).slice(32);
+  await must(snapshot, { v: keys });
+  const { code } = await ask(
+    'mutation($v: [TransactionWrite!]) { transact(writes: $v) { applied } }',
+    {
+      v: keys.map((ref) => ({ put: { ...ref, value: { n: 1 } } })),
+    },
+  );
+  expect(code).toBe('LIMIT_EXCEEDED');
   await isIdle();
 });
 

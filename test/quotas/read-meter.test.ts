@@ -28,3 +28,20 @@ test.each([
   });
   expect(budget.bytes).toBe(0);
 });
+
+test.each([
+  ['few small values', 4, 100_000, undefined],
+  ['values that it could only read', 5, 100_000, 'LIMIT_EXCEEDED'],
+  ['one key of half the limit', 1, 1.5 * megabyte, undefined],
+])('a request that changes %s pays for rewriting them', async (_, keys, bytes, code) => {
+  const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
+  const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
+  await withReadMeter(admission, { caller: { tenant: 't' }, options: {} }, async () => {
+    const meter = readMeterOf('t');
+    for (const _round of [1, 2])
+      for (let key = 0; key < keys; key++)
+        if (meter.takeForRewrite(`k${key}`, bytes)) meter.free(meter.take(`k${key}`, bytes) ?? 0);
+    expect(meter.refusal?.code).toBe(code);
+  });
+  expect(budget.bytes).toBe(0);
+});

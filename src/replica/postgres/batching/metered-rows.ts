@@ -50,8 +50,11 @@ export class MeteredRows {
   ): void {
     const { kind, call, meterBatch } = pending;
     const name = kind.cells?.nameOf(call, this.#replica, index) ?? '';
-    const copyBytes =
-      pending.settled || isRefused(pending) ? undefined : meter.take(name, bytes, meterBatch);
+    const isWanted =
+      !pending.settled &&
+      !isRefused(pending) &&
+      (!kind.writes || meter.takeForRewrite(pending.key, bytes, meterBatch));
+    const copyBytes = isWanted ? meter.take(name, bytes, meterBatch) : undefined;
     if (copyBytes !== undefined) return void this.#copies.push([meter, copyBytes]);
     row.forEach((column, at) => isLong(column) && (row[at] = null));
     (this.#dropped ??= new Map()).set(row, pending);
