@@ -1,6 +1,6 @@
 import type { Dot } from './dot.ts';
 
-/** Tells a model's record from the others that have had its ID. See merging/generations. */
+/** Distinguishes a model's record from earlier ones with the same ID. See merging/generations. */
 export interface Generation {
   /** The fields that no write to the record could change. */
   readonly fixed?: readonly string[];
@@ -17,7 +17,7 @@ export interface Removal {
   readonly replaced: readonly string[];
 }
 
-/** What a version stores about its document besides the parts. An older gateway's write drops it. */
+/** The metadata that a version stores beside its parts. A write by an older gateway drops it. */
 export interface Annotations extends Generation {
   /** The latest first. */
   readonly removals?: readonly Removal[];

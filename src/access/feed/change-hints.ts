@@ -18,7 +18,7 @@ const maxStateChars = 1_048_576;
 export type StatesOf = (key: string) => readonly LookupResult[] | undefined;
 
 /**
- * Follows the change feed of a keyspace that rules look up, to tell which lookups are worth rereading. Rereading all of
+ * Follows the change feed of a keyspace that rules look up, to find the lookups that need rereading. Rereading all of
  * them every second would take a core for 10,000 subscribers. Hints only trigger gaps: no event is decided on them.
  */
 export class ChangeHints {
