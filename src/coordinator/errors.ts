@@ -1,5 +1,5 @@
 import { StoreError } from '../errors.ts';
-import { InFlightLimitError, StaleTopologyError } from '../replica/replica.ts';
+import { InFlightLimitError, ListFenceError, StaleTopologyError } from '../replica/replica.ts';
 import { defaultInFlightLimits } from '../replica/guard/traffic.ts';
 import { inRegion, unmetGroup, type GroupQuorum } from './region-quorum.ts';
 import { votersOf, type Plan, type PlacedKey, type Target } from './plan.ts';
@@ -190,4 +190,15 @@ function finalStatus(
   verdict: Round<unknown>['verdict'],
 ): Attempt<unknown>['status'] {
   return status === 'PENDING' && verdict === 'late' ? 'TIMEOUT' : status;
+}
+
+/** Returns the error of an unapplied write that a replica has refused for its list. A retry knows the index. */
+export function listFenceError(
+  keyspace: string,
+  attempts: readonly Attempt<unknown>[],
+): StoreError | undefined {
+  if (!attempts.some(({ error }) => error instanceof ListFenceError)) return undefined;
+  const message = `Cannot write to keyspace "${keyspace}": the key has a list that is too long for a new index. Try again, so that the write is checked against that index.`;
+  const perReplica = attempts.map((attempt) => outcomeOf(attempt));
+  return new StoreError('QUORUM_UNAVAILABLE', message, { perReplica });
 }

@@ -1,6 +1,6 @@
 import type { Cell } from '../causality/cell.ts';
 import type { HintWriter, MissedWrite } from '../repair/hints/hint-writer.ts';
-import { ReplicaError, StaleTopologyError } from '../replica/replica.ts';
+import { ListFenceError, ReplicaError, StaleTopologyError } from '../replica/replica.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { withTimeout } from '../runtime/deadline.ts';
 import { sortByHealth } from './health-order.ts';
@@ -61,7 +61,9 @@ export class Hinting {
   readonly onMissed = (attempt: Attempt<unknown>): Promise<boolean> | undefined => {
     if (!this.#deps.hints.isEnabled) return undefined;
     // A primary that rejects the epoch is not unavailable, and that epoch's fallbacks may have left the cluster.
-    const isUnavailable = !(attempt.error instanceof StaleTopologyError);
+    // Nor may a hint carry a list past the primary that has refused it.
+    const { error } = attempt;
+    const isUnavailable = !(error instanceof StaleTopologyError || error instanceof ListFenceError);
     if (isUnavailable && this.#canSubstitute(attempt.target)) return this.#storeAtFallback(attempt);
     this.#hint(attempt);
     return undefined;

@@ -24,4 +24,6 @@ export interface CallOptions {
   readonly applyByMs?: number;
   /** Marks a repair call. Its response does not count toward a quorum, so a replica under repair may serve it. */
   readonly forRepair?: true;
+  /** See `Change.listsCheckedFor`. `CellIndexer` checks it. */
+  readonly listsCheckedFor?: number | undefined;
 }

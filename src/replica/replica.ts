@@ -320,6 +320,14 @@ export class UniqueIndexFenceError extends ReplicaError {
   }
 }
 
+/** The write has a list that is too long for an index of the replica that it did not know. Nothing was written. */
+export class ListFenceError extends ReplicaError {
+  constructor() {
+    super('REFUSED', 'a list is too long for an index that this write did not account for', false);
+    this.name = 'ListFenceError';
+  }
+}
+
 /** The replica has not finished building the index, or no longer has it. The replica is not at fault. */
 export class IndexNotReadyError extends ReplicaError {
   constructor() {

@@ -70,6 +70,8 @@ export interface Change {
   readonly isRegional?: true;
   /** Set with `isRegional` if an LWW write's look-up can miss an earlier attempt. See causality/provisional. */
   readonly isProvisional?: true;
+  /** Set if the writer may not overflow an index: the version of the catalog that its lists were checked for. */
+  readonly listsCheckedFor?: number;
   /** Set if the write is the only one of a transaction. */
   readonly transaction?: string;
   /** If set, the change only gives the version with this dot a new one. See `renew`. */

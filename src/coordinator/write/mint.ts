@@ -7,7 +7,13 @@ import {
   UniqueIndexFenceError,
 } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
-import { notAcceptedInTime, quorumUnavailable, sloppyNote, writeUncertain } from '../errors.ts';
+import {
+  listFenceError,
+  notAcceptedInTime,
+  quorumUnavailable,
+  sloppyNote,
+  writeUncertain,
+} from '../errors.ts';
 import { sortByHealth } from '../health-order.ts';
 import { probeHedge } from '../hedging.ts';
 import { withStaleCause } from '../topology-retry.ts';
@@ -178,7 +184,7 @@ function mintError(
       keyspace: key.keyspace,
     });
   }
-  return withStaleCause(notAppliedError(key, plan, all), all);
+  return listFenceError(key.keyspace, all) ?? withStaleCause(notAppliedError(key, plan, all), all);
 }
 
 function notAppliedError(key: PlacedKey, plan: Plan, all: readonly Attempt<unknown>[]): StoreError {

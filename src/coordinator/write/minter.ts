@@ -167,6 +167,9 @@ export class Minter {
         const result = await queue.replica.swap(site.ref, request, {
           deadlineMs,
           applyByMs,
+          listsCheckedFor: Math.min(
+            ...applied.map(({ change }) => change.listsCheckedFor ?? Infinity),
+          ),
         });
         if (result.status !== 'swapped') {
           current = result.current;

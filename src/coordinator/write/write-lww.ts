@@ -8,7 +8,13 @@ import { joinInto, mayStillWin } from '../../repair/join-into.ts';
 import type { KeepResult } from '../../replica/replica.ts';
 import { outcomeOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
-import { quorumUnavailable, checkEnoughReplicas, sloppyNote, writeUncertain } from '../errors.ts';
+import {
+  quorumUnavailable,
+  checkEnoughReplicas,
+  listFenceError,
+  sloppyNote,
+  writeUncertain,
+} from '../errors.ts';
 import { Hinting } from '../hinting.ts';
 import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import { observeStamp } from '../read/read.ts';
@@ -61,7 +67,7 @@ async function storeLww(
 ): Promise<LwwWriteResult> {
   checkEnoughReplicas(key, plan, { verb: 'write', keyspace: key.keyspace });
   const next = { cell, stamp: key.convergence.stampOf(cell) };
-  const options = { deadlineMs: plan.deadlineMs };
+  const options = { deadlineMs: plan.deadlineMs, listsCheckedFor: change.listsCheckedFor };
   const hinting = new Hinting(deps, key, {
     cell,
     countsUntilMs: plan.sloppy && plan.deadlineMs,
@@ -149,6 +155,8 @@ function lwwWriteError(
     ({ status, error }) => status === 'NOT_ASKED' || error?.maybeApplied === false,
   );
   if (isUnapplied) {
+    const refusal = listFenceError(keyspace, attempts);
+    if (refusal) return refusal;
     const perReplica = attempts.map((attempt) => outcomeOf(attempt));
     const details = { required: plan.need, alive: 0, perReplica };
     const note = sloppyNote(key, plan.sloppy);

@@ -1,11 +1,14 @@
 import { LRUCache } from 'lru-cache';
 import type { Cell } from '../../causality/cell.ts';
-import { termsOfCell } from '../../indexing/cell-terms.ts';
+import { listedVersions, termsOfCell } from '../../indexing/cell-terms.ts';
 import { emptyCatalog, type IndexCatalog } from '../../indexing/definition.ts';
+import { parseValue } from '../../indexing/encoding.ts';
+import { overflows } from '../../indexing/terms.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import type { CellTerms, StoredKeyspace } from '../index-store.ts';
 import {
+  ListFenceError,
   ReplicaError,
   StaleIndexesError,
   UniqueIndexFenceError,
@@ -24,7 +27,8 @@ const maxCatalogs = 100_000;
  * The catalog comes from the replica itself, not from the directory. A gateway that has not heard of an index learns of
  * it when the replica rejects a write, and retries. Hints, repair, moves and restores therefore need no index code.
  *
- * A new write that was decided without knowing a unique index is not sent again, because it has no claims.
+ * A new write that was decided without knowing a unique index is not sent again, because it has no claims. Nor
+ * is one whose list is too long for an index that it did not know, because a USER may not write such a list.
  */
 export class CellIndexer implements Writes {
   readonly #replica: Replica;
@@ -50,21 +54,24 @@ export class CellIndexer implements Writes {
   swap: Writes['swap'] = (ref, request, options) => {
     const cached = this.catalogOf(ref);
     return this.#write(ref, options, (catalog) => {
-      // A cached catalog is reloaded before it refuses a write, because the index may have been dropped.
       if (missesUniqueIndex(request, catalog))
-        return Promise.reject(
-          catalog === cached ? new StaleIndexesError() : new UniqueIndexFenceError(),
-        );
+        return refuse(new UniqueIndexFenceError(), catalog === cached);
+      if (hasUncheckedList(catalog, request.next, options.listsCheckedFor ?? request.decidedFor))
+        return refuse(new ListFenceError(), catalog === cached);
       const terms = cellTerms(catalog, request.retires ? undefined : request.next);
       return this.#replica.swap(ref, terms ? { ...request, terms } : request, options);
     });
   };
 
-  keepNewest: Writes['keepNewest'] = (ref, next, options) =>
-    this.#write(ref, options, (catalog) => {
+  keepNewest: Writes['keepNewest'] = (ref, next, options) => {
+    const cached = this.catalogOf(ref);
+    return this.#write(ref, options, (catalog) => {
+      if (hasUncheckedList(catalog, next.cell, options.listsCheckedFor))
+        return refuse(new ListFenceError(), catalog === cached);
       const terms = cellTerms(catalog, next.cell);
       return this.#replica.keepNewest(ref, terms ? { ...next, terms } : next, options);
     });
+  };
 
   copyIn: Writes['copyIn'] = (rows, options) =>
     this.#write(rows, options, (catalog) => {
@@ -106,6 +113,19 @@ export class CellIndexer implements Writes {
     this.#reloads.set(name, reload);
     return reload;
   }
+}
+
+/** A cached catalog is reloaded before it refuses a write, because the index may have been dropped. */
+function refuse(error: ReplicaError, isCached: boolean): Promise<never> {
+  return Promise.reject(isCached ? new StaleIndexesError() : error);
+}
+
+function hasUncheckedList(catalog: IndexCatalog, cell: Cell, checkedFor = Infinity): boolean {
+  if (checkedFor >= catalog.version) return false;
+  return listedVersions(catalog, cell).some(({ value }) => {
+    const parsed = parseValue(value ?? 'null');
+    return catalog.indexes.some((index) => overflows(index, parsed));
+  });
 }
 
 /** An ordinary write, which mints a dot, never has claims. */

@@ -22,6 +22,7 @@ import {
   ReadOnlyError,
   ReplicaError,
   StaleTopologyError,
+  ListFenceError,
   UniqueIndexFenceError,
   type CallOptions,
   type CellRef,
@@ -39,7 +40,12 @@ import { tracedCall } from './traced-call.ts';
 import { Traffic, readLoad, writeLoad, type Load, type InFlightLimits } from './traffic.ts';
 
 const repairingReason = 'the replica is being repaired and does not count toward quorums yet';
-const healthyRejections = [StaleTopologyError, IndexNotReadyError, UniqueIndexFenceError];
+const healthyRejections = [
+  StaleTopologyError,
+  IndexNotReadyError,
+  UniqueIndexFenceError,
+  ListFenceError,
+];
 
 export interface GuardOptions {
   readonly clock: Clock;

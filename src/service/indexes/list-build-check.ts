@@ -10,8 +10,8 @@ const reason = 'TOO_MANY_ELEMENTS';
 const countTimeoutMs = 5_000;
 
 /**
- * The last step of the build of an index that has `checksLists`. Users can write long lists until every gateway has
- * heard of the index, so an earlier check is not enough. Throws if too few replicas respond, or `signal` is aborted.
+ * The last step of the build of an index that has `checksLists`. Users can write long lists until the replicas
+ * have the index, so an earlier check is not enough. Throws if too few replicas respond, or `signal` is aborted.
  */
 export async function checkBuiltLists(
   deps: Omit<ScanDeps, 'onPage'>,

@@ -1,16 +1,20 @@
 /** Keeps users from creating overflow entries, which every query of an index has to read. */
+import type { PlacedKey } from '../../coordinator/plan.ts';
 import { StoreError } from '../../errors.ts';
 import {
   indexLimits,
   wildcard,
+  type IndexCatalog,
   type IndexDefinition,
   type IndexInput,
 } from '../../indexing/definition.ts';
 import { parseValue } from '../../indexing/encoding.ts';
 import { overflows, termPartsOf } from '../../indexing/terms.ts';
 import { namesIn } from '../../json/pointer.ts';
+import { memoize } from '../../runtime/memoize.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Credentials } from '../records/protected-write.ts';
+import { KnownCatalog } from '../unique/known-catalog.ts';
 import { listOf } from './user-lists.ts';
 
 /** Takes the JSON text of a key before and after a write, and throws BAD_USER_INPUT to refuse the write. */
@@ -19,22 +23,29 @@ export type ListCheck = (before: string | null, after: string) => void;
 /** Every query reads a key with an overflow entry in full, so a USER cannot enlarge its value beyond this. */
 const smallValueChars = 16_384;
 
-/** Returns the check of a USER's writes, if the keyspace needs one. A list that is too long already can only shrink. */
+/**
+ * Returns the check of a USER's write, and the version of the catalog that it starts with. Each call uses the newest
+ * one that is known by then. A list that is too long already can only shrink.
+ */
 export function listCheckOf(
   { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Credentials },
-  key: string,
-): ListCheck | undefined {
-  if (caller.role !== 'USER') return undefined;
-  const indexes = keyspace.indexes?.filter(listOf) ?? [];
-  if (indexes.length === 0) return undefined;
-  return (before, after) => {
+  key: PlacedKey,
+): { readonly checkLists?: ListCheck; readonly listsCheckedFor?: number } {
+  if (caller.role !== 'USER') return {};
+  const catalog = new KnownCatalog(keyspace, key);
+  const checkLists: ListCheck = (before, after) => {
+    const indexes = listIndexesOf(catalog.refresh());
+    if (indexes.length === 0) return;
     const value = parseValue(after);
     const isGrowing = after.length > Math.max(before?.length ?? 0, smallValueChars);
     for (const index of indexes)
       if (overflows(index, value) && (isGrowing || !isShrinking(index, before, value)))
-        throw tooLongError(keyspace, key, index);
+        throw tooLongError(keyspace, key.ref.key, index);
   };
+  return { checkLists, listsCheckedFor: catalog.refresh().version };
 }
+
+const listIndexesOf = memoize(({ indexes }: IndexCatalog) => indexes.filter(listOf));
 
 function isShrinking(index: IndexDefinition, before: string | null, value: unknown): boolean {
   const previous = parseValue(before ?? 'null');

@@ -24,9 +24,8 @@ export class KnownCatalog {
     this.#catalog = directoryCatalogOf(keyspace);
   }
 
-  /** Marks a write with the catalog's version. A replica that knows of a later unique index refuses it. */
-  mark<Result>(decision: Decision<Result>): Decision<Result> {
-    if (decision.kind !== 'write') return decision;
+  /** Returns the catalog, after taking in what the key's replicas have reported since the last call. */
+  refresh(): IndexCatalog {
     // Fallbacks are included, because the key may move to them during the write.
     const { targets, fallbacks, ref } = this.#key;
     for (const list of [targets, fallbacks])
@@ -34,7 +33,13 @@ export class KnownCatalog {
         const catalog = replica.catalogOf(ref);
         if (catalog.version > this.#catalog.version) this.#catalog = catalog;
       }
-    return { ...decision, decidedFor: this.#catalog.version };
+    return this.#catalog;
+  }
+
+  /** Marks a write with the catalog's version. A replica that knows of a later unique index refuses it. */
+  mark<Result>(decision: Decision<Result>): Decision<Result> {
+    if (decision.kind !== 'write') return decision;
+    return { ...decision, decidedFor: this.refresh().version };
   }
 
   get hasUniqueIndex(): boolean {

@@ -69,7 +69,7 @@ export interface PreparedWrite {
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   readonly protection: Protection | undefined;
-  /** Set if a plain value needs this check, and is complete only once a round has read the stored one. */
+  /** Set for a USER's plain value. Each round checks it, because it may complete the value, or know a new index. */
   readonly checkLists?: ListCheck | undefined;
   /** Set once the record's fixed fields have turned out not to decide the guard, or an update found no record. */
   readonly isUndecided?: true;
@@ -139,9 +139,10 @@ export function prepareWrite(
   const retry = retryIdentity({ keyspace, key }, request, name);
   const startedUs = coordinator.hybridClock.tick();
   const seen = verifyContext(signer, { keyspace, key }, args.context);
-  const checkLists = listCheckOf(scope, key);
+  const placed = cluster.placeClientKey(keyspace, key);
+  const { checkLists, listsCheckedFor } = listCheckOf(scope, placed);
   const merging = mergingChangeOf(keyspace, { args, seen, edits, checkLists });
-  const laterCheck = merging ? undefined : checkIfComplete(checkLists, args, { value, protection });
+  if (!merging && value !== null && (!protection || args.record)) checkLists?.(null, value);
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
@@ -153,6 +154,7 @@ export function prepareWrite(
       ? withSessionFloor(seen, session, { keyspace, key })
       : seen,
     ...(merging ? { merging } : {}),
+    ...(listsCheckedFor === undefined || isDeletion ? {} : { listsCheckedFor }),
     expiresAtMs: isDeletion ? undefined : expiryOf(keyspace, args.ttlSeconds, nowMs),
     keepExpiry: keepExpiryOf(keyspace, args, isDeletion),
     maxSiblings: keyspace.maxSiblings,
@@ -162,7 +164,7 @@ export function prepareWrite(
   };
   return {
     keyspace,
-    key: cluster.placeClientKey(keyspace, key),
+    key: placed,
     level,
     plan,
     change,
@@ -174,22 +176,11 @@ export function prepareWrite(
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
     protection,
-    checkLists: laterCheck,
+    checkLists: merging ? undefined : checkLists,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
-}
-
-/** Checks a plain value now, or returns the check if a round has yet to complete the value. */
-function checkIfComplete(
-  check: ListCheck | undefined,
-  { record }: WriteOptions,
-  { value, protection }: { value: string | null; protection: Protection | undefined },
-): ListCheck | undefined {
-  if (value === null || (protection && !record)) return check;
-  check?.(null, value);
-  return undefined;
 }
 
 function prepareRecord(

@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { defaultIndexBuildSettings } from '../../../../src/service/indexes/index-builder.ts';
 import { IndexManager } from '../../../../src/service/indexes/index-manager.ts';
-import { failure, withGateways } from '../push/support.ts';
+import { simulated } from '../../../feed/simulated.ts';
+import { connect, failure, withGateways } from '../push/support.ts';
 import { admin, user, withModels } from '../support.ts';
 
 const team = (model = '') => `
@@ -236,6 +237,55 @@ describe('a list that is too long for its index', () => {
     }),
   );
 
+  test.each([
+    ['MERGE', 'put', {}],
+    ['SIBLINGS', 'put', {}],
+    ['SIBLINGS', 'put', { sloppy: true }],
+    ['LAST_WRITE_WINS', 'put', {}],
+    ['LAST_WRITE_WINS', 'put', { sloppy: true }],
+    ['LAST_WRITE_WINS', 'put', { idempotencyKey: 'once' }],
+    ['MERGE', 'compareAndSet', { expect: { absent: true } }],
+    ['SIBLINGS', 'compareAndSet', { expect: { absent: true } }],
+    ['SIBLINGS', 'transact', {}],
+  ])('is refused if it was checked before the index was built: %s %s %j', (conflicts, kind, more) =>
+    simulated(
+      async (world) => {
+        const [here, there] = world.gateways.map(({ assembled }) => connect(assembled));
+        const { clock } = here.assembled.deps;
+        const rules = [{ keys: '**', allow: ['CREATE', 'UPDATE'] }];
+        const levels = kind === 'transact' && { minimumWriteLevel: 'LINEARIZABLE' };
+        await world.createKeyspace('t', 'plain', { rules, conflicts, ...levels });
+        // To a write that stalls, the keyspace stays as it was.
+        const before = await there.keyspace('plain');
+        const getFresh = there.directory.getFresh.bind(there.directory);
+        there.directory.getFresh = (tenant, name) =>
+          name === 'plain' ? before : getFresh(tenant, name);
+        await here.store.createIndex(admin, 'plain', { name: 'byTag', fields: ['/tags/*'] });
+        while (!(await here.keyspace('plain')).indexes[0].isReady) await clock.sleep(100);
+        const write = (key, count) => {
+          const put = {
+            keyspace: 'plain',
+            key,
+            value: JSON.stringify({ tags: words(count) }),
+            ...more,
+          };
+          const args =
+            kind === 'transact' ? { checks: [], writes: [{ ...put, kind: 'put' }] } : put;
+          return there.store[kind]({ ...admin, role: 'USER' }, args, {}).then(
+            () => 'written',
+            ({ code }) => code,
+          );
+        };
+        const [long, short] = await Promise.all([write('long', 1_001), write('short', 1_000)]);
+        await clock.sleep(30_000);
+        expect(await here.store.skippedCounts(admin, { ...byTag, keyspace: 'plain' })).toEqual([]);
+        expect([long === 'written', short]).toEqual([false, 'written']);
+        expect(await write('long', 1_001)).toBe('BAD_USER_INPUT');
+      },
+      { replicas: 6 },
+    ),
+  );
+
   describe('fails the build of a new index', () => {
     const note = (more = '') => `type Note @model ${open} ${more} { id: ID! tags: [ID!] }`;
     const input = { name: 'byTag', fields: ['/tags/*'] };
@@ -250,15 +300,21 @@ describe('a list that is too long for its index', () => {
     test.each([
       ['createIndex', (here) => here.store.createIndex(admin, 'Note', input)],
       ['a push', (here) => here.push(note('@index(name: "byTag", fields: ["tags"])'))],
-    ])('of %s, if a gateway that has not heard of it accepts the list', (_, addIndex) =>
+    ])('of %s, if the list is stored before the replicas have it', (_, addIndex) =>
       withGateways(async ({ here, there, clock }) => {
         await here.push(note());
         await there.keyspace('Note');
+        const { promise: written, resolve } = Promise.withResolvers();
+        for (const replica of [here, there].flatMap(({ assembled }) => assembled.cluster.members)) {
+          const { installIndexes } = replica;
+          replica.installIndexes = (...args) => written.then(() => installIndexes(...args));
+        }
         const adding = addIndex(here);
         while (!(await here.keyspace('Note')).indexes?.length) await clock.sleep(10);
         await clock.sleep(300);
         const write = { keyspace: 'Note', key: 'late', value: JSON.stringify(long) };
         await there.store.put({ ...admin, role: 'USER' }, write, {});
+        resolve();
         await adding;
         expect(await outcomeOf(here, clock)).toEqual(violation('late'));
 
