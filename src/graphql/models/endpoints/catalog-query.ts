@@ -2,6 +2,7 @@ import type { GraphQLSchema } from 'graphql';
 import { RawJson } from '../../../json/raw.ts';
 import { noModels } from '../../../models/empty-schema.ts';
 import type { Model } from '../../../models/model.ts';
+import { finishInSlices } from '../../../runtime/time-slices.ts';
 import { canAccessKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import type { QueryResolvers } from '../../resolver-types.generated.ts';
 import { queryNamesOf } from '../queries/query-names.ts';
@@ -39,7 +40,7 @@ function withApiNames(model: Model, models: readonly Model[]): Model {
 /** Describes the models with the names that they have at the request's endpoint. */
 export function catalogQuery(baseSchema: () => GraphQLSchema): Pick<QueryResolvers, 'models'> {
   return {
-    models: async (_root, _args, { schemas, principal }, { fieldName }) => {
+    models: async (_root, _args, { schemas, principal, clock }, { fieldName }) => {
       const pushed = await schemas.find(principal.tenant);
       const api = fieldName === appCatalogField ? 'app' : 'main';
       const { base, compiled } = servedApi(api, baseSchema(), pushed?.compiled ?? noModels);
@@ -58,7 +59,8 @@ export function catalogQuery(baseSchema: () => GraphQLSchema): Pick<QueryResolve
       return {
         version: pushed?.version ?? 0,
         models: new RawJson(JSON.stringify(described)),
-        examples: () => examplesOf(withoutAliases(models), principal.role === 'USER'),
+        examples: () =>
+          finishInSlices(clock, examplesOf(withoutAliases(models), principal.role === 'USER')),
       };
     },
   };
