@@ -205,17 +205,16 @@ function createValidator(
 }
 
 function createSelector(
-  { schemas, clock }: Services,
+  { schemas, clock, admission }: Services,
   options: EngineOptions & { readonly limits: EngineLimits; readonly documents: Documents },
 ): SchemaSelector {
   const { introspection, compiled, extensions, limits, documents } = options;
   const { schemaCacheBytes = defaultSchemaCacheBytes } = limits;
-  const cache = new SchemaCache(Math.min(schemaCacheBytes, heapShareBytes()), {
-    introspection,
-    compiled,
-    isExtended: Boolean(extensions),
-    maxCost: limits.cost,
-  });
+  const cache = new SchemaCache(
+    Math.min(schemaCacheBytes, heapShareBytes()),
+    { introspection, compiled, isExtended: Boolean(extensions), maxCost: limits.cost },
+    admission.budget,
+  );
   return new SchemaSelector({ schemas, clock, documents, cache });
 }
 

@@ -27,6 +27,8 @@ export interface VisibleSchemas {
   prepare(schema: GraphQLSchema, role: Role): Steps<void> | undefined;
   /** Forgets the results about documents. */
   clear(): void;
+  /** Forgets the roles' schemas. */
+  dropRoles(): void;
 }
 
 interface View {
@@ -37,19 +39,19 @@ interface View {
 
 export const isIntrospective = memoize(usesIntrospection);
 
-/** `onCreate` receives each role's schema when it is first needed. */
+/** `onCreate` receives each role's schema when it is first needed, before it is kept. */
 export function createVisibleSchemas(
   introspection: 'everything' | 'by role',
   onCreate?: (roleSchema: GraphQLSchema) => void,
 ): VisibleSchemas {
   // Keyed by schema, because a plugin can replace the schema at any time.
-  const rolesBySchema = new WeakMap<GraphQLSchema, Map<Role, GraphQLSchema>>();
+  let rolesBySchema = new WeakMap<GraphQLSchema, Map<Role, GraphQLSchema>>();
   let views = new WeakMap<GraphQLSchema, View>();
   const find = (schema: GraphQLSchema, role: Role) => rolesBySchema.get(schema)?.get(role);
   const keep = (schema: GraphQLSchema, role: Role, roleSchema: GraphQLSchema): GraphQLSchema => {
+    onCreate?.(roleSchema);
     const roles = rolesBySchema.get(schema) ?? new Map<Role, GraphQLSchema>();
     rolesBySchema.set(schema, roles.set(role, roleSchema));
-    onCreate?.(roleSchema);
     return roleSchema;
   };
   const viewOf = (full: GraphQLSchema, role: Role): View => {
@@ -66,6 +68,7 @@ export function createVisibleSchemas(
     prepare: (schema, role) =>
       introspection === 'everything' || find(schema, role) ? undefined : build(schema, role),
     clear: () => void (views = new WeakMap()),
+    dropRoles: () => void (rolesBySchema = new WeakMap()),
     schemaFor(schema, document, role) {
       if (introspection === 'everything' || !isIntrospective(document)) return schema;
       const view = viewOf(schema, role);

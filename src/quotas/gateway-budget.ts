@@ -83,6 +83,8 @@ export class GatewayBudget {
   readonly #limits: BudgetLimits;
   #operations = 0;
   #bytes = 0;
+  /** The part of `limits.bytes` that requests can use. See `lend`. */
+  #capacity: number;
   /** Number of requests rejected, by exhausted limit. */
   readonly shed = { operations: 0, bytes: 0 };
   readonly #anonymous: ByteHolder = { heldBytes: 0 };
@@ -90,6 +92,7 @@ export class GatewayBudget {
 
   constructor(limits = defaultBudgetLimits, queue = new WorkQueue({ clock: systemClock })) {
     this.#limits = limits;
+    this.#capacity = limits.bytes;
     this.queue = queue;
   }
 
@@ -110,7 +113,7 @@ export class GatewayBudget {
 
   /** Throws OVERLOADED if the byte budget is exceeded. Keeps operators from using their reserve for data requests. */
   checkWithinBudget(): void {
-    if (this.#bytes <= this.#limits.bytes) return;
+    if (this.#bytes <= this.#capacity) return;
     this.shed.bytes += 1;
     throw overloadedError();
   }
@@ -133,7 +136,18 @@ export class GatewayBudget {
 
   /** The most that one step of a request may take. */
   get maxWorkBytes(): number {
-    return Math.floor(this.#limits.bytes * workspaceShare);
+    return Math.floor(this.#capacity * workspaceShare);
+  }
+
+  /** The heap that a borrower should stay within. The rest still fits a user's largest body. */
+  get lendableBytes(): number {
+    return this.#limits.bytes * workspaceShare * memoryPerByte;
+  }
+
+  /** Sets the heap that the cache of schemas has borrowed. All limits then apply to the rest of the budget. */
+  lend(heapBytes: number): void {
+    const { bytes } = this.#limits;
+    this.#capacity = Math.max(bytes / 4, bytes - Math.ceil(heapBytes / memoryPerByte));
   }
 
   openWorkspace(holder?: ByteHolder, maxBytes = this.maxWorkBytes * memoryPerByte): Workspace {
@@ -142,8 +156,7 @@ export class GatewayBudget {
 
   /** Throws OVERLOADED if the holder may not take more bytes. Pass `adding` for a piece that can be large. */
   checkBytes({ heldBytes, parent }: ByteHolder, isOperator = false, adding = 0): void {
-    const { bytes } = this.#limits;
-    const remaining = bytes - this.#bytes - adding;
+    const remaining = this.#capacity - this.#bytes - adding;
     const [tenantBytes, userBytes] = parent ? [parent.heldBytes, heldBytes] : [heldBytes, 0];
     const fits = userBytes + (parent ? adding : 0) < remaining;
     if (fits && tenantBytes + adding < maxShareRatio * remaining) return;
@@ -154,7 +167,7 @@ export class GatewayBudget {
 
   /** Returns the size from which `checkBytes` refuses the holder even on an idle gateway. */
   shareOf({ parent }: ByteHolder, isOperator: boolean): number {
-    const { bytes } = this.#limits;
+    const bytes = this.#capacity;
     if (isOperator) return bytes + this.#reserveBytes;
     return parent ? bytes / 2 : (bytes * maxShareRatio) / (maxShareRatio + 1);
   }

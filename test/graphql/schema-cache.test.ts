@@ -1,6 +1,7 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { getIntrospectionQuery, parse } from 'graphql';
 import { SchemaCache } from '../../src/graphql/tenant-schemas/schema-cache.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 import { baseSchema, compile } from './models/support.ts';
 
 const sdl = 'type Task @model { id: ID! title: String }';
@@ -34,6 +35,42 @@ test('a schema is rebuilt for another version or text, but not for another copy 
 test('a schema that is larger than the cache is still built only once', () => {
   const { get } = createCache(0.5);
   expect(get('a') === get('a')).toBe(true);
+});
+
+describe('a schema that is larger than the cache', () => {
+  function lendingCache(lendableBytes) {
+    const lender = { lendableBytes, lent: 0, lend: (bytes) => (lender.lent = bytes) };
+    const cache = new SchemaCache(1_000, options, lender);
+    return { cache, lender, get: () => cache.get('a', pushed, baseSchema) };
+  }
+  const withRole = (schema, role) => (finish(schema.prepareRole(role)), schema.bytes);
+  const oneRole = withRole(createCache(100).get('a'), 'OPERATOR') - oneSchema;
+
+  test('borrows the excess until it leaves, and keeps only as many roles as fit', () => {
+    const { cache, lender, get } = lendingCache(oneSchema + 1.1 * oneRole);
+    const schema = get();
+    expect(lender.lent).toBe(oneSchema - 1_000);
+    for (const role of ['ADMIN', 'OPERATOR', 'WRITER', 'ADMIN']) {
+      const bytes = withRole(schema, role);
+      expect(lender.lent).toBe(bytes - 1_000);
+      expect(lender.lent).toBeLessThanOrEqual(lender.lendableBytes);
+      expect(schema.prepareRole(role)).toBeUndefined();
+    }
+    cache.delete('a');
+    expect(lender.lent).toBe(0);
+  });
+
+  test('is served without introspection if no role fits', () => {
+    const schema = lendingCache(oneSchema).get();
+    expect(() => schema.prepareRole('USER')).toThrow(/to answer introspection.*larger heap/);
+  });
+
+  test('is refused, and not built again, if it does not fit at all', () => {
+    const { cache, lender, get } = lendingCache(oneSchema / 2);
+    expect(get).toThrow(/too large for this gateway to serve/);
+    expect(() => cache.prepare({ tenant: 'a', api: 'main', base: baseSchema, pushed })).toThrow();
+    expect([cache.bytes, lender.lent]).toEqual([0, 0]);
+  });
 });
 
 test('role schemas and documents count toward the limit', () => {

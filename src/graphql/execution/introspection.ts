@@ -35,9 +35,10 @@ const maxCachedBytes = Math.floor(heapShareBytes() / 2);
 /** Results by schema and selection. Each role has its own schema. */
 const results = new LRUCache<string, string>({
   maxSize: maxCachedBytes,
-  // The largest result displaces all others, because it is the one that most needs the cache.
-  sizeCalculation: (text) => Math.min(maxCachedBytes, 200 + 2 * text.length),
+  sizeCalculation: (text) => 200 + 2 * text.length,
 });
+/** The last result that the cache had no room for. It serves those who wait for it, and others until it is collected. */
+let oversized: WeakRef<{ readonly key: string; readonly text: string }> | undefined;
 const running = new Map<string, Promise<unknown>>();
 let schemaCount = 0;
 const idOf = memoize<Scope['schema'], number>(() => ++schemaCount);
@@ -55,12 +56,16 @@ export async function introspect(
   const key = `${idOf(scope.schema)} ${hash('sha256', selection + stringifyResult(scope.variableValues))}`;
   // The failure of another caller's attempt is not this one's.
   while (running.has(key)) await running.get(key)?.catch(() => undefined);
-  const cached = results.get(key);
+  const last = oversized?.deref();
+  const cached = last?.key === key ? last.text : results.get(key);
   if (cached !== undefined) return cached;
   const { admission, principal } = context;
   const memory = admission.budget.openWorkspace(admission.holderOf(principal));
   const printing = printField(nodes, scope, { context, memory })
-    .then((text) => (results.set(key, text), text))
+    .then((text) => {
+      if (!results.set(key, text).has(key)) oversized = new WeakRef({ key, text });
+      return text;
+    })
     .finally(() => {
       running.delete(key);
       memory.release();

@@ -99,7 +99,7 @@ export class SchemaSelector {
     const selected = await this.#load(document, target);
     if (!selected || !isLarge(selected.pushed)) return selected;
     if (isIntrospective(document) || selected.validate(document).length > 0)
-      await this.#queueBuild(() => selected.visible.prepare(selected.schema, role));
+      await this.#queueBuild(() => selected.prepareRole(role));
     return selected;
   }
 

@@ -1,6 +1,8 @@
 import type { DocumentNode, GraphQLError, GraphQLSchema } from 'graphql';
+import { StoreError } from '../../errors.ts';
 import type { Steps } from '../../runtime/time-slices.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
+import type { Role } from '../../tenancy/principal.ts';
 import { measureDocument, type DocumentMetrics } from '../documents/document-metrics.ts';
 import { validateDocument } from '../documents/documents.ts';
 import { typedSizing, type Sizing } from '../documents/field-sizes.ts';
@@ -22,6 +24,8 @@ export interface TenantSchemaOptions {
   readonly isExtended: boolean;
   /** The gateway's limit on the cost of an operation. */
   readonly maxCost: number;
+  /** The memory that one schema may take. */
+  readonly maxBytes: number;
   /** Called after `bytes` has changed. */
   readonly onResize: (resized: TenantSchema) => void;
 }
@@ -60,8 +64,9 @@ export class TenantSchema {
   readonly #sizing: Sizing;
   readonly #schemaBytes: number;
   #roleBytes = 0;
+  #maxRoleBytes: number | undefined;
   #derived: Derived;
-  /** The variant of `withFormerRelations`, once it is needed. Null if there is none. */
+  /** The variant of `withFormerRelations`, once it is needed. Null if there is none, or no room for it. */
   #fallback: TenantSchema | null | undefined;
 
   constructor(
@@ -87,7 +92,9 @@ export class TenantSchema {
     if (options.isExtended) acceptHostContext(this.schema, base);
     this.#schemaBytes = estimateSchemaBytes(this.schema, base, pushed);
     this.visible = createVisibleSchemas(options.introspection, (roleSchema) => {
-      this.#roleBytes += estimateRoleBytes(roleSchema);
+      const bytes = estimateRoleBytes(roleSchema);
+      if (this.bytes + bytes > options.maxBytes) this.#dropRoles();
+      this.#roleBytes += bytes;
       options.onResize(this);
     });
     this.#derived = this.#createDerived();
@@ -112,6 +119,26 @@ export class TenantSchema {
     return this.#derived.runner;
   }
 
+  /** See `VisibleSchemas.prepare`. Throws LIMIT_EXCEEDED if there is no room for even one role's schema. */
+  prepareRole(role: Role): Steps<void> | undefined {
+    const steps = this.visible.prepare(this.schema, role);
+    if (!steps) return undefined;
+    const { maxBytes } = this.#options;
+    this.#maxRoleBytes ??= estimateRoleBytes(this.schema);
+    const bytes = this.#schemaBytes + (this.#fallback?.bytes ?? 0) + this.#maxRoleBytes;
+    if (bytes <= maxBytes) return steps;
+    throw schemaTooLargeError(
+      'answer introspection or explain an invalid document',
+      bytes,
+      maxBytes,
+    );
+  }
+
+  #dropRoles(): void {
+    this.visible.dropRoles();
+    this.#roleBytes = 0;
+  }
+
   /** Returns this schema, unless the document is valid only with the earlier names of related models. */
   variantFor(document: DocumentNode): TenantSchema {
     if (this.validate(document).length === 0) return this;
@@ -120,8 +147,11 @@ export class TenantSchema {
 
   get fallback(): TenantSchema | undefined {
     if (this.#fallback === undefined) {
-      const compiled = withFormerRelations(this.served.compiled);
-      const options = { ...this.#options, onResize: () => this.#options.onResize(this) };
+      const maxBytes = this.#options.maxBytes / 2;
+      const compiled =
+        this.#schemaBytes > maxBytes ? undefined : withFormerRelations(this.served.compiled);
+      const options = { ...this.#options, maxBytes, onResize: () => this.#options.onResize(this) };
+      if (compiled && this.bytes > maxBytes) this.#dropRoles();
       this.#fallback = compiled
         ? new TenantSchema(this, options, {
             served: { ...this.served, compiled },
@@ -160,4 +190,10 @@ export class TenantSchema {
       documentBytes: 0,
     };
   }
+}
+
+export function schemaTooLargeError(task: string, bytes: number, maxBytes: number): StoreError {
+  const limit = Math.floor(maxBytes);
+  const message = `The tenant's schema is too large for this gateway to ${task}: that needs about ${bytes} bytes of memory (limit ${limit}). Remove some models or fields, or give the gateway a larger heap.`;
+  return new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false });
 }

@@ -5,6 +5,7 @@ import { inTurn } from '../../../src/service/records/validation-turns.ts';
 import { baseSchema } from '../../graphql/models/support.ts';
 import { executeSync, getIntrospectionQuery, parse } from 'graphql';
 import { validateDocument } from '../../../src/graphql/documents/documents.ts';
+import { examplesOf } from '../../../src/graphql/models/endpoints/examples.ts';
 import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
 import { decodeValues } from '../../../src/graphql/models/reads/decode-values.ts';
 import { createExecutableSchema } from '../../../src/graphql/schema.ts';
@@ -12,6 +13,8 @@ import { TenantSchema } from '../../../src/graphql/tenant-schemas/tenant-schema.
 import { Admission } from '../../../src/quotas/admission.ts';
 import { defaultBudgetLimits, GatewayBudget } from '../../../src/quotas/gateway-budget.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
+import { finish } from '../../../src/runtime/time-slices.ts';
+import { defaultLimits } from '../../support/edge.ts';
 import { until } from '../../support/socket.ts';
 import { pushedSchema, startModels } from './support.ts';
 
@@ -167,6 +170,32 @@ test('patterns are compiled one at a time, for a push and for the first write', 
   };
   expect(await inTurn(clock, { model }, () => compiled('y'))).toBe(30);
   expect(new Set(turns).size).toBe(30);
+});
+
+test('examples compile one pattern at a time, and nested objects cannot multiply their size', () => {
+  const patterns = times(30, (n) => `^z{${n}}$`);
+  const fields = patterns.map((one, n) => `f${n}: ID! @check(pattern: "${one.replace('z', 'x')}")`);
+  const { models } = pushedSchema(`type P @model { id: ID! ${fields.join(' ')} }`).compiled;
+  const uncompiled = JSON.parse(JSON.stringify(models).replaceAll('^x{', '^z{'));
+  const counts = Array.from(examplesOf(uncompiled, true), () => patterns.filter(isCompiled).length);
+  expect(new Set(counts).size).toBe(30);
+
+  const level = (n) =>
+    `type L${n} { ${times(10, (f) => `f${f}: ${n < 4 ? `L${n + 1}` : 'Int'}!`)} }`;
+  const nested = pushedSchema(`type N @model { id: ID! top: L0! } ${times(5, level).join(' ')}`);
+  const [example] = finish(examplesOf(nested.compiled.models, true));
+  expect(parse(example).tokenCount).toBeLessThan(5_000);
+});
+
+test('a schema that is larger than its cache takes the excess from requests', async () => {
+  const { ask, budget } = await start(
+    { bytes: 2_000_000 },
+    { limits: { ...defaultLimits, schemaCacheBytes: 1 } },
+  );
+  const before = budget.maxWorkBytes;
+  expect((await ask('a', '{ order(id: "1") { id } }')).code).toBeUndefined();
+  expect(budget.maxWorkBytes).toBeLessThan(before);
+  await until(() => budget.bytes === 0);
 });
 
 describe('an event of a subscription', () => {
