@@ -17,8 +17,11 @@ export function counterValue(parts: readonly Part[]): string | undefined {
   return sumOf([...totals.map((total) => netTotal(total, parts)), ...once.map(({ text }) => text)]);
 }
 
-/** What one actor has added to a counter: its running total, and the sum of its `once` parts. */
-export type Share = readonly [total: string, separate: string];
+/**
+ * What one actor has added to a counter: its running total, and the sum of its `once` parts. If that sum is not zero,
+ * `folded` is the sum of the earlier ones, which the total includes.
+ */
+export type Share = readonly [total: string, separate: string, folded?: string];
 
 export function sharesOf(parts: readonly Part[]): ReadonlyMap<string, Share> {
   const counted = [...parts.filter((part) => part.kind === 'total'), ...distinctIncrements(parts)];
@@ -26,7 +29,9 @@ export function sharesOf(parts: readonly Part[]): ReadonlyMap<string, Share> {
   for (const [actor, own] of Map.groupBy(counted, ({ dot }) => dot.actor)) {
     const sum = (kind: Part['kind']): string =>
       sumOf(['0', ...own.flatMap((part) => (part.kind === kind ? part.text : []))]);
-    shares.set(actor, [sum('total'), sum('once')]);
+    const separate = sum('once');
+    const folded = separate === '0' ? undefined : own.find((part) => part.kind === 'total')?.folded;
+    shares.set(actor, folded ? [sum('total'), separate, folded[1]] : [sum('total'), separate]);
   }
   return shares;
 }

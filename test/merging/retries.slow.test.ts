@@ -238,6 +238,92 @@ describe('puts that change a counter', () => {
     fc.assert(fc.property(increments, increments, puts, fc.boolean(), property), { numRuns });
   });
 
+  /** Checks the counter after the puts. Returns the sum of the unseen increments, and the number of refusals. */
+  function playDoubtful({ before, after, puts, expiring, isSet, isOld, readers }) {
+    const { likes: _, ...unset } = start;
+    const first = mint(emptyCell, 'r', 1, {
+      writeId: 'w',
+      ...documentChange({ value: isSet ? start : unset }),
+    });
+    let cells = [first, first, first];
+    let [steps, count] = [0, 0];
+    const write = (replica, hears, change) => {
+      const cell = hears.map((other) => cells[other]).reduce(join, cells[replica]);
+      steps += 1;
+      cells[replica] = mint(cell, `r${replica}`, steps * 10, { writeId: `w${steps}`, ...change });
+    };
+    const add = ({ replica, hears, hasKey, retriedOn = null }) => {
+      const edits = [{ kind: 'increment', path: '/likes', value: `${4 ** count++}` }];
+      const change = { ...documentChange({ edits }), ...(hasKey && keyed(count)) };
+      write(replica, [hears], change);
+      if (hasKey && retriedOn !== null) write(retriedOn, [], change);
+    };
+    before.forEach(add);
+    const read = readers.map((replica) => cells[replica]).reduce(join);
+    const likesOf = (cell) => JSON.parse(mergedRecord(cell, 0)[0].value).likes ?? 0;
+    // Records expire once every replica has them. The next write on a replica then folds its increments.
+    const { outcomes: _expired, ...all } = cells.reduce(join);
+    cells = cells.map((cell) => (expiring ? all : join(cell, read)));
+    for (const replica of expiring ?? [])
+      write(replica, [], documentChange({ edits: [set('/other', steps)] }));
+    after.forEach(add);
+    const unseen = (4 ** count - 1) / 3 - likesOf(read);
+    const put = documentChange({ value: { ...start, likes: 1e9 }, read });
+    if (isOld) delete put.merging.basis.shares;
+    let applied = 0;
+    for (const { replica, hears, write: n } of puts)
+      try {
+        write(replica, hears, { ...put, ...keyed(100 + n) });
+        applied += 1;
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'CONFLICT' });
+      }
+    const expected = (applied > 0 ? 1e9 : likesOf(read)) + unseen;
+    expect(likesOf(cells.reduce(join))).toBe(expected);
+    return { unseen, refused: puts.length - applied };
+  }
+
+  const doubtful = fc.record({
+    before: fc.array(
+      fc.record({
+        replica: fc.nat(2),
+        hears: fc.nat(2),
+        hasKey: fc.boolean(),
+        retriedOn: fc.option(fc.nat(2), { freq: 3 }),
+      }),
+      { maxLength: 4 },
+    ),
+    readers: fc.subarray([0, 1, 2], { minLength: 1 }),
+    expiring: fc.option(fc.subarray([0, 1, 2]), { freq: 3 }),
+    after: increments,
+    puts,
+    isSet: fc.boolean(),
+    isOld: fc.boolean(),
+  });
+
+  test('with any context, are exact, and are refused only beside an unseen increment', () => {
+    const property = (history) => {
+      const { unseen, refused } = playDoubtful(history);
+      if (unseen === 0) expect(refused).toBe(0);
+    };
+    fc.assert(fc.property(doubtful, property), { numRuns: 5 * numRuns });
+  });
+
+  const on = (replica, more) => ({ replica, hears: replica, hasKey: false, ...more });
+  const twice = [0, 1].map((replica) => ({ replica, hears: [0, 1], write: 0 }));
+  const retried = { before: [on(0, { hasKey: true, retriedOn: 1 })], readers: [1], expiring: [0] };
+
+  test.each([
+    ['from an older gateway, after increments on one replica', { isOld: true, after: [on(0)] }, 0],
+    ['from an older gateway, after increments on two', { isOld: true, after: [on(0), on(1)] }, 2],
+    ['that saw the second attempt of an increment', { ...retried, after: [] }, 0],
+    ['that saw the second attempt, after one more', { ...retried, after: [on(0)] }, 0],
+    ['that saw the second attempt, after two more', { ...retried, after: [on(0), on(1)] }, 2],
+  ])('with a context %s', (_, history, refused) => {
+    const played = playDoubtful({ before: [on(0)], readers: [0], puts: twice, ...history });
+    expect(played.refused).toBe(refused);
+  });
+
   test('do not subtract what another write has removed already', () => {
     const add = (value) => ({ edits: [{ kind: 'increment', path: '/likes', value }] });
     const apply = (cell, write, n) =>
