@@ -5,7 +5,7 @@ import { isEmpty, withProgress, type Backlog, type Progress } from './backlog.ts
 import type { CascadeRecords } from './cascade-records.ts';
 import { runCascadeSlice } from './cascade-slice.ts';
 import { isOpen, linksOf, parseLinkId, type Link } from './link.ts';
-import { isPrepared } from './prepared-cascades.ts';
+import { isPrepared, mayHideRevival } from './prepared-cascades.ts';
 import type { CascadeDeps } from './reads.ts';
 
 export interface CascadeJobDeps extends CascadeDeps {
@@ -134,10 +134,11 @@ function afterFailure(before: Backlog, link: Link, error: StoreError): Backlog |
 }
 
 /** The error's message is not used, because it may name a key. */
-function describeObstacle({ child, field, index }: Link, { code }: StoreError): string {
+function describeObstacle({ child, parent, field, index }: Link, { code }: StoreError): string {
   if (code === 'INDEX_BUILDING') return `Index ${child.name}.${index} is being built.`;
   if (code !== 'QUORUM_UNAVAILABLE' && code !== 'READ_TIMEOUT')
     return `A request failed with ${code}.`;
-  if (isPrepared(child, field)) return 'Too few replicas respond.';
-  return `A replica does not respond. The cascade needs every replica until the stored records of ${child.name} are prepared.`;
+  const unprepared = isPrepared(child, field) ? mayHideRevival(parent) && parent : child;
+  if (!unprepared) return 'Too few replicas respond.';
+  return `A replica does not respond. The cascade needs every replica until the stored records of ${unprepared.name} are prepared.`;
 }

@@ -1,13 +1,13 @@
 /** One bounded step of a cascade. Every write is conditional, so a step is safe to repeat, also concurrently. */
 import { StoreError } from '../../errors.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
-import { isFenced } from '../keyspaces/older-gateways.ts';
 import type { Entry, Page } from '../store.ts';
 import { isFull, type Backlog, type Progress, type Task } from './backlog.ts';
 import type { Link } from './link.ts';
 import { isPrepared } from './prepared-cascades.ts';
 import {
   cascadeTimeoutMs,
+  confirmDeleted,
   findDeleted,
   readChildren,
   readOptions,
@@ -57,7 +57,7 @@ export async function followParents(
   const first = Math.ceil(maxChildren / parents.length);
   const pages = parents.length > 0 ? await readChildren(deps, link, { parents, first }) : [];
   const pageOf = new Map(parents.map(({ key }, at) => [key, pages[at]]));
-  const deleted = await findDeleted(
+  const deleted = await confirmDeleted(
     deps,
     link,
     suspected.filter((key) => pageOf.get(key)?.edges.length),
@@ -85,7 +85,7 @@ export async function followParents(
 
 /** Writes as a typed mutation with a context does, so claims, indexes, events and `@updatedAt` follow. */
 async function writeChild(
-  { store, cluster }: CascadeDeps,
+  { store }: CascadeDeps,
   link: Link,
   entry: Entry,
   parent: string,
@@ -103,8 +103,7 @@ async function writeChild(
     const record = { action: 'update', shape } as const;
     await store.update({ tenant }, { ...target, record, changes, keepExpiry: true }, writeOptions);
   } else {
-    const mayLoseMove = !isPrepared(child, field) && !isFenced(cluster, 'modelSafeguards');
-    const suffix = mayLoseMove && { writeIdSuffix: cascadeSuffix(field, parent) };
+    const suffix = !isPrepared(child, field) && { writeIdSuffix: cascadeSuffix(field, parent) };
     const record = { action: 'delete', shape, ...suffix } as const;
     await store.delete({ tenant }, { ...target, record }, writeOptions);
   }

@@ -10,7 +10,7 @@ import { levels } from '../levels.ts';
 import { isValidKey, maxBatchSize } from '../request/validation.ts';
 import type { ConsistencyOptions, Entry, Page, Store } from '../store.ts';
 import type { Link } from './link.ts';
-import { isPrepared } from './prepared-cascades.ts';
+import { isPrepared, mayHideRevival } from './prepared-cascades.ts';
 import { isDeleted } from './verdicts.ts';
 
 export interface CascadeDeps {
@@ -39,6 +39,7 @@ export async function findDeleted(
   { store }: CascadeDeps,
   link: Link,
   ids: Iterable<string>,
+  level: ReadLevel = 'QUORUM',
 ): Promise<readonly string[]> {
   const { tenant, parent } = link;
   // An ID field accepts strings that no record can have as its key.
@@ -46,11 +47,22 @@ export async function findDeleted(
   const deleted: string[] = [];
   for (let from = 0; from < keys.length; from += maxBatchSize) {
     const batch = { keyspace: parent.name, keys: keys.slice(from, from + maxBatchSize) };
-    const { entries } = await store.getMany({ tenant }, batch, readOptions(parent, 'QUORUM'));
+    const { entries } = await store.getMany({ tenant }, batch, readOptions(parent, level));
     checkGeneration(parent, entries);
     for (const entry of entries) if (isDeleted(link, entry)) deleted.push(entry.key);
   }
   return deleted;
+}
+
+/** Like `findDeleted`, on the evidence of every replica that may have acknowledged a write to the parent. */
+export async function confirmDeleted(
+  deps: CascadeDeps,
+  link: Link,
+  keys: readonly string[],
+): Promise<readonly string[]> {
+  if (!mayHideRevival(link.parent)) return findDeleted(deps, link, keys);
+  await checkFallbacks(deps, link.parent, keys);
+  return findDeleted(deps, link, keys, 'ALL');
 }
 
 /** Reads a page of children for each parent. The pages reflect every acknowledged move. */
@@ -71,7 +83,12 @@ export async function readChildren(
   );
   const entries = pages.flatMap(({ edges }) => edges.map(({ entry }) => entry));
   checkGeneration(child, entries);
-  if (!hasMajority) await checkFallbacks(deps, child, entries);
+  if (!hasMajority)
+    await checkFallbacks(
+      deps,
+      child,
+      entries.map(({ key }) => key),
+    );
   return pages;
 }
 
@@ -79,10 +96,10 @@ export async function readChildren(
 async function checkFallbacks(
   { cluster, coordinator }: CascadeDeps,
   keyspace: Keyspace,
-  entries: readonly Entry[],
+  keys: readonly string[],
 ): Promise<void> {
   const options = deadlineIn(coordinator.clock, cascadeTimeoutMs);
-  const checks = entries.flatMap(({ key }) => {
+  const checks = keys.flatMap((key) => {
     const { ref, fallbacks } = cluster.placeKey(keyspace, key);
     return fallbacks.map(async ({ replica }) => {
       const stored = await replica.read(ref, options).catch(() => undefined);

@@ -67,7 +67,7 @@ function describePreparation(keyspace: Keyspace, push: PushCondition | undefined
   const model = `model ${keyspace.name} of ${labelOf(keyspace.tenant)}`;
   const effect = hasUnfixedFields(keyspace)
     ? `Users' writes to ${model} may need a majority`
-    : `The cascades to ${model} need every replica`;
+    : `The cascades ${keyspace.model?.cascades ? 'to' : 'from'} ${model} need every replica`;
   const subject = `${effect} until its stored records are prepared.`;
   if (!push) return `${subject} Push the schema again to start that.`;
   return push.isPublished && push.obstacle !== undefined

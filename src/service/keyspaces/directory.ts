@@ -363,9 +363,10 @@ export class Directory {
     if (record) await this.requiredVersions.store(keyspaceOf(tenant, name, record));
   }
 
-  /** Throws QUORUM_UNAVAILABLE if a model's record is older than caches allow, and `replicate` has replaced it. */
+  /** Throws QUORUM_UNAVAILABLE if the record is older than caches allow, and `replicate` has replaced it. */
   async checkWritable(keyspace: Keyspace, deadlineMs: number): Promise<void> {
-    if (this.#records.getFresh(keyOf(keyspace.tenant, keyspace.name), cachedPolicy)) return;
+    const cached = this.#records.getFresh(keyOf(keyspace.tenant, keyspace.name), cachedPolicy);
+    if (cached && cached.version === keyspace.version) return;
     await this.requiredVersions.check(keyspace, deadlineMs);
   }
 

@@ -61,7 +61,7 @@ export interface Keyspace {
   readonly fixedFields?: readonly string[] | undefined;
   /** The time at which each of the model's cascades was pushed, in Unix ms. See `withCascadeStarts`. */
   readonly cascadesSinceMs?: Readonly<Record<string, number>> | undefined;
-  /** The references whose cascades need only a majority. Read it with `isPrepared`. */
+  /** The references whose cascades need only a majority, and possibly `asParent`. Read it with `isPrepared`. */
   readonly preparedCascades?: readonly string[] | undefined;
   /** Undefined if the keyspace has never had an index. */
   readonly indexes?: readonly Index[] | undefined;

@@ -1,5 +1,10 @@
 import { badInput } from '../../errors.ts';
-import type { KeyspaceSettings } from './keyspace.ts';
+import type { Keyspace, KeyspaceSettings } from './keyspace.ts';
+
+/** Returns true if the keyspace stores a model, or has a name under which a push could give it one. */
+export function mayHaveModel({ model, name }: Keyspace): boolean {
+  return model !== undefined || /^[A-Z]\w*$/.test(name);
+}
 
 /** Throws BAD_USER_INPUT if the settings of a model's keyspace would change outside a push. */
 export function checkModelSettingsKept(

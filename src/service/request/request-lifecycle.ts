@@ -4,6 +4,7 @@ import { StoreError } from '../../errors.ts';
 import { withDeadline } from '../../runtime/deadline.ts';
 import { checkWriteOptions } from './validation.ts';
 import type { Directory } from '../keyspaces/directory.ts';
+import { mayHaveModel } from '../keyspaces/model-guards.ts';
 import type { RequestPath } from '../levels.ts';
 import {
   abandonedError,
@@ -84,7 +85,7 @@ export class RequestLifecycle {
     if (resync) await awaitClock(coordinator, resync, times.deadlineMs);
     const fresh = directory.getFresh(caller.tenant, name);
     const keyspace = fresh ?? (await directory.require(caller.tenant, name, times.deadlineMs));
-    if (!fresh && path === 'write' && keyspace.model)
+    if (!fresh && path === 'write' && mayHaveModel(keyspace))
       await directory.checkWritable(keyspace, times.deadlineMs);
     const { region } = coordinator;
     const requested = {

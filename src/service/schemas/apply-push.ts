@@ -6,11 +6,11 @@ import { forEachLimited } from '../../runtime/limiter.ts';
 import { unlinkedReferences } from '../cascades/link.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { IndexBuilder } from '../indexes/index-builder.ts';
-import { keyspaceCacheMs, rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
+import { rulesCacheMs, type Directory } from '../keyspaces/directory.ts';
 import { toSettings, type Keyspace } from '../keyspaces/keyspace.ts';
 import { waitUntilLoaded } from '../keyspaces/propagation.ts';
 import { fenceForModels } from '../keyspaces/settings-fence.ts';
-import { slowWriteMs } from '../write/cascade-writes.ts';
+import { slowWriteMs } from '../write/prepared-write.ts';
 import { needsPreparation, releasesFields } from './fixed-fields.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
@@ -79,9 +79,13 @@ export async function applyPlan(
   const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
   if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
-  const steps = deferCascades(targets.filter(hasChanges).map(keepReplacedIndexes));
+  const outdated = targets.flatMap((target) =>
+    addsMovableReference(target) || becomesParent(target, targets) ? (target.existing ?? []) : [],
+  );
+  const changes = targets.filter(hasChanges).map(keepReplacedIndexes);
+  const steps = outdated.length > 0 ? changes.map((step) => deferCascades(step, targets)) : changes;
   await waitForBuilds(deps, lease, await writeAll(deps, lease, steps));
-  await startCascades(deps, lease, steps);
+  await startCascades(deps, lease, steps, outdated);
   const isWaiting =
     steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
   if (steps.some(showsUsersNewFields)) await deps.coordinator.clock.sleep(rulesCacheMs);
@@ -89,26 +93,28 @@ export async function applyPlan(
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
 }
 
-function deferCascades(steps: readonly KeyspaceTarget[]): readonly KeyspaceTarget[] {
-  if (!steps.some((step) => addsMovableReference(step) || becomesParent(step))) return steps;
-  return steps.map((step) => ({
+function deferCascades(step: KeyspaceTarget, targets: readonly KeyspaceTarget[]): KeyspaceTarget {
+  const { settings, existing } = step;
+  const toNewParents = (settings.model?.cascades ?? []).flatMap(({ field, parent }) =>
+    targets.some((one) => one.name === parent && becomesParent(one, targets)) ? field : [],
+  );
+  return {
     ...step,
-    deferredCascades: unlinkedReferences(step.settings, step.existing),
-  }));
+    deferredCascades: [...unlinkedReferences(settings, existing), ...toNewParents],
+  };
 }
 
-/** Starts the deferred cascades, once no gateway acknowledges a write under the earlier settings. */
+/** Starts the deferred cascades, once no gateway acknowledges a write under the `outdated` settings. */
 async function startCascades(
   deps: ApplyDeps,
   lease: PushLease,
   steps: readonly KeyspaceTarget[],
+  outdated: readonly Keyspace[],
 ): Promise<void> {
   const deferred = steps.filter(({ deferredCascades }) => deferredCascades?.length);
   if (deferred.length === 0) return;
-  const { clock } = deps.coordinator;
-  const movable = steps.filter(addsMovableReference).flatMap(({ existing }) => existing ?? []);
-  if (movable.length > 0) await waitUntilLoaded(deps, movable, () => lease.renew());
-  await clock.sleep(slowWriteMs + (movable.length > 0 ? 0 : keyspaceCacheMs));
+  await waitUntilLoaded(deps, outdated, () => lease.renew());
+  await deps.coordinator.clock.sleep(slowWriteMs);
   for (const { name, model, settings, existing: before } of deferred) {
     const existing = before ?? (await deps.directory.reload(lease.tenant, name));
     const target = { name, model, settings, existing, droppedIndexes: [], addedIndexes: [] };

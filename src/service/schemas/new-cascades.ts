@@ -1,5 +1,5 @@
 /** Decides what a push must wait for before a new `onDelete` applies. See docs/internals/cascades.md. */
-import { unlinkedReferences } from '../cascades/link.ts';
+import { linksOf, unlinkedReferences } from '../cascades/link.ts';
 import type { KeyspaceTarget } from './model-state.ts';
 
 /** Returns true if a gateway with the earlier settings would change a new reference without consensus. */
@@ -10,7 +10,15 @@ export function addsMovableReference({ existing, settings }: KeyspaceTarget): bo
   return !unlinkedReferences(settings, existing).every(isFixed);
 }
 
-/** Returns true if a gateway with the earlier settings would create a deleted parent again without its cascades. */
-export function becomesParent({ existing, settings: { model } }: KeyspaceTarget): boolean {
-  return Boolean(existing && !existing.model?.isParent && model?.isParent && !model.isGenerated);
+/**
+ * Returns true if a gateway with earlier settings would create a deleted parent again without its cascades. The stored
+ * mark does not decide that, because an interrupted push may have added it without reaching every gateway.
+ */
+export function becomesParent(
+  { name, existing, settings: { model } }: KeyspaceTarget,
+  targets: readonly KeyspaceTarget[],
+): boolean {
+  if (!existing || !model?.isParent || model.isGenerated) return false;
+  const links = linksOf(targets.flatMap((target) => target.existing ?? []));
+  return !links.some(({ parent }) => parent.name === name);
 }

@@ -10,7 +10,7 @@ import { findUnreachable, type PropagationDeps } from '../keyspaces/propagation.
 import { checkLevelKept } from '../unique/required-level.ts';
 import { releasesFields } from './fixed-fields.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
-import { addsMovableReference } from './new-cascades.ts';
+import { addsMovableReference, becomesParent } from './new-cascades.ts';
 import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
 import { keepReplacedIndexes } from './replaced-indexes.ts';
 import { findDuplicates, findMisfits, type ScanDeps } from './stored-data.ts';
@@ -70,7 +70,7 @@ function findRegionChange({ name, existing, settings }: KeyspaceTarget): ModelPr
   };
 }
 
-/** Refuses to let a fixed field change, or to give a field `onDelete`, while a gateway may be cut off. */
+/** Refuses to let a fixed field change, or to add `onDelete` to existing models, while a gateway may be cut off. */
 export async function findReleaseProblems(
   deps: PropagationDeps,
   targets: readonly KeyspaceTarget[],
@@ -82,8 +82,10 @@ export async function findReleaseProblems(
         name,
         risk: "rely on the model's @generated ID and its @immutable and @createdBy fields",
       };
-    return addsMovableReference(target)
-      ? { name, risk: 'move records without regard to the new onDelete' }
+    if (addsMovableReference(target))
+      return { name, risk: 'move records without regard to the new onDelete' };
+    return becomesParent(target, targets)
+      ? { name, risk: 'create a deleted record again with its old children' }
       : [];
   });
   const replica = risks.length > 0 ? await findUnreachable(deps) : undefined;

@@ -1,13 +1,15 @@
 /** Keeps clients' writes to children and parents from racing with a cascade. See docs/internals/cascades.md. */
-import { ordinaryPart, unreplacedVersions } from '../../causality/cell.ts';
+import { ordinaryPart, unreplacedVersions, type Cell } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
+import type { Plan } from '../../coordinator/plan.ts';
 import { replicateCell } from '../../coordinator/read/read-covering.ts';
 import { StoreError } from '../../errors.ts';
 import { findChanged } from '../../json/equal.ts';
 import { namesIn } from '../../json/pointer.ts';
 import type { RecordShape } from '../../models/model.ts';
 import type { Directory } from '../keyspaces/directory.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { mayHaveModel } from '../keyspaces/model-guards.ts';
 import type { Entry } from '../store.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 
@@ -16,11 +18,8 @@ type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection'
 /** The rest of a request's time is for the write itself, which would otherwise end with an unknown outcome. */
 const cascadeTimeFraction = 0.75;
 
-/** A write that takes longer checks its model again. A push that adds `onDelete` waits for the faster ones. */
-export const slowWriteMs = 1_000;
-
 export interface CascadeWriteDeps extends Deps {
-  readonly directory: Pick<Directory, 'find'>;
+  readonly directory: Pick<Directory, 'require' | 'checkWritable'>;
   readonly finishCascades: (parent: Entry, deadlineMs: number) => Promise<void>;
 }
 
@@ -31,10 +30,18 @@ function referencesOf({ keyspace, record }: Write): readonly string[] {
 }
 
 /** A `@generated` ID always names the same record, which may have its remaining children back. */
-export function isReusableParent({ keyspace, record }: Write): boolean {
-  const isReusable = (shape: RecordShape | undefined): boolean =>
-    shape?.isParent === true && !shape.isGenerated;
+function isReusable(shape: RecordShape | undefined): boolean {
+  return shape?.isParent === true && !shape.isGenerated;
+}
+
+function isReusableParent({ keyspace, record }: Write): boolean {
   return isReusable(keyspace.model) || isReusable(record?.shape);
+}
+
+/** Returns true if the write is to a reusable parent, or a push could make it one. */
+export function mayBeReusableParent(write: Write): boolean {
+  const { keyspace } = write;
+  return isReusableParent(write) || (mayHaveModel(keyspace) && !keyspace.model?.isGenerated);
 }
 
 function takesPartInCascades(write: Write): boolean {
@@ -59,18 +66,33 @@ export function mayRaceWithCascade(write: Write): boolean {
   return edits.some(({ path }) => path === '' || references.includes(namesIn(path)[0] ?? ''));
 }
 
-/** Throws WRITE_UNCERTAIN if a slow write without consensus could have raced with a cascade that was added meanwhile. */
-export async function checkLateWrite(
+/** Returns settings under which a write could start now. Throws if the gateway cannot confirm that it has them. */
+async function confirmSettings(
   { directory }: CascadeWriteDeps,
-  write: PreparedWrite,
-): Promise<void> {
+  { tenant, name }: Keyspace,
+  { deadlineMs }: Plan,
+): Promise<Keyspace> {
+  const current = await directory.require(tenant, name, deadlineMs);
+  await directory.checkWritable(current, deadlineMs);
+  return current;
+}
+
+/** Throws WRITE_UNCERTAIN if a slow write without consensus could have raced with a cascade that was added meanwhile. */
+export async function checkLateWrite(deps: CascadeWriteDeps, write: PreparedWrite): Promise<void> {
   const { keyspace, plan, change } = write;
-  const { tenant, name } = keyspace;
-  // The lookup's error would claim that nothing was written.
-  const current = await directory.find(tenant, name, plan.deadlineMs).catch(() => keyspace);
-  if (!current || mayRaceWithCascade(write) || !mayRaceWithCascade({ ...write, keyspace: current }))
-    return;
-  const message = 'A push added onDelete during this write, so a cascade may have overridden it.';
+  const current = await confirmSettings(deps, keyspace, plan).catch((error: unknown) => {
+    // Its error would claim that nothing was written.
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  });
+  if (current) {
+    const now = { ...write, keyspace: current };
+    const isKnown = referencesOf(now).every((field) => referencesOf(write).includes(field));
+    if (!mayRaceWithCascade(now) || (isKnown && mayRaceWithCascade(write))) return;
+  }
+  const message = current
+    ? 'A push added onDelete during this write, so a cascade may have overridden it.'
+    : 'This write was slow, and the gateway cannot confirm that no cascade was added meanwhile.';
   throw new StoreError('WRITE_UNCERTAIN', message, { writeId: change.writeId });
 }
 
@@ -86,28 +108,39 @@ export function mayMoveAsSibling(write: PreparedWrite, before: Entry): boolean {
 
 /** Stops a write until `afterCascades` has finished the cascades of the deletion that it would replace. */
 class UnfinishedDeletion extends StoreError {
-  readonly parent: Entry;
-  readonly placed: PlacedKey;
+  readonly write: PreparedWrite;
   readonly deletions: readonly string[];
+  /** Undefined if the write is only so slow that a push may have made its model a parent. */
+  readonly parent: Entry | undefined;
 
-  constructor(parent: Entry, placed: PlacedKey, deletions: readonly string[]) {
+  constructor(write: PreparedWrite, deletions: readonly string[], parent: Entry | undefined) {
     super('CONFLICT', 'The record was deleted, and its cascade may still be running.');
-    this.parent = parent;
-    this.placed = placed;
+    this.write = write;
     this.deletions = deletions;
+    this.parent = parent;
   }
 }
 
 /** Returns an error if the write would create a parent that could inherit the children of a deleted one. */
 export function checkInheritance(write: PreparedWrite, before: Entry): StoreError | undefined {
-  const { change, key, keepChildren, finishedDeletions } = write;
+  if (before.live.length > 0) return undefined;
+  return isReusableParent(write)
+    ? checkDeletions(write, before.cell, before)
+    : checkSlowWrite(write, before.cell);
+}
+
+function checkSlowWrite(write: PreparedWrite, cell: Cell): StoreError | undefined {
+  return write.isSlow() && mayBeReusableParent(write) ? checkDeletions(write, cell) : undefined;
+}
+
+function checkDeletions(write: PreparedWrite, cell: Cell, parent?: Entry): StoreError | undefined {
+  const { change, keepChildren, finishedDeletions } = write;
   const isDeletion = change.value === null && !Array.isArray(change.merging?.edits);
-  if (before.live.length > 0 || isDeletion || keepChildren || !isReusableParent(write))
-    return undefined;
-  const deletions = unreplacedVersions(before.cell).flatMap(({ value, writeId }) =>
+  if (isDeletion || keepChildren) return undefined;
+  const deletions = unreplacedVersions(cell).flatMap(({ value, writeId }) =>
     value === null && !finishedDeletions?.includes(writeId) ? writeId : [],
   );
-  return deletions.length > 0 ? new UnfinishedDeletion(before, key, deletions) : undefined;
+  return deletions.length > 0 ? new UnfinishedDeletion(write, deletions, parent) : undefined;
 }
 
 /**
@@ -124,12 +157,15 @@ export async function afterCascades<T>(
       return await run(finished);
     } catch (error) {
       if (!(error instanceof UnfinishedDeletion)) throw error;
-      const { parent, placed, deletions } = error;
-      // The round may have found the deletion on one replica, which the cascade's own majority could miss.
-      const cell = ordinaryPart(parent.cell);
-      if (cell.siblings.length > 0) await replicateCell(deps, placed, { plan, cell });
-      const nowMs = deps.clock.monotonicMs();
-      await deps.finishCascades(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
+      const { write, deletions, parent } = error;
+      if (parent) {
+        // The round may have found the deletion on one replica, which the cascade's own majority could miss.
+        const cell = ordinaryPart(parent.cell);
+        if (cell.siblings.length > 0) await replicateCell(deps, write.key, { plan, cell });
+        const nowMs = deps.clock.monotonicMs();
+        await deps.finishCascades(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
+      } else if (isReusable((await confirmSettings(deps, write.keyspace, plan)).model))
+        throw new StoreError('CONTENDED', 'A push added onDelete during this write. Retry it.');
       finished = [...finished, ...deletions];
     }
   }

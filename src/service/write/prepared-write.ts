@@ -42,6 +42,9 @@ import type {
   WriteOptions,
 } from '../store.ts';
 
+/** A write that takes longer checks its model again. A push that adds `onDelete` waits for the faster ones. */
+export const slowWriteMs = 1_000;
+
 /** A write whose arguments have been validated and decoded. */
 export interface PreparedWrite {
   readonly keyspace: Keyspace;
@@ -51,6 +54,8 @@ export interface PreparedWrite {
   readonly change: Change;
   /** In µs since 1970. Nothing that this write stores is older. */
   readonly startedUs: number;
+  /** Returns true once the request has taken more than `slowWriteMs`, so that `keyspace` may be outdated. */
+  readonly isSlow: () => boolean;
   readonly retryable: Retryable | undefined;
   readonly hasContext: boolean;
   /** Whether a LINEARIZABLE write must not replace versions that its context has not seen (`strictContext`). */
@@ -169,6 +174,7 @@ export function prepareWrite(
     plan,
     change,
     startedUs,
+    isSlow: () => coordinator.clock.monotonicMs() - plan.startMs > slowWriteMs,
     retryable: retry,
     hasContext: args.context !== undefined,
     isStrict: !readsFirst && isStrict(keyspace, args),

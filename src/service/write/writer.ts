@@ -1,9 +1,10 @@
 import { uncertainDocumentName, uncertainName } from '../../causality/write-id.ts';
 import { StoreError } from '../../errors.ts';
+import { mayHaveModel } from '../keyspaces/model-guards.ts';
 import { policies } from '../policies.ts';
 import { writeByConsensus, type WriterDeps } from './by-consensus.ts';
 import { writeByQuorum } from './by-quorum.ts';
-import { afterCascades, checkLateWrite, isReusableParent, slowWriteMs } from './cascade-writes.ts';
+import { afterCascades, checkLateWrite, mayBeReusableParent } from './cascade-writes.ts';
 import { agreeForIndexes } from './index-agreement.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { routeOf, type RaiseReason, type Route } from './route.ts';
@@ -11,7 +12,7 @@ import { isLocal, nearestMajority } from './write-quorums.ts';
 
 /** Writes one version along its route. A failed expectation is a result, not an error. */
 export function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
-  if (!isReusableParent(write)) return writeByRoute(deps, write);
+  if (!mayBeReusableParent(write)) return writeByRoute(deps, write);
   return afterCascades(deps, write.plan, (finishedDeletions) =>
     writeByRoute(deps, { ...write, finishedDeletions }),
   );
@@ -23,8 +24,9 @@ async function writeByRoute(deps: WriterDeps, write: PreparedWrite): Promise<App
   try {
     const written = await run(deps, write, route);
     if (written !== 'undecided') {
-      const isSlow = deps.clock.monotonicMs() - write.plan.startMs > slowWriteMs;
-      if (isSlow && write.keyspace.model && route.via === 'quorum')
+      // A raised write without a level has become a sibling.
+      const isOrdinary = route.via === 'quorum' || (written.raisedTo && !written.raisedTo.name);
+      if (isOrdinary && write.isSlow() && mayHaveModel(write.keyspace))
         await checkLateWrite(deps, write);
       if (written.applied === false || !route.after.includes('indexes')) return written;
       return await agreeForIndexes(deps, write, written);

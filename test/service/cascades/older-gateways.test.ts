@@ -102,6 +102,49 @@ test('a parent from before the upgrade inherits no child, without a push or a lo
     expect(entry.cell.siblings[0].writeId).toContain(cascadeSuffix('boardId', 'a'));
   }));
 
+describe('a parent that an older gateway may have created again on one replica', () => {
+  const fixed = boards().replace('boardId: ID!', 'boardId: ID! @immutable');
+
+  test('keeps its new children while that replica is down', () =>
+    withCascades(fixed, async (site) => {
+      await site.fill({ Board: { a: {} } });
+      await rewrite(site, asOfLevel11);
+      await site.delete('Board', 'a', { level: 'ALL' });
+      const [first, ...others] = site.world.servers;
+      for (const server of others) server.crash();
+      await site
+        .at()
+        .store.put(caller, { keyspace: 'Board', key: 'a', value: '{}' }, { level: 'ONE' });
+      first.crash();
+      for (const server of others) server.recover();
+      await site.killAll();
+      await site.settle(10_000);
+      await site.fill({ Card: records.Card });
+      await site.settle(20_000);
+      expect(await site.keys('Card', 'QUORUM')).toEqual(['card']);
+      expect(await site.jobs()).toContainEqual(
+        expect.objectContaining({ obstacle: expect.stringMatching(/records of Board/) }),
+      );
+      first.recover();
+      await site.settle(40_000);
+      expect([await site.keys('Card'), await site.jobs()]).toEqual([['card'], []]);
+    }));
+
+  test('needs only a majority once a push has prepared it', () =>
+    withCascades(fixed, async (site) => {
+      await site.fill(records);
+      await rewrite(site, asOfLevel11);
+      await site.killAll();
+      site.at().schemas.startFinishing();
+      await site.at().push(fixed);
+      await site.settle(60_000);
+      site.world.servers[0].crash();
+      await site.delete('Board', 'a');
+      await site.settle(20_000);
+      expect(await site.keys('Note', 'QUORUM')).toEqual([]);
+    }));
+});
+
 describe("a child that an older gateway's cascade deleted during a move", () => {
   const generated = boards().replace('id: ID! boardId: ID!', 'id: ID! @generated boardId: ID!');
 
