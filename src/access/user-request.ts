@@ -8,6 +8,7 @@ import type { Claims, Operation } from '../rules/rule.ts';
 import type { LookupResult, Requester } from '../rules/scope.ts';
 import { keyspaceNotFound } from '../service/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
+import { hiddenBytesOf } from '../service/records/shown-size.ts';
 import type { Call, Caller, ConsistencyOptions, Entry, ReadHorizon } from '../service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
@@ -91,6 +92,11 @@ export class UserRequest implements Requester {
   /** Like `remaining`, as the user's call. */
   call(options: ConsistencyOptions): Call {
     return { caller: this.caller, options: this.remaining(options) };
+  }
+
+  /** Charges the members of removed fields, which stay in memory with a row. If it returns false, the page must end. */
+  holdHidden(entry: Entry): boolean {
+    return this.#options.memory?.holdHidden(2 * hiddenBytesOf(entry)) ?? true;
   }
 
   /** Lets the polls of the query that this read belongs to confirm its lookups too. */

@@ -142,7 +142,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     variablesSource: request.variablesSource,
     unreservedBytes: request.unreservedBytes ?? 0,
     account,
-    responseSize: admission.budget.createResponseMeter(activeReservation),
+    responseSize: admission.budget.createResponseMeter(activeReservation, principal.role),
     reservation: activeReservation,
     arrival: request.arrival,
     progress: { waitedMs: 0, isAbandoned: undefined, horizon: undefined, stepAside: undefined },

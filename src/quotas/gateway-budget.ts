@@ -1,4 +1,4 @@
-import type { ResponseSizeMeter } from '../service/store.ts';
+import type { Caller, ResponseSizeMeter } from '../service/store.ts';
 import { transactionLimits } from '../service/transactions/transaction-api.ts';
 import { StoreError, withoutStack } from '../errors.ts';
 import { discardReads } from '../replica/read-meter.ts';
@@ -130,8 +130,8 @@ export class GatewayBudget {
     return new Reservation(this, holder, isOperator);
   }
 
-  createResponseMeter(reservation: Reservation): ResponseMeter {
-    return new ResponseMeter(reservation, this.#limits.answerBytes);
+  createResponseMeter(reservation: Reservation, role?: Caller['role']): ResponseMeter {
+    return new ResponseMeter(reservation, this.#limits.answerBytes, role);
   }
 
   /** The most that one step of a request may take. */
@@ -297,6 +297,7 @@ const [outputStepBytes, spareOutputBytes] = [4_096, 1_048_576];
  * advance would overprice small values.
  */
 export class ResponseMeter implements ResponseSizeMeter {
+  readonly isForUser: true | undefined;
   readonly #reservation: Reservation;
   readonly #maxBytes: number;
   #bytes = 0;
@@ -305,7 +306,8 @@ export class ResponseMeter implements ResponseSizeMeter {
   #chargedBytes = 0;
   #guaranteedBytes = 0;
 
-  constructor(reservation: Reservation, maxBytes: number) {
+  constructor(reservation: Reservation, maxBytes: number, role?: Caller['role']) {
+    this.isForUser = role === 'USER' || undefined;
     this.#reservation = reservation;
     this.#maxBytes = maxBytes;
   }
@@ -358,14 +360,14 @@ export class ResponseMeter implements ResponseSizeMeter {
    * Throws LIMIT_EXCEEDED or OVERLOADED. The first value is exempt from the size limit; otherwise a large entry could
    * never be read.
    */
-  add(bytes: number): void {
+  add(bytes: number, hiddenBytes = 0): void {
     // The response takes over the charge for the values that the request has read.
     discardReads();
     const isFirst = this.#bytes === 0;
     if (!isFirst && this.#bytes + bytes > this.#maxBytes)
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
     this.#checkShare(0);
-    this.#reservation.grow(bytes);
+    this.#reservation.grow(bytes + Math.ceil((2 * hiddenBytes) / memoryPerByte));
     this.#bytes += bytes;
     this.#chargedBytes += 1.25 * bytes;
   }
@@ -376,9 +378,7 @@ function outputTooLargeError(limit: number): StoreError {
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
 }
 
-/** Rounds the size down, because it includes members that a user may not see. */
-function responseTooLargeError(limit: number, bytes: number): StoreError {
-  const used = Math.max(limit + 1, bytes - (bytes % 1_048_576));
+function responseTooLargeError(limit: number, used: number): StoreError {
   const message = `Response is too large: at least ${used} bytes of values (limit ${limit}). Request fewer entries at a time.`;
   const details = { limit, used, retryable: false };
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, details));

@@ -100,8 +100,10 @@ export interface JoinOptions {
 
 /** Tracks the response size of one GraphQL operation, across all its fields. */
 export interface ResponseSizeMeter {
-  /** Throws if the total exceeds the limit, which stops further reads. */
-  add(bytes: number): void;
+  /** True if the response has only the members that a record's model declares. See `countEntries`. */
+  readonly isForUser?: true | undefined;
+  /** Throws if the total exceeds the limit, which stops further reads. `hiddenBytes` take memory, but are not sent. */
+  add(bytes: number, hiddenBytes?: number): void;
 }
 
 export interface ClientReceipt extends Receipt {

@@ -28,6 +28,7 @@ export class LookupMemory {
   #kept: Map<string, number> | undefined;
   #bytes = 0;
   #largestRead = 0;
+  #hiddenBytes = 0;
   #isReleased = false;
 
   constructor(open: OpenWorkspace | undefined, caller: Caller) {
@@ -59,6 +60,15 @@ export class LookupMemory {
     if (bytes <= paid) return;
     this.#add(bytes - paid);
     (this.#kept ??= new Map()).set(id, bytes);
+  }
+
+  /** Charges the hidden members of a page's row. Returns false if they would take over half of the memory. */
+  holdHidden(bytes: number): boolean {
+    const workspace = bytes > 0 ? this.#openWorkspace() : undefined;
+    if (!workspace) return true;
+    const fits = this.#hiddenBytes + bytes <= workspace.maxBytes / 2 && workspace.resize(bytes);
+    if (fits) this.#hiddenBytes += bytes;
+    return fits;
   }
 
   /** Returns the memory of the keys, and of the reads so far. */

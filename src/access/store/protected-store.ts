@@ -1,5 +1,5 @@
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { StoreError } from '../../errors.ts';
+import { countEntries } from '../../service/records/shown-size.ts';
 import { toStore, type Handler } from '../../service/store-layer.ts';
 import type { Caller, Request, ResponseSizeMeter, Store } from '../../service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
@@ -76,7 +76,7 @@ function withResponseSize(transact: Transact): Transact {
     if (earlier) throw earlier;
     const result = await transact({ caller, options }, request);
     try {
-      for (const { cell } of result.entries) responseSize.add(valueBytes(cell));
+      for (const entry of result.entries) countEntries(responseSize, entry);
     } catch (error) {
       if (result.writeId === undefined || !(error instanceof StoreError)) throw error;
       exceeded.set(responseSize, error);

@@ -25,6 +25,7 @@ import {
   type Stop,
 } from './visible-page.ts';
 import { withSessionAfterFilter } from './visible-session.ts';
+import { readWholePage } from './whole-page.ts';
 
 export interface RangeRead {
   readonly args: RangeArguments;
@@ -52,7 +53,7 @@ export async function readVisibleRange(
   const allowed = await allowedCandidates(request, requested, read);
   if (allowsEveryKey(allowed) && !isForDeletion && !filter)
     return request.confirmRead(
-      deps.store.scan(request.call(options), { ...args, kind: 'range' }),
+      readWholePage(request, { ...args, kind: 'range' }, options),
       () =>
         allowsEveryKey(planScan(request.rules, request, { operation: 'READ', bounds: requested })),
       () => readVisibleRange(request, read),

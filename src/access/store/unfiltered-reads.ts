@@ -1,6 +1,6 @@
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { combineReceipts } from '../../coordinator/receipt.ts';
 import { shouldOmitValues, withoutValues } from '../../service/entry.ts';
+import { countEntries } from '../../service/records/shown-size.ts';
 import { requestTimes, withTimeLeft } from '../../service/request/request-plan.ts';
 import type {
   Call,
@@ -94,6 +94,6 @@ export function releaseEntry(
   options: ConsistencyOptions,
 ): Entry {
   if (shouldOmitValues(entry.keyspace, options)) return withoutValues(entry);
-  options.responseSize?.add(valueBytes(entry.cell));
+  countEntries(options.responseSize, entry);
   return request.visiblePart(entry);
 }

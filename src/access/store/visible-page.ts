@@ -1,6 +1,6 @@
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import type { PageArguments } from '../../service/indexes/index-api.ts';
+import { shownBytesOf } from '../../service/records/shown-size.ts';
 import type { Entry, RangeResult } from '../../service/store.ts';
 import type { ScannedBatch, ScannedEdge } from '../scan-ranges.ts';
 import type { UserRequest } from '../user-request.ts';
@@ -50,12 +50,13 @@ export async function fillPage(request: UserRequest, scan: PageScan): Promise<Vi
     scanned += batch.entries.length;
     const stop = findStop(batch, scanned);
     for (const edge of (stop ?? batch).edges.filter((_, index) => verdicts[index])) {
-      const { key, cell } = edge.entry;
+      const { key } = edge.entry;
       if (keys.has(key)) continue;
       if (edges.length === limit || bytes >= pageBytes) return { edges, hasMore: true };
+      if (!request.holdHidden(edge.entry) && edges.length > 0) return { edges, hasMore: true };
       edges.push(edge);
       keys.add(key);
-      bytes += valueBytes(cell);
+      bytes += shownBytesOf(edge.entry);
     }
     if (stop) return { edges, hasMore: true, stoppedAt: stop.cursor };
     const isFull = edges.length === limit || bytes >= pageBytes;

@@ -1,7 +1,7 @@
 import { intentOf, pastOf, type Cell } from '../../causality/cell.ts';
 import { discardReads } from '../../replica/read-meter.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { countEntries } from '../records/shown-size.ts';
 import { StoreError } from '../../errors.ts';
 import { shouldOmitValues, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -69,13 +69,11 @@ export class CachedReader {
     let found: Reads | undefined;
     while (remaining.length > 0) {
       const reads = await this.#readBatch({ ...all, keys: remaining.splice(0, batchSize) });
-      let bytes = 0;
-      for (const [key, read] of reads) {
-        if (omitValues) reads.set(key, { ...read, entry: withoutValues(read.entry) });
-        else bytes += valueBytes(read.entry.cell);
-      }
-      if (omitValues) discardReads();
-      else options.responseSize?.add(bytes);
+      if (omitValues) {
+        for (const [key, read] of reads)
+          reads.set(key, { ...read, entry: withoutValues(read.entry) });
+        discardReads();
+      } else countEntries(options.responseSize, ...reads.values().map(({ entry }) => entry));
       // Most requests have one batch, whose map needs no copy.
       if (found) for (const [key, read] of reads) found.set(key, read);
       else found = reads;

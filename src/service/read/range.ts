@@ -1,5 +1,5 @@
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
 import { shouldOmitValues } from '../entry.ts';
+import { countEntries } from '../records/shown-size.ts';
 import { withLevel } from '../request/request-plan.ts';
 import type { Call, RangeArguments, RangeResult } from '../store.ts';
 import type { FindDeps } from './find.ts';
@@ -27,8 +27,7 @@ export async function range(
     { args, readOptions, omitValues, allowsBareKeys: options.allowsBareKeys },
   );
   options.onScanned?.(page.edges.length + (page.bareKeys?.length ?? 0));
-  if (!omitValues)
-    for (const { entry } of page.edges) options.responseSize?.add(valueBytes(entry.cell));
+  if (!omitValues) for (const { entry } of page.edges) countEntries(options.responseSize, entry);
   return requests.finish(scope, await requests.fitSession(scope, session), {
     ...page,
     receipt: withLevel(keyspace, resolved, page.receipt),

@@ -83,7 +83,7 @@ export async function withMeter<Result>(
 ): Promise<Result> {
   const reservation = admission.budget.reserve(admission.holderOf(payer));
   try {
-    return await work(admission.budget.createResponseMeter(reservation));
+    return await work(admission.budget.createResponseMeter(reservation, payer.role));
   } finally {
     reservation.release();
   }

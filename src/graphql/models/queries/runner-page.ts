@@ -4,6 +4,7 @@ import { orderings, type Plan } from '../../../queries/plan.ts';
 import { frontierOf, placeOf } from '../../../queries/scan-marks.ts';
 import type { Mark, SortOrder } from '../../../queries/sort-order.ts';
 import type { Workspace } from '../../../quotas/gateway-budget.ts';
+import { shownBytesOf } from '../../../service/records/shown-size.ts';
 import type { Entry, Page } from '../../../service/store.ts';
 import { hold } from './runner-budget.ts';
 import { digestOf, type Position, type QueryCursors } from './runner-cursors.ts';
@@ -14,6 +15,8 @@ import { OpenScan } from './runner-scan.ts';
 export interface PageRequest {
   readonly order: SortOrder;
   readonly size: PageSize;
+  /** True if removed fields do not count toward `size`. */
+  readonly isForUser: boolean;
   readonly start: Position | undefined;
   readonly end: Position | undefined;
   readonly cursors: QueryCursors;
@@ -84,7 +87,7 @@ export class PageTask implements Task {
     const key = order.keyOf(row);
     if (start && order.compare(key, start.mark) <= 0) return;
     if (end && !order.isBeforeEnd(key, end.mark)) return;
-    const bytes = valueBytes(entry.cell);
+    const bytes = this.#request.isForUser ? shownBytesOf(entry) : valueBytes(entry.cell);
     this.#collector.add({ id: row.id, key, bytes, content: entry, contentBytes });
   }
 

@@ -1,4 +1,4 @@
-import { valueBytes } from '../../../coordinator/range/page-fill.ts';
+import { countEntries } from '../../../service/records/shown-size.ts';
 import { StoreError } from '../../../errors.ts';
 import { collationAt, type IndexInput } from '../../../indexing/definition.ts';
 import { keyspaceFor } from '../../../models/model-keyspace.ts';
@@ -101,7 +101,7 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
         readPages(run, queries, page),
       );
       for (const { edges } of options.omitValues ? [] : pages)
-        for (const { entry } of edges) options.responseSize?.add(valueBytes(entry.cell));
+        for (const { entry } of edges) countEntries(options.responseSize, entry);
       return pages;
     },
     async summaries(queries, request, options) {
@@ -271,6 +271,7 @@ async function toPageRequest(
     order,
     cursors,
     size: { offset, limit, bytes: deps.pageBytes },
+    isForUser: deps.caller.role === 'USER',
     start: reverse ? upper : lower,
     end: reverse ? lower : upper,
     isLate: () => reads.isLate,

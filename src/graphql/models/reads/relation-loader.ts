@@ -1,6 +1,6 @@
 import DataLoader from 'dataloader';
 import type { GraphQLResolveInfo } from 'graphql';
-import { valueBytes } from '../../../coordinator/range/page-fill.ts';
+import { countEntries } from '../../../service/records/shown-size.ts';
 import { StoreError } from '../../../errors.ts';
 import type { Model, ModelIndex } from '../../../models/model.ts';
 import { forEachLimited } from '../../../runtime/limiter.ts';
@@ -179,7 +179,7 @@ async function readEntries(
     const entry = found.get(key);
     // The store counted each value once, but the response repeats it for every parent.
     if (counted.has(key) && entry && !(entry instanceof Error))
-      source.options.responseSize?.add(valueBytes(entry.cell));
+      countEntries(source.options.responseSize, entry);
     counted.add(key);
     return entry;
   });
