@@ -69,7 +69,7 @@ export function listedVersions(
 function documentsOf(cell: Cell): readonly Sibling[] {
   const mayHideVersions = cell.siblings.length > 1 && registerOf(cell) !== undefined;
   const states = mayHideVersions ? [cell, ordinaryPart(cell)] : [cell];
-  const exact = states.flatMap((state) => mergedVersions(state, 0).slice(0, 1));
+  const exact = states.flatMap((state) => mergedVersions(state, 0, { maxLosers: 0 }));
   // An overflowed counter reads as its limit, unless a push has widened its type since.
   const inRange = withCountersInRange(exact, cell.siblings, storedTypesIn(cell.siblings));
   return [...new Set([...exact, ...inRange])];

@@ -5,6 +5,7 @@ export function formatPath(path: string): string {
 }
 
 export function childPath(parent: string, name: string): string {
+  if (!name.includes('~') && !name.includes('/')) return `${parent}/${name}`;
   return `${parent}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 

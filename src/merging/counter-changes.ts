@@ -9,6 +9,8 @@ import {
 import { sumOf } from './decimal.ts';
 import type { DocumentEditor } from './editor.ts';
 import type { Part, PartOf } from './document.ts';
+import { isStepOver } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** Adds to the running total of the minting replica. `foldedUpTo` is set if the amount is that of `once` parts. */
 export function addToTotal(
@@ -55,11 +57,12 @@ export function addIdempotent(
  *
  * Until then, an increment stays separate so that a retry on another replica counts once.
  */
-export function compactCounters(editor: DocumentEditor): void {
-  for (const at of [...editor.subtree('')]) {
+export function* compactCounters(editor: DocumentEditor): Steps<void> {
+  for (const at of yield* editor.subtree('')) {
     const partsHere = editor.at(at);
     if (partsHere.some((part) => part.kind === 'taken')) foldResets(editor, at);
     if (partsHere.some((part) => part.kind === 'once')) foldIncrements(editor, at);
+    if (isStepOver(partsHere.length + 1)) yield;
   }
 }
 

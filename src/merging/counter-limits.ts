@@ -6,6 +6,9 @@ import { memberTexts } from '../json/source.ts';
 import { objectText } from '../json/tree.ts';
 import type { MergingDocument } from './document.ts';
 import { countedPaths } from './stored-document.ts';
+import { resultOf } from '../runtime/pauses.ts';
+import { forEachInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** Returns the name of the scalar type at a path of a record. */
 export type TypeAt = (at: string) => string | undefined;
@@ -29,17 +32,42 @@ export function withCountersInRange(
 ): readonly Sibling[] {
   if (!stored.some(({ parts }) => parts?.more)) return merged;
   if (!merged.some(({ value }) => longNumber.test(value ?? ''))) return merged;
-  const counters = [...new Set(stored.flatMap(countedPaths))];
-  return merged.map((version) => {
-    const value = counters.reduce(
-      (json, at) => json && clampAt(json, namesIn(at), typeAt(at)),
-      version.value,
-    );
-    return value === version.value ? version : { ...version, value };
+  const chars = merged.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+  const steps = () => clampCounters(merged, stored, typeAt);
+  return resultOf({ chars, inputs: [clampCounters, merged, stored], steps });
+}
+
+function* clampCounters(
+  merged: readonly Sibling[],
+  stored: readonly Sibling[],
+  typeAt: TypeAt,
+): Steps<readonly Sibling[]> {
+  const counters: Record<string, string> = {};
+  for (const version of stored) yield* addRangedTypes(counters, countedPaths(version), typeAt);
+  const clamped: Sibling[] = [];
+  for (const version of merged) {
+    let { value } = version;
+    for (const [at, type] of Object.entries(counters)) {
+      value &&= clampAt(value, namesIn(at), type);
+      yield;
+    }
+    clamped.push(value === version.value ? version : { ...version, value });
+  }
+  return clamped;
+}
+
+function addRangedTypes(
+  types: Record<string, string>,
+  paths: readonly string[],
+  typeAt: TypeAt,
+): Steps<void> {
+  return forEachInSteps(paths, (at) => {
+    const type = types[at] ?? typeAt(at) ?? '';
+    if (ranges.has(type)) types[at] = type;
   });
 }
 
-function clampAt(json: string, [name, ...rest]: readonly string[], type = ''): string {
+function clampAt(json: string, [name, ...rest]: readonly string[], type: string): string {
   if (name === undefined) {
     const range = ranges.get(type);
     const value = Number(json);
@@ -52,17 +80,19 @@ function clampAt(json: string, [name, ...rest]: readonly string[], type = ''): s
   return clamped && clamped !== member ? objectText(members.set(name, clamped)) : json;
 }
 
-export function counterTypesOf(
+export function* counterTypesOf(
   { parts }: MergingDocument,
   typeAt: TypeAt | undefined,
-): Pick<Annotations, 'counterTypes'> {
+): Steps<Pick<Annotations, 'counterTypes'>> {
   if (!typeAt) return {};
   const counters = parts.filter(({ kind }) => kind === 'total' || kind === 'once');
-  const types = [...new Set(counters.map(({ at }) => at))].flatMap((at) => {
-    const type = typeAt(at) ?? '';
-    return ranges.has(type) ? [[at, type] as const] : [];
-  });
-  return types.length > 0 ? { counterTypes: Object.fromEntries(types) } : {};
+  const counterTypes: Record<string, string> = {};
+  yield* addRangedTypes(
+    counterTypes,
+    counters.map(({ at }) => at),
+    typeAt,
+  );
+  return Object.keys(counterTypes).length > 0 ? { counterTypes } : {};
 }
 
 /** Returns the types that the counters had when these versions were written. */

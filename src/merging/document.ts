@@ -1,5 +1,7 @@
-import { formatDot, type Dot } from '../causality/dot.ts';
+import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import { covers, merge, type VersionVector } from '../causality/version-vector.ts';
+import { forEachInSteps, groupInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** A replica's running total as a reset observed it, and how much of it came from `once` parts, if that is known. */
 export type SeenTotal = readonly [counter: number, total: string, folded?: string];
@@ -78,18 +80,31 @@ export const creationDot: Dot = { actor: 'first', counter: 1 };
  *
  * The join is associative, commutative and idempotent, up to the order of the parts.
  */
-export function joinDocuments(a: MergingDocument, b: MergingDocument): MergingDocument {
+export function* joinDocuments(a: MergingDocument, b: MergingDocument): Steps<MergingDocument> {
   if (b.seen.size === 0) return a;
   if (a.seen.size === 0) return b;
-  const inA = new Set(a.parts.map(partId));
-  const inB = new Map(b.parts.map((part) => [partId(part), part]));
-  const fromA = a.parts.flatMap((part) => {
-    const twin = inB.get(partId(part));
-    if (twin) return earlierOf(part, twin);
-    return covers(b.seen, part.dot) ? [] : part;
+  const inB = yield* groupInSteps(b.parts, placeOf);
+  const twins = new Set<Part>();
+  const parts: Part[] = [];
+  yield* forEachInSteps(a.parts, (part) => {
+    let twin: Part | undefined;
+    for (const other of inB.get(placeOf(part)) ?? []) {
+      if (compareDots(other.dot, part.dot) !== 0) continue;
+      twin = other;
+      if (!covers(a.seen, other.dot)) twins.add(other);
+    }
+    if (twin) parts.push(earlierOf(part, twin));
+    else if (!covers(b.seen, part.dot)) parts.push(part);
   });
-  const fromB = b.parts.filter((part) => !inA.has(partId(part)) && !covers(a.seen, part.dot));
-  return { parts: [...fromA, ...fromB], seen: merge(a.seen, b.seen) };
+  yield* forEachInSteps(b.parts, (part) => {
+    if (!covers(a.seen, part.dot) && !twins.has(part)) parts.push(part);
+  });
+  return { parts, seen: merge(a.seen, b.seen) };
+}
+
+/** With the dot, this identifies a part. Most parts are leaves, and building a `partId` for each would be slow. */
+function placeOf(part: Part): string {
+  return part.kind === 'leaf' ? part.at : partId(part);
 }
 
 /** Two regions' attempts of a creation differ only in the times that their gateways set, whose texts sort by time. */

@@ -2,7 +2,6 @@ import { withoutSucceeded } from '../causality/attempts.ts';
 import type { Sibling } from '../causality/cell.ts';
 import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import { noOutcomes, type OutcomeRecord, type Outcomes } from '../causality/outcomes.ts';
-import type { Removal } from '../causality/stored-parts.ts';
 import { covers } from '../causality/version-vector.ts';
 import { parseRetryableId } from '../causality/write-id.ts';
 import { isSameIncrement } from './counter.ts';
@@ -13,10 +12,21 @@ import {
   type MergingDocument,
   type Part,
 } from './document.ts';
-import { elementsOf } from '../json/tree.ts';
+import { elementsInSteps } from '../json/tree.ts';
 import type { Basis } from './put.ts';
 import { removalTest } from './removals.ts';
-import { nodesOf, viewOf, type Node } from './view.ts';
+import { decodeDocument, hasContestedLeaf } from './stored-document.ts';
+import { listNodes, nodesOf, viewOf, type Node } from './view.ts';
+import {
+  filterInSteps,
+  forEachInSteps,
+  groupInSteps,
+  isStepOver,
+  mapInSteps,
+  setInSteps,
+  sortInSteps,
+} from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** Maps the dot of each duplicated attempt to all attempts of its write, earliest first. */
 type AttemptsByDot = ReadonlyMap<string, readonly Dot[]>;
@@ -33,74 +43,108 @@ interface History {
 /** One of the concurrent documents of a key. */
 interface Side extends MergingDocument {
   readonly nodes: ReadonlyMap<string, Node>;
+  /** The elements of the lists that a duplicated write has added to. */
+  readonly lists: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
 /**
- * Joins concurrent documents, without the parts of a duplicate attempt whose effect a later write has undone.
+ * Joins concurrent versions, without the parts of a duplicate attempt whose effect a later write has undone.
  *
  * A write with an idempotency key is minted twice if its retry does not find the first attempt. A later write that saw
  * one attempt removes only that attempt's parts. The other attempt's parts would reappear when its replica returns.
  */
-export function joinAttempts(
-  documents: readonly MergingDocument[],
+export function* joinAttempts(
+  versions: readonly Sibling[],
   outcomes: Outcomes | undefined,
-  removals: readonly Removal[],
-): MergingDocument {
-  if (documents.length < 2) return documents[0] ?? emptyDocument;
-  const attempts = duplicateAttempts(outcomes ?? noOutcomes);
-  const contested = new Set(
-    documents.flatMap(({ parts }) => parts.filter(isContested)).map(pathOf),
-  );
-  if (attempts.size === 0 && contested.size === 0) return documents.reduce(joinDocuments);
-  const sides = documents.map((each) => ({ ...each, nodes: nodesOf(viewOf(each.parts).root) }));
-  for (const part of documents.flatMap(({ parts }) => parts))
-    if (part.kind === 'leaf' && sides.some((side) => hasUndone(side, part, attempts)))
-      contested.add(part.at);
+): Steps<MergingDocument> {
+  const attempts = duplicateAttempts((versions.length > 1 && outcomes) || noOutcomes);
+  if (versions.length < 2 || (attempts.size === 0 && !versions.some(hasContestedLeaf))) {
+    let joined = emptyDocument;
+    for (const version of versions)
+      joined = yield* joinDocuments(joined, yield* decodeDocument(version));
+    return joined;
+  }
+  const sides = yield* sidesOf(versions, attempts);
+  const contested = new Set<string>();
+  for (const { parts } of sides)
+    yield* forEachInSteps(parts, (part) => {
+      if (part.kind !== 'leaf') return;
+      if (part.isContested ?? sides.some((side) => hasUndone(side, part, attempts)))
+        contested.add(part.at);
+    });
+  const removals = versions.flatMap(({ parts }) => parts?.removals ?? []);
   const testOf = (...ways: Parameters<typeof removalTest>[1]) => {
     const test = removalTest(removals, ways);
     return ({ at, dot }: Part) => test(at, attempts.get(formatDot(dot)) ?? [dot]);
   };
   const history = { attempts, isRemoved: testOf('unset', 'replaced'), isUnset: testOf('unset') };
-  const { parts, seen } = joinSides(sides, contested, history);
-  const marked = parts.map((part) =>
+  const { parts, seen } = yield* joinSides(sides, contested, history);
+  const marked = yield* mapInSteps(parts, (part) =>
     part.kind === 'leaf' && contested.has(part.at) ? { ...part, isContested: true as const } : part,
   );
-  return { parts: onLatestLists(marked, attempts), seen };
+  return { parts: yield* onLatestLists(marked, attempts), seen };
+}
+
+function* sidesOf(versions: readonly Sibling[], attempts: AttemptsByDot): Steps<readonly Side[]> {
+  const documents: MergingDocument[] = [];
+  for (const version of versions) documents.push(yield* decodeDocument(version));
+  const addedTo = new Set<string>();
+  for (const { parts } of documents)
+    yield* forEachInSteps(parts, ({ kind, at, dot }) => {
+      if (kind === 'element' && attempts.has(formatDot(dot))) addedTo.add(at);
+    });
+  const sides: Side[] = [];
+  for (const document of documents) {
+    const nodes = yield* nodesOf((yield* viewOf(document.parts)).root);
+    const lists = new Map<string, ReadonlySet<string>>();
+    for (const at of addedTo) {
+      const node = nodes.get(at);
+      if (node?.kind === 'list')
+        lists.set(at, yield* setInSteps(yield* elementsInSteps(node.text)));
+    }
+    sides.push({ ...document, nodes, lists });
+  }
+  return sides;
 }
 
 /**
  * Retried writes can replace each other in a circle, and replicas that know different attempts can store different
  * winners. Either would leave no value at a `contested` path. One leaf then stays, with what its holders have below it.
  */
-function joinSides(
+function* joinSides(
   sides: readonly Side[],
   contested: ReadonlySet<string>,
   history: History,
-): MergingDocument {
+): Steps<MergingDocument> {
   const { attempts, isUnset } = history;
-  const joined = sides
-    .map(({ parts, seen }): MergingDocument => ({
-      parts: parts.filter((part) => !sides.some((side) => hasUndone(side, part, attempts))),
-      seen,
-    }))
-    .reduce(joinDocuments);
-  const parts = new Map(joined.parts.map((part) => [partId(part), part]));
-  const filled = new Set(joined.parts.filter(isLeaf).map(pathOf));
-  const emptied = [...contested].filter((at) => !filled.has(at));
+  const stands = (part: Part): boolean => !sides.some((side) => hasUndone(side, part, attempts));
+  let joined = emptyDocument;
+  for (const { parts, seen } of sides)
+    joined = yield* joinDocuments(joined, { parts: yield* filterInSteps(parts, stands), seen });
+  const parts = new Map<string, Part>();
+  yield* forEachInSteps(joined.parts, (part) => parts.set(partId(part), part));
+  const filled = yield* setInSteps(joined.parts.filter(isLeaf).map(pathOf));
+  const emptied = yield* filterInSteps(contested, (at) => !filled.has(at));
   // Sorting puts an object before its members.
-  for (const at of emptied.sort()) {
+  for (const at of yield* sortInSteps(emptied, (a, b) => (a < b ? -1 : 1))) {
+    if (isStepOver(sides.length)) yield;
     if (filled.has(at)) continue;
-    const agreeing = sidesOfWinner(sides, at, history);
-    if (agreeing.length === 0) continue;
-    const below = agreeing.map((side) => ({ ...side, parts: partsUnder(side.nodes.get(at)) }));
-    const inner = new Set(
-      below.flatMap((side) => side.parts.map(pathOf)).filter((path) => contested.has(path)),
-    );
+    const below: Side[] = [];
+    const inner = new Set<string>();
+    for (const side of sidesOfWinner(sides, at, history)) {
+      const under = yield* partsUnder(side.nodes.get(at));
+      yield* forEachInSteps(under, (part) => contested.has(part.at) && inner.add(part.at));
+      below.push({ ...side, parts: under });
+    }
+    if (below.length === 0) continue;
     // The winner undoes the writes that replaced it, and with them their removal of its members.
-    const within = joinSides(below, inner, { ...history, isRemoved: isUnset });
-    const held = within.parts.filter((part) => part.kind === 'taken' || !isUnset(part));
-    for (const part of held) if (!filled.has(part.at)) parts.set(partId(part), part);
-    for (const leaf of held.filter(isLeaf)) filled.add(leaf.at);
+    const within = yield* joinSides(below, inner, { ...history, isRemoved: isUnset });
+    const held = yield* filterInSteps(
+      within.parts,
+      (part) => part.kind === 'taken' || !isUnset(part),
+    );
+    yield* forEachInSteps(held, (part) => filled.has(part.at) || parts.set(partId(part), part));
+    yield* forEachInSteps(held, (part) => isLeaf(part) && filled.add(part.at));
   }
   return { parts: [...parts.values()], seen: joined.seen };
 }
@@ -128,9 +172,9 @@ function sidesOfWinner(
 }
 
 /** Makes the removals from a list, and its orders, apply to the attempt of that list which readers see. */
-function onLatestLists(parts: readonly Part[], attempts: AttemptsByDot): readonly Part[] {
-  const leaves = Map.groupBy(parts.filter(isLeaf), pathOf);
-  return parts.map((part) => {
+function* onLatestLists(parts: readonly Part[], attempts: AttemptsByDot): Steps<readonly Part[]> {
+  const leaves = yield* groupInSteps(parts.filter(isLeaf), pathOf);
+  return yield* mapInSteps(parts, (part) => {
     if (part.kind !== 'gone' && part.kind !== 'order') return part;
     const latest = attempts
       .get(part.of)
@@ -139,13 +183,16 @@ function onLatestLists(parts: readonly Part[], attempts: AttemptsByDot): readonl
   });
 }
 
-function partsUnder(node: Node | undefined): readonly Part[] {
-  return [...nodesOf(node).values()].flatMap(({ parts }) => parts);
+function* partsUnder(node: Node | undefined): Steps<readonly Part[]> {
+  const under: Part[] = [];
+  yield* forEachInSteps(yield* listNodes(node), ({ parts }) => {
+    for (const part of parts) under.push(part);
+  });
+  return under;
 }
 
 const pathOf = ({ at }: Part): string => at;
 const isLeaf = ({ kind }: Part): boolean => kind === 'leaf';
-const isContested = (part: Part): boolean => part.kind === 'leaf' && part.isContested === true;
 const isAmong = ({ dot }: Part, dots: readonly Dot[]): boolean =>
   dots.some((other) => compareDots(dot, other) === 0);
 
@@ -205,11 +252,12 @@ function duplicateAttempts(outcomes: Outcomes): AttemptsByDot {
 }
 
 /** Reports whether a side has seen only other attempts of the part's write, and lacks the part's effect. */
-function hasUndone({ seen, nodes }: Side, part: Part, attempts: AttemptsByDot): boolean {
+function hasUndone({ seen, nodes, lists }: Side, part: Part, attempts: AttemptsByDot): boolean {
   if (covers(seen, part.dot)) return false;
   const dots = attempts.get(formatDot(part.dot)) ?? [];
   const attempt = dots.find((dot) => covers(seen, dot));
   if (!attempt) return false;
+  if (part.kind === 'element') return !lists.get(part.at)?.has(part.text);
   const node = nodes.get(part.at);
   if (part.kind !== 'leaf' || !node?.base) return wasRemoved(part, attempt, node);
   // Another text counts even if its dot is earlier, because its gateway's clock may have been behind.
@@ -220,14 +268,16 @@ function hasUndone({ seen, nodes }: Side, part: Part, attempts: AttemptsByDot): 
  * Reports whether a document that has seen `attempt` lacks the effect of `part`. `node` is the document's value at the
  * part's path. Effects are compared because two attempts may express one change with different parts.
  */
-function wasRemoved(part: Part, attempt: Dot, node: Node | undefined): boolean {
+function wasRemoved(
+  part: Exclude<Part, { kind: 'element' }>,
+  attempt: Dot,
+  node: Node | undefined,
+): boolean {
   switch (part.kind) {
     case 'once':
       return !node?.parts.some(
         (other) => other.kind === 'once' && isSameIncrement(other.id, part.id),
       );
-    case 'element':
-      return node?.kind !== 'list' || !elementsOf(node.text).includes(part.text);
     case 'leaf':
       return !node || startedAfter(node, attempt);
     case 'order':

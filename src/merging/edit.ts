@@ -5,9 +5,10 @@ import { addToTotal, addIdempotent, compactCounters } from './counter-changes.ts
 import { differenceOf, maxCounterDigits, isCountable, sumOf } from './decimal.ts';
 import { DocumentEditor, isMarker, type EditContext, type PathValue } from './editor.ts';
 import type { MergingDocument } from './document.ts';
-import { parseTree } from '../json/tree.ts';
+import { parseTreeInSteps } from '../json/tree.ts';
 import { addElement, removeElement } from './list-changes.ts';
 import { ancestorsOf, formatPath } from '../json/pointer.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 export interface Edit {
   readonly kind: EditKind;
@@ -21,21 +22,21 @@ export interface Edit {
 }
 
 const editHandlers = {
-  set: (editor, { path, value }) => {
-    ensureParents(editor, path);
-    editor.place(path, parseTree(value));
+  *set(editor, { path, value }) {
+    yield* ensureParents(editor, path);
+    yield* editor.place(path, yield* parseTreeInSteps(value));
   },
-  unset: (editor, { path }) => {
+  *unset(editor, { path }) {
     if (path === '')
       throw badInput('Cannot unset the whole document. Delete the key instead.', 'path');
-    if (!findValue(editor, path)) return;
-    editor.clear(editor.subtree(path));
-    keepParents(editor, path);
+    if (!(yield* findValue(editor, path))) return;
+    yield* editor.clearSubtree(path);
+    yield* keepParents(editor, path);
   },
   add,
   remove,
   increment,
-} as const satisfies Record<string, (editor: DocumentEditor, edit: Edit) => void>;
+} as const satisfies Record<string, (editor: DocumentEditor, edit: Edit) => Steps<void>>;
 
 export type EditKind = keyof typeof editHandlers;
 
@@ -48,6 +49,13 @@ export function testsValue(edit: Edit): boolean {
   return edit.kind === 'add' || edit.kind === 'remove' || hasBound(edit);
 }
 
+export function editChars(edits: readonly Edit[]): number {
+  let chars = 0;
+  for (const { kind, path, value } of edits)
+    chars += path.length + (kind === 'unset' ? 0 : value.length);
+  return chars;
+}
+
 /** Returns the parts of an edit that a retry must repeat. Their hash is stored, so their order must not change. */
 export function editIdentity(edit: Edit): readonly unknown[] {
   const { kind, path, value, min, max } = edit;
@@ -55,14 +63,14 @@ export function editIdentity(edit: Edit): readonly unknown[] {
 }
 
 /** Applies edits in order, all or none. Throws BAD_USER_INPUT if one conflicts with the document's structure. */
-export function applyEdits(
+export function* applyEdits(
   { parts, seen }: MergingDocument,
   changes: readonly Edit[],
   by: EditContext,
-): MergingDocument {
-  const editor = new DocumentEditor(parts, by);
-  compactCounters(editor);
-  for (const change of changes) editHandlers[change.kind](editor, change);
+): Steps<MergingDocument> {
+  const editor = yield* DocumentEditor.open(parts, by);
+  yield* compactCounters(editor);
+  for (const change of changes) yield* editHandlers[change.kind](editor, change);
   return { parts: editor.parts, seen: withDot(seen, by.dot) };
 }
 
@@ -70,11 +78,11 @@ export function applyEdits(
  * Creates missing ancestor objects, and removes values that lost to those objects. Throws BAD_USER_INPUT if an ancestor
  * is not an object.
  */
-function ensureParents(editor: DocumentEditor, path: string): void {
+function* ensureParents(editor: DocumentEditor, path: string): Steps<void> {
   const { dot } = editor.by;
   for (const at of ancestorsOf(path)) {
     editor.chargePathChars(at.length);
-    const current = editor.valueAt(at);
+    const current = yield* editor.valueAt(at);
     if (!current) editor.add({ at, dot, kind: 'leaf', text: '{}' });
     else if (current.kind !== 'object') throw notAnObject(path, at, current);
     if (!editor.at(at).every(isMarker)) editor.clear([at], (part) => !isMarker(part));
@@ -82,50 +90,50 @@ function ensureParents(editor: DocumentEditor, path: string): void {
 }
 
 /** Returns the value at a path, or undefined. Throws BAD_USER_INPUT if an ancestor is not an object. */
-function findValue(editor: DocumentEditor, path: string): PathValue | undefined {
+function* findValue(editor: DocumentEditor, path: string): Steps<PathValue | undefined> {
   for (const at of ancestorsOf(path)) {
     editor.chargePathChars(at.length);
-    const current = editor.valueAt(at);
+    const current = yield* editor.valueAt(at);
     if (!current) return undefined;
     if (current.kind !== 'object') throw notAnObject(path, at, current);
   }
-  return editor.valueAt(path);
+  return yield* editor.valueAt(path);
 }
 
-function keepParents(editor: DocumentEditor, path: string): void {
-  for (const at of ancestorsOf(path).toReversed()) editor.keepContainer(at, 'object');
+function* keepParents(editor: DocumentEditor, path: string): Steps<void> {
+  for (const at of ancestorsOf(path).toReversed()) yield* editor.keepContainer(at, 'object');
 }
 
-function add(editor: DocumentEditor, { path, value }: Edit): void {
-  ensureParents(editor, path);
-  const current = editor.valueAt(path);
+function* add(editor: DocumentEditor, { path, value }: Edit): Steps<void> {
+  yield* ensureParents(editor, path);
+  const current = yield* editor.valueAt(path);
   if (current && current.kind !== 'list')
     throw pathError(
       `Cannot add to ${formatPath(path)}: expected a list; found ${describeValue(current)}. Use "set" to replace it with a list.`,
       path,
     );
   if (!current) editor.add({ at: path, dot: editor.by.dot, kind: 'leaf', text: '[]' });
-  addElement(editor, { at: path, base: current?.base }, value);
-  editor.keepContainer(path, 'list');
+  yield* addElement(editor, { at: path, base: current?.base }, value);
+  yield* editor.keepContainer(path, 'list');
 }
 
-function remove(editor: DocumentEditor, { path, value }: Edit): void {
-  const current = findValue(editor, path);
+function* remove(editor: DocumentEditor, { path, value }: Edit): Steps<void> {
+  const current = yield* findValue(editor, path);
   if (!current) return;
   if (current.kind !== 'list')
     throw pathError(
       `Cannot remove from ${formatPath(path)}: expected a list; found ${describeValue(current)}. Use "unset" to remove an object member.`,
       path,
     );
-  removeElement(editor, { at: path, base: current.base }, value);
-  editor.keepContainer(path, 'list');
-  keepParents(editor, path);
+  yield* removeElement(editor, { at: path, base: current.base }, value);
+  yield* editor.keepContainer(path, 'list');
+  yield* keepParents(editor, path);
 }
 
-function increment(editor: DocumentEditor, edit: Edit): void {
+function* increment(editor: DocumentEditor, edit: Edit): Steps<void> {
   const { path, value: amount } = edit;
-  ensureParents(editor, path);
-  const current = editor.valueAt(path);
+  yield* ensureParents(editor, path);
+  const current = yield* editor.valueAt(path);
   if (current && current.kind !== 'number')
     throw pathError(
       `Cannot increment ${formatPath(path)}: expected a number; found ${describeValue(current)}. Use "set" to replace it with a number.`,

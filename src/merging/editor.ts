@@ -1,10 +1,19 @@
 import { compareDots, type Dot } from '../causality/dot.ts';
 import { resetOf } from './counter.ts';
 import type { Part, PartOf } from './document.ts';
-import { elementsOf, equalityKey, pathCharsIn, type JsonTree } from '../json/tree.ts';
-import { parentOf, childPath } from '../json/pointer.ts';
+import { elementsInSteps, equalityKeyInSteps, pathCharsIn, type JsonTree } from '../json/tree.ts';
+import { parentOf } from '../json/pointer.ts';
 import { checkPathChars } from './path-checks.ts';
 import { kindOfPart, kindOfText, type Kind } from './view.ts';
+import { forEachLeaf } from './leaves.ts';
+import {
+  addToGroup,
+  forEachInSteps,
+  groupInSteps,
+  isStepOver,
+  setInSteps,
+} from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 export interface EditContext {
   readonly dot: Dot;
@@ -28,17 +37,26 @@ export class DocumentEditor {
   readonly by: EditContext;
   readonly #parts = new Map<string, readonly Part[]>();
   readonly #children = new Map<string, Set<string>>();
-  readonly #elements = new Map<Part, ReadonlyMap<string, readonly string[]>>();
+  readonly #elements = new Map<Part, ReadonlySet<string>>();
+  readonly #equals = new Map<Part, ReadonlyMap<string, readonly string[]>>();
   readonly #added = new Map<string, Map<string, readonly string[]>>();
   #pathChars = 0;
 
-  constructor(parts: readonly Part[], by: EditContext) {
+  private constructor(by: EditContext) {
     this.by = by;
-    for (const [path, partsHere] of Map.groupBy(parts, ({ at }) => at)) this.set(path, partsHere);
+  }
+
+  static *open(parts: readonly Part[], by: EditContext): Steps<DocumentEditor> {
+    const editor = new DocumentEditor(by);
+    const byPath = yield* groupInSteps(parts, ({ at }) => at);
+    yield* forEachInSteps(byPath, ([path, partsHere]) => editor.set(path, partsHere));
+    return editor;
   }
 
   get parts(): readonly Part[] {
-    return [...this.#parts.values()].flat();
+    const all: Part[] = [];
+    for (const partsHere of this.#parts.values()) for (const part of partsHere) all.push(part);
+    return all;
   }
 
   at(path: string): readonly Part[] {
@@ -69,19 +87,26 @@ export class DocumentEditor {
     this.set(part.at, [...this.at(part.at), part]);
   }
 
-  /** Yields a path and all of its non-empty descendants. */
-  *subtree(path: string): Generator<string> {
-    yield path;
-    for (const member of [...(this.#children.get(path) ?? [])]) yield* this.subtree(member);
+  /** Lists a path and all of its non-empty descendants, each before its members. */
+  *subtree(path: string): Steps<readonly string[]> {
+    const paths: string[] = [];
+    const pending = [path];
+    for (let at = pending.pop(); at !== undefined; at = pending.pop()) {
+      paths.push(at);
+      const children = this.#children.get(at);
+      if (children) for (const member of [...children].reverse()) pending.push(member);
+      if (isStepOver()) yield;
+    }
+    return paths;
   }
 
   /**
    * Removes matching parts. Removed increments are recorded in a `taken` part, because they may have changed on
    * their own replicas.
    */
-  clear(paths: Iterable<string>, shouldRemove: (part: Part) => boolean = () => true): void {
+  clear(paths: readonly string[], shouldRemove: (part: Part) => boolean = () => true): void {
     const { dot } = this.by;
-    for (const at of [...paths]) {
+    for (const at of paths) {
       const [removed, remaining]: [Part[], Part[]] = [[], []];
       for (const part of this.at(at)) {
         const isOwnReset = part.kind === 'taken' && compareDots(part.dot, dot) === 0;
@@ -93,6 +118,14 @@ export class DocumentEditor {
     }
   }
 
+  /** Like `clear`, for a path and all of its descendants. */
+  *clearSubtree(path: string, shouldRemove?: (part: Part) => boolean): Steps<void> {
+    for (const at of yield* this.subtree(path)) {
+      if (isStepOver(this.at(at).length + 1)) yield;
+      this.clear([at], shouldRemove);
+    }
+  }
+
   /** Counts path characters against the write's limit before they are processed. Throws BAD_USER_INPUT beyond it. */
   chargePathChars(pathChars: number): void {
     this.#pathChars += pathChars;
@@ -100,13 +133,14 @@ export class DocumentEditor {
   }
 
   /** Replaces everything at and below a path with a value. */
-  place(at: string, value: JsonTree): void {
+  *place(at: string, value: JsonTree): Steps<void> {
     this.chargePathChars(pathCharsIn(value, at.length));
-    this.clear(this.subtree(at));
-    for (const part of partsOf(at, value, this.by.dot)) this.add(part);
+    yield* this.clearSubtree(at);
+    const { dot } = this.by;
+    yield* forEachLeaf(at, value, (path, text) => this.add({ at: path, dot, kind: 'leaf', text }));
   }
 
-  valueAt(path: string): PathValue | undefined {
+  *valueAt(path: string): Steps<PathValue | undefined> {
     let latest: { readonly kind: Kind; readonly dot: Dot } | undefined;
     const partsHere = this.at(path);
     const claim = (kind: Kind | undefined, dot: Dot): void => {
@@ -115,10 +149,12 @@ export class DocumentEditor {
     for (const part of partsHere) claim(kindOfPart(part), part.dot);
     // If the path can only be an object, its members need no inspection.
     const isObject = latest?.kind === 'object' && partsHere.every(isMarker);
-    if (!isObject)
-      for (const descendant of this.subtree(path))
+    if (isStepOver(partsHere.length + 1)) yield;
+    if (!isObject && this.#children.has(path))
+      yield* forEachInSteps(yield* this.subtree(path), (descendant) => {
         for (const part of descendant === path ? [] : this.at(descendant))
           if (kindOfPart(part)) claim('object', part.dot);
+      });
     const kind = latest?.kind;
     if (!kind) return undefined;
     const leaves = partsHere.filter(
@@ -127,29 +163,32 @@ export class DocumentEditor {
     return { kind, base: leaves.toSorted((a, b) => compareDots(b.dot, a.dot))[0] };
   }
 
-  listContains(list: PartOf<'leaf'>, element: string): boolean {
-    return this.elementsEqualTo(list, element).includes(element);
+  *elementsOf(list: PartOf<'leaf'> | undefined): Steps<ReadonlySet<string>> {
+    if (!list) return new Set();
+    const elements =
+      this.#elements.get(list) ?? (yield* setInSteps(yield* elementsInSteps(list.text)));
+    this.#elements.set(list, elements);
+    return elements;
   }
 
-  elementsEqualTo(list: PartOf<'leaf'>, value: string): readonly string[] {
-    const index =
-      this.#elements.get(list) ?? Map.groupBy(new Set(elementsOf(list.text)), equalityKey);
-    this.#elements.set(list, index);
-    return index.get(equalityKey(value)) ?? [];
+  *elementsEqualTo(list: PartOf<'leaf'>, value: string): Steps<readonly string[]> {
+    const index = this.#equals.get(list) ?? (yield* groupEqual(yield* this.elementsOf(list)));
+    this.#equals.set(list, index);
+    return index.get(yield* equalityKeyInSteps(value)) ?? [];
   }
 
   /**
    * Returns the texts that an added element equal to `value` may have at a path, and remembers `value` as one of them.
    * One update can search the same list 500 times, so the list is indexed once.
    */
-  spellingsOf(at: string, value: string): readonly string[] {
+  *spellingsOf(at: string, value: string): Steps<readonly string[]> {
     let index = this.#added.get(at);
     if (!index) {
       const texts = this.at(at).flatMap((part) => (part.kind === 'element' ? [part.text] : []));
-      index = Map.groupBy(texts, equalityKey);
+      index = yield* groupEqual(texts);
       this.#added.set(at, index);
     }
-    const key = equalityKey(value);
+    const key = yield* equalityKeyInSteps(value);
     const spellings = [...new Set([...(index.get(key) ?? []), value])];
     index.set(key, spellings);
     return spellings;
@@ -159,14 +198,15 @@ export class DocumentEditor {
    * Ensures that a path is still an object or list after an edit inside it. After concurrent writes, the removed
    * content may have been the only evidence of the container, or the reason it won over a value of another type.
    */
-  keepContainer(at: string, kind: 'object' | 'list'): void {
-    if (this.valueAt(at)?.kind === kind) return;
-    const paths = kind === 'list' ? this.subtree(at) : [at];
-    this.clear(paths, (part) => {
+  *keepContainer(at: string, kind: 'object' | 'list'): Steps<void> {
+    if ((yield* this.valueAt(at))?.kind === kind) return;
+    const isOther = (part: Part): boolean => {
       const partKind = kindOfPart(part);
       return partKind !== undefined && (partKind !== kind || part.at !== at);
-    });
-    if (this.valueAt(at)) return;
+    };
+    if (kind === 'list') yield* this.clearSubtree(at, isOther);
+    else this.clear([at], isOther);
+    if (yield* this.valueAt(at)) return;
     this.add({ at, dot: this.by.dot, kind: 'leaf', text: kind === 'list' ? '[]' : '{}' });
   }
 }
@@ -176,9 +216,8 @@ export function isMarker(part: Part): boolean {
   return part.kind === 'taken' || (part.kind === 'leaf' && part.text === '{}');
 }
 
-/** Splits a value into parts that all have the given dot. */
-export function partsOf(at: string, value: JsonTree, dot: Dot): readonly Part[] {
-  if (typeof value === 'string') return [{ at, dot, kind: 'leaf', text: value }];
-  const members = [...value].flatMap(([name, member]) => partsOf(childPath(at, name), member, dot));
-  return [{ at, dot, kind: 'leaf', text: '{}' }, ...members];
+function* groupEqual(texts: Iterable<string>): Steps<Map<string, string[]>> {
+  const groups = new Map<string, string[]>();
+  for (const text of texts) addToGroup(groups, yield* equalityKeyInSteps(text), text);
+  return groups;
 }

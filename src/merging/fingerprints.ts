@@ -2,8 +2,10 @@ import { hash } from 'node:crypto';
 import { memoize } from '../runtime/memoize.ts';
 import { sharesOf, type Share } from './counter.ts';
 import { isCountable } from './decimal.ts';
-import { elementsOf } from '../json/tree.ts';
+import { elementsInSteps } from '../json/tree.ts';
 import type { Node } from './view.ts';
+import { addToGroup, forEachInSteps, isStepOver, mapInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /**
  * A compact summary of the document that a client read, carried in its causal context. A later `put` is compared with
@@ -27,26 +29,31 @@ export const noFingerprints: DocumentFingerprints = { prints: '', counts: {} };
 /** 48 bits. Even with a million changed paths, the chance of missing a change is about one in 300 million. */
 const fingerprintChars = 8;
 
-export function fingerprintDocument(root: Node | undefined): DocumentFingerprints {
+/** Summarizes the nodes of a document, in the order of `listNodes`. */
+export function* fingerprintDocument(nodes: readonly Node[]): Steps<DocumentFingerprints> {
   const prints: string[] = [];
   const counts: Record<string, string> = {};
   const counters: ReadonlyMap<string, Share>[] = [];
-  const visit = (node: Node): void => {
+  const actors = new Set<string>();
+  for (const node of nodes) {
     prints.push(fingerprintOf(node.at, node.kind === 'object' ? '{}' : node.text));
     if (isCounter(node)) {
       counts[node.at] = node.text;
-      counters.push(sharesOf(node.parts));
+      const shares = sharesOf(node.parts);
+      counters.push(shares);
+      for (const actor of shares.keys()) actors.add(actor);
     }
     if (isSet(node))
-      for (const element of elementsOf(node.text))
-        prints.push(fingerprintOf(setElementPath(node.at), element));
-    node.members.forEach(visit);
-  };
-  if (root) visit(root);
-  const actors = new Set(counters.flatMap((shares) => [...shares.keys()]));
-  const columnOf = (actor: string): string =>
-    counters.map((shares) => shares.get(actor)?.join(' ').replace(/ 0$/, '')).join(',');
-  const shares = Object.fromEntries([...actors].map((actor) => [actor, columnOf(actor)]));
+      yield* forEachInSteps(yield* elementsInSteps(node.text), (element) =>
+        prints.push(fingerprintOf(setElementPath(node.at), element)),
+      );
+    if (isStepOver(node.parts.length + 1)) yield;
+  }
+  const shares: Record<string, string> = {};
+  for (const actor of actors) {
+    const column = yield* mapInSteps(counters, (of) => of.get(actor)?.join(' ').replace(/ 0$/, ''));
+    shares[actor] = column.join(',');
+  }
   return { prints: prints.join(''), counts, ...(actors.size > 0 && { shares }) };
 }
 
@@ -63,15 +70,13 @@ export const sharesIn = memoize(({ counts, shares }: DocumentFingerprints) => {
 });
 
 /** Returns a lookup of the positions at which a context lists a text at a path. Only list elements can have several. */
-export function positionsIn({
+export function* positionsIn({
   prints,
-}: DocumentFingerprints): (at: string, text: string) => readonly number[] {
+}: DocumentFingerprints): Steps<(at: string, text: string) => readonly number[]> {
   const all = new Map<string, number[]>();
   for (let position = 0; position < prints.length; position += fingerprintChars) {
-    const fingerprint = prints.slice(position, position + fingerprintChars);
-    const positions = all.get(fingerprint);
-    if (positions) positions.push(position);
-    else all.set(fingerprint, [position]);
+    addToGroup(all, prints.slice(position, position + fingerprintChars), position);
+    if (isStepOver()) yield;
   }
   return (at, text) => all.get(fingerprintOf(at, text)) ?? [];
 }

@@ -1,6 +1,8 @@
 import { compareDots, formatDot } from '../causality/dot.ts';
 import type { Part, PartOf } from './document.ts';
-import { elementsOf } from '../json/tree.ts';
+import { elementsInSteps } from '../json/tree.ts';
+import { filterInSteps, forEachInSteps, setInSteps, sortInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** The parts at the path of a list. `base` is the list that was last written whole, if it still exists. */
 export interface ListParts {
@@ -15,30 +17,32 @@ export interface ListParts {
  * duplicates, and added elements follow by rank. Each of `orders` then positions the elements that it names and that no
  * previous order has positioned. An order never adds or removes a value, so it cannot undo a concurrent add or remove.
  */
-export function elementsAt(
+export function* elementsAt(
   list: ListParts,
   orders: readonly PartOf<'order'>[] = ordersOf(list),
-): readonly string[] {
-  const removed = removedFromBase(list);
-  const baseElements = elementsOf(list.base?.text ?? '[]').filter((text) => !removed.has(text));
-  const inBase = new Set(baseElements);
-  const ranks = ranksOf(list.parts);
-  const added = [...ranks]
-    .filter(([text]) => !inBase.has(text))
-    .sort(([a, rankA], [b, rankB]) => rankA - rankB || (a < b ? -1 : 1));
+): Steps<readonly string[]> {
+  const removed = yield* removedFromBase(list);
+  const written = yield* elementsInSteps(list.base?.text ?? '[]');
+  const baseElements = yield* filterInSteps(written, (text) => !removed.has(text));
+  const inBase = yield* setInSteps(baseElements);
+  const ranks = yield* ranksOf(list.parts);
+  const added = yield* sortInSteps(
+    yield* filterInSteps(ranks, ([text]) => !inBase.has(text)),
+    ([a, rankA], [b, rankB]) => rankA - rankB || (a < b ? -1 : 1),
+  );
   let positioned: readonly string[] = [];
-  let rest = [...baseElements, ...added.map(([text]) => text)];
+  let rest = baseElements.concat(added.map(([text]) => text));
   for (const order of orders) {
     // An element that was removed and added again after the order was written belongs at the end.
-    const eligible = new Set(
-      rest.filter((text) => inBase.has(text) || (ranks.get(text) ?? 0) <= order.rank),
-    );
-    const named = elementsOf(order.text).filter((text) => eligible.has(text));
-    const done = new Set(named);
-    positioned = [...positioned, ...named];
-    rest = rest.filter((text) => !done.has(text));
+    const isEligible = (text: string) => inBase.has(text) || (ranks.get(text) ?? 0) <= order.rank;
+    const eligible = yield* setInSteps(yield* filterInSteps(rest, isEligible));
+    const listed = yield* elementsInSteps(order.text);
+    const named = yield* filterInSteps(listed, (text) => eligible.has(text));
+    const done = yield* setInSteps(named);
+    positioned = positioned.concat(named);
+    rest = yield* filterInSteps(rest, (text) => !done.has(text));
   }
-  return [...positioned, ...rest];
+  return positioned.concat(rest);
 }
 
 /** Returns the orders that apply to a list, latest first. Replacing the base with other elements voids its orders. */
@@ -49,19 +53,21 @@ export function ordersOf({ base, parts }: ListParts): readonly PartOf<'order'>[]
     .sort((a, b) => compareDots(b.dot, a.dot));
 }
 
-export function removedFromBase({ base, parts }: ListParts): ReadonlySet<string> {
+export function* removedFromBase({ base, parts }: ListParts): Steps<ReadonlySet<string>> {
   const name = base && formatDot(base.dot);
   const removed = new Set<string>();
-  for (const part of parts) if (part.kind === 'gone' && part.of === name) removed.add(part.text);
+  const gone = parts.filter((part): part is PartOf<'gone'> => part.kind === 'gone');
+  yield* forEachInSteps(gone, ({ of, text }) => of === name && removed.add(text));
   return removed;
 }
 
 /** Returns the rank of each added element. If several writers added it, the lowest rank counts. */
-export function ranksOf(parts: readonly Part[]): ReadonlyMap<string, number> {
+export function* ranksOf(parts: readonly Part[]): Steps<ReadonlyMap<string, number>> {
   const ranks = new Map<string, number>();
-  for (const part of parts)
+  yield* forEachInSteps(parts, (part) => {
     if (part.kind === 'element')
       ranks.set(part.text, Math.min(rankOf(part), ranks.get(part.text) ?? Infinity));
+  });
   return ranks;
 }
 

@@ -5,9 +5,11 @@ import { joinAttempts } from './duplicates.ts';
 import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
 import { withoutFormerRecords } from './generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
-import { inOrderOf } from './member-order.ts';
-import { decodeDocument, hasInexactLists } from './stored-document.ts';
-import { textOf, viewOf, type Node } from './view.ts';
+import { orderOf } from './member-order.ts';
+import { hasInexactLists } from './stored-document.ts';
+import { listNodes, textOf, viewOf } from './view.ts';
+import { resultOf } from '../runtime/pauses.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /**
  * Returns the concurrent versions of a key, newest first. Both attempts of a duplicated write are included, because
@@ -22,12 +24,11 @@ export function versionsOf(cell: Cell): readonly Sibling[] {
       );
 }
 
-export function documentOf(
+export function* documentOf(
   versions: readonly Sibling[],
   { outcomes }: Pick<Cell, 'outcomes'> = {},
-): MergingDocument {
-  const removals = versions.flatMap(({ parts }) => parts?.removals ?? []);
-  const joined = joinAttempts(versions.map(decodeDocument), outcomes, removals);
+): Steps<MergingDocument> {
+  const joined = yield* joinAttempts(versions, outcomes);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
   if (restartedAtUs === 0) return joined;
   // Resets are retained, because the totals they subtract from may still arrive.
@@ -37,33 +38,67 @@ export function documentOf(
   return { ...joined, parts };
 }
 
+/** Estimates the size of the input of a merge. */
+export function documentChars({ siblings }: Pick<Cell, 'siblings'>): number {
+  let chars = 0;
+  for (const { value, parts } of siblings)
+    chars += (value?.length ?? 0) + charsPerPart * (parts?.more?.length ?? 0);
+  return chars;
+}
+
+/** A stored part takes about as long as a member of this size. */
+const charsPerPart = 8;
+
+/** Only the latest losing writes are reported. */
+const maxLosingVersions = 10;
+
 /**
  * Returns the merged document as one version, followed by the document as it would read if each losing write had won.
  * Returns nothing if the document is deleted or expired.
  */
-export function mergedVersions(cell: Cell, nowMs: number): readonly Sibling[] {
+export function mergedVersions(
+  cell: Cell,
+  nowMs: number,
+  { isRecord = false, maxLosers = maxLosingVersions } = {},
+): readonly Sibling[] {
   const versions = versionsOf(cell);
   const [newest, second] = versions;
   const lifetime = lifetimeOf(versions, cell.outcomes);
   if (!newest || isDeletedOrExpired(versions, lifetime, nowMs)) return [];
-  if (!second && !newest.parts?.hasLost && !hasInexactLists(newest)) return versions;
-  const { parts } = documentOf(versions, cell);
-  const { root, lost } = viewOf(parts);
-  if (!root) return [];
-  const value = orderedText(root, versions);
-  const merged = mergedVersion(newest, value, lifetime);
-  const others = lost
-    .slice(0, maxLosingVersions)
-    .map((dot) => versionIfWon(merged, dot, { parts, versions }));
-  const values = new Set([value]);
-  return [
-    merged,
-    ...others.filter((version) => {
-      const isNew = version.value !== null && !values.has(version.value);
-      if (version.value !== null) values.add(version.value);
-      return isNew;
-    }),
-  ];
+  const isMerged = !second && !(newest.parts?.hasLost && maxLosers > 0) && !hasInexactLists(newest);
+  // The first run describes the root, and is negative unless one leaf wrote it.
+  const mayLackRoot = isRecord && (second !== undefined || (newest.parts?.runs[0]?.[0] ?? 0) < 0);
+  if (isMerged && !mayLackRoot) return versions;
+  return resultOf({
+    chars: documentChars(cell),
+    inputs: [mergedVersions, cell, isRecord, maxLosers],
+    *steps() {
+      const { parts } = yield* documentOf(versions, cell);
+      if (mayLackRoot && !hasRoot({ parts })) return [];
+      if (isMerged) return versions;
+      const ordered = orderOf(versions.map(({ value }) => value));
+      const { text, lost } = yield* render(parts);
+      if (text === undefined) return [];
+      const merged = mergedVersion(newest, yield* ordered(text), lifetime);
+      const all = [merged];
+      for (const dot of lost.slice(0, maxLosers)) {
+        const { text: ifWon } = yield* render(parts, dot);
+        const value = ifWon && (yield* ordered(ifWon));
+        if (value !== undefined && all.every((other) => other.value !== value))
+          all.push({ ...merged, dot, writtenAtUs: dot.counter, value });
+      }
+      return all;
+    },
+  });
+}
+
+/** Returns no nodes, so that their memory is free before the next step. */
+function* render(
+  parts: MergingDocument['parts'],
+  preferred?: Dot,
+): Steps<{ text: string | undefined; lost: readonly Dot[] }> {
+  const { root, lost } = yield* viewOf(parts, preferred);
+  return { text: root && (yield* textOf(root)), lost };
 }
 
 /**
@@ -76,12 +111,7 @@ export function hasRoot({ parts }: Pick<MergingDocument, 'parts'>): boolean {
 
 /** Like `mergedVersions`, but a deletion wins over concurrent edits, which would otherwise leave a partial record. */
 export function mergedRecord(cell: Cell, nowMs: number): readonly Sibling[] {
-  const merged = mergedVersions(cell, nowMs);
-  if (merged.length === 0) return merged;
-  const versions = versionsOf(cell);
-  // The first run describes the root, and is negative unless one leaf wrote it.
-  const isPlain = versions.length === 1 && (versions[0]?.parts?.runs[0]?.[0] ?? 0) >= 0;
-  return isPlain || hasRoot(documentOf(versions, cell)) ? merged : [];
+  return mergedVersions(cell, nowMs, { isRecord: true });
 }
 
 function mergedVersion(newest: Sibling, value: string, { expiresAtMs }: Lifetime): Sibling {
@@ -97,38 +127,14 @@ function mergedVersion(newest: Sibling, value: string, { expiresAtMs }: Lifetime
   };
 }
 
-/** Only the latest losing writes are reported. */
-const maxLosingVersions = 10;
-
-function versionIfWon(
-  merged: Sibling,
-  dot: Dot,
-  { parts, versions }: { parts: MergingDocument['parts']; versions: readonly Sibling[] },
-): Sibling {
-  const { root } = viewOf(parts, dot);
-  return {
-    ...merged,
-    dot,
-    writtenAtUs: dot.counter,
-    value: root ? orderedText(root, versions) : null,
-  };
-}
-
 /** Returns a text that has the member order of `document`, the join of `versions`; null if there is no value. */
-export function memberOrderOf(
+export function* memberOrderOf(
   versions: readonly Sibling[],
   document: MergingDocument,
-): string | null {
+): Steps<string | null> {
   if (versions.length < 2) return versions[0]?.value ?? null;
-  const { root } = viewOf(document.parts);
-  return root ? orderedText(root, versions) : null;
-}
-
-function orderedText(root: Node, versions: readonly Sibling[]): string {
-  return inOrderOf(
-    textOf(root),
-    versions.map(({ value }) => value),
-  );
+  const { text } = yield* render(document.parts);
+  return text === undefined ? null : yield* orderOf(versions.map(({ value }) => value))(text);
 }
 
 /** With `includes`, it summarizes only the paths that pass. */
@@ -136,11 +142,12 @@ export function documentFingerprints(
   cell: Cell,
   includes?: (at: string) => boolean,
 ): DocumentFingerprints {
-  const { root } = viewOf(documentOf(versionsOf(cell), cell).parts);
-  return fingerprintDocument(root && includes ? pruned(root, includes) : root);
-}
-
-function pruned(node: Node, includes: (at: string) => boolean): Node {
-  const members = node.members.filter(({ at }) => includes(at));
-  return { ...node, members: members.map((member) => pruned(member, includes)) };
+  return resultOf({
+    chars: documentChars(cell),
+    inputs: [documentFingerprints, cell, includes === undefined],
+    *steps() {
+      const { root } = yield* viewOf((yield* documentOf(versionsOf(cell), cell)).parts);
+      return yield* fingerprintDocument(yield* listNodes(root, includes));
+    },
+  });
 }

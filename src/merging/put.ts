@@ -2,12 +2,15 @@ import { covers, withDot, type VersionVector } from '../causality/version-vector
 import { compactCounters } from './counter-changes.ts';
 import { removeReadCount } from './counter-reset.ts';
 import { isCountable } from './decimal.ts';
-import { DocumentEditor, partsOf, type EditContext } from './editor.ts';
+import { DocumentEditor, type EditContext } from './editor.ts';
 import type { MergingDocument, Part } from './document.ts';
-import { pathCharsIn, parseTree } from '../json/tree.ts';
+import { pathCharsIn, parseTreeInSteps } from '../json/tree.ts';
 import { putElements, type WriterKnowledge } from './list-changes.ts';
 import { isCounter, isSet, positionsIn, type DocumentFingerprints } from './fingerprints.ts';
 import { kindOfText, nodesOf, viewOf, type Node } from './view.ts';
+import { forEachLeaf } from './leaves.ts';
+import { isStepOver } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** The state of the document that the writer of a `put` had read. */
 export interface Basis extends DocumentFingerprints {
@@ -20,32 +23,32 @@ export interface Basis extends DocumentFingerprints {
  * Applies a `put`, or a delete if `value` is null. Only the writer's changes relative to `basis` are written, so
  * concurrent changes survive. Without a basis, a value is overlaid on the document, and a delete removes everything.
  */
-export function applyPut(
+export function* applyPut(
   { parts, seen }: MergingDocument,
   value: string | null,
   { by, basis }: { readonly by: EditContext; readonly basis: Basis | undefined },
-): MergingDocument {
-  const editor = new DocumentEditor(parts, by);
-  compactCounters(editor);
+): Steps<MergingDocument> {
+  const editor = yield* DocumentEditor.open(parts, by);
+  yield* compactCounters(editor);
   const submitted = new Map<string, string>();
   if (value !== null) {
-    const tree = parseTree(value);
+    const tree = yield* parseTreeInSteps(value);
     editor.chargePathChars(pathCharsIn(tree, 0));
-    for (const part of partsOf('', tree, by.dot))
-      if (part.kind === 'leaf') submitted.set(part.at, part.text);
+    yield* forEachLeaf('', tree, (at, text) => submitted.set(at, text));
   }
-  const nodes = nodesOf(viewOf(editor.parts).root);
-  const positionsOf = basis ? positionsIn(basis) : () => [];
+  const nodes = yield* nodesOf((yield* viewOf(editor.parts)).root);
+  const positionsOf = basis ? yield* positionsIn(basis) : () => [];
   const hasSeen = (part: Part): boolean =>
     !basis || covers(basis.seen, part.dot) || basis.isDuplicate?.(part) === true;
   if (basis || value === null)
-    removeOmitted(editor, { nodes, submitted, basis, hasSeen, positionsOf });
+    yield* removeOmitted(editor, { nodes, submitted, basis, hasSeen, positionsOf });
   for (const [at, text] of submitted) {
     const context = { node: nodes.get(at), basis, hasSeen, positionsOf };
     const wasRead = positionsOf(at, text).length > 0;
-    if (!wasRead && !isUnchanged(text, context)) putLeaf(editor, [at, text], context);
+    if (!wasRead && !isUnchanged(text, context)) yield* putLeaf(editor, [at, text], context);
+    if (isStepOver()) yield;
   }
-  keepContainers(editor, { nodes, submitted, hasSeen });
+  yield* keepContainers(editor, { nodes, submitted, hasSeen });
   return { parts: editor.parts, seen: withDot(seen, by.dot) };
 }
 
@@ -54,30 +57,32 @@ interface PutContext extends WriterKnowledge {
 }
 
 /** Keeps the objects and lists that the writer saw and saved again, even if it emptied them. */
-function keepContainers(
+function* keepContainers(
   editor: DocumentEditor,
   options: Pick<PutContext, 'hasSeen'> & {
     nodes: ReadonlyMap<string, Node>;
     submitted: ReadonlyMap<string, string>;
   },
-): void {
+): Steps<void> {
   const { nodes, submitted, hasSeen } = options;
   // Innermost first, because restoring a member also restores its parent.
-  for (const [at, text] of [...submitted].reverse()) {
-    const kind = kindOfText(text);
+  for (const at of [...submitted.keys()].reverse()) {
+    if (isStepOver()) yield;
+    const kind = kindOfText(submitted.get(at) ?? '');
     if (kind !== 'object' && kind !== 'list') continue;
     const node = nodes.get(at);
-    if (node?.kind === kind && node.parts.every(hasSeen)) editor.keepContainer(at, kind);
+    if (node?.kind === kind && node.parts.every(hasSeen)) yield* editor.keepContainer(at, kind);
   }
 }
 
 /** Removes the parts that the writer saw and omitted. */
-function removeOmitted(
+function* removeOmitted(
   editor: DocumentEditor,
   args: PutContext & { nodes: ReadonlyMap<string, Node>; submitted: ReadonlyMap<string, string> },
-): void {
+): Steps<void> {
   const { nodes, submitted, basis, hasSeen } = args;
-  for (const at of [...editor.subtree('')]) {
+  for (const at of yield* editor.subtree('')) {
+    if (isStepOver()) yield;
     if (submitted.has(at)) continue;
     const node = nodes.get(at);
     const wasCounterRead = node !== undefined && isReadCounter(node, args);
@@ -87,22 +92,24 @@ function removeOmitted(
 }
 
 /** Writes one leaf or object marker in place of the parts that the writer saw at that path. */
-function putLeaf(
+function* putLeaf(
   editor: DocumentEditor,
   [at, text]: readonly [string, string],
   args: PutContext & { readonly node: Node | undefined },
-): void {
+): Steps<void> {
   const { node, basis, hasSeen } = args;
-  if (node && isSet(node) && text.startsWith('[')) return putElements(editor, node, text, args);
+  if (node && isSet(node) && text.startsWith('['))
+    return yield* putElements(editor, node, text, args);
   const wasCounterRead = node !== undefined && isReadCounter(node, args);
   // Of the leaves that the writer did not see, only the visible one is retained as a conflict.
   const isOld = (part: Part): boolean => part.kind === 'leaf' && part !== node?.base;
-  const paths = text === '{}' ? [at] : editor.subtree(at);
   const keepsIncrements = basis !== undefined && wasCounterRead && isCountable(text);
-  editor.clear(paths, (part) => {
+  const isReplaced = (part: Part): boolean => {
     if (part.at !== at) return hasSeen(part);
     return !keepsIncrements && (hasSeen(part) || wasCounterRead || isOld(part));
-  });
+  };
+  if (text === '{}') editor.clear([at], isReplaced);
+  else yield* editor.clearSubtree(at, isReplaced);
   if (keepsIncrements) removeReadCount(editor, node, { basis, hasSeen });
   editor.add({ at, dot: editor.by.dot, kind: 'leaf', text });
 }

@@ -10,16 +10,18 @@ import { ancestorsOf, parentOf } from '../json/pointer.ts';
 import type { MergingDocument } from './document.ts';
 import { fingerprintOf } from './fingerprints.ts';
 import { kindOfPart } from './view.ts';
+import { filterInSteps, forEachInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** As many as a key has idempotency records. */
 const maxPaths = 1_000;
 
 /** Returns the removals to store with the version that continues `versions`. */
-export function nextRemovals(
+export function* nextRemovals(
   versions: readonly Sibling[],
   outcomes: Outcomes | undefined,
   write: { before: MergingDocument; after: MergingDocument; dot: Dot },
-): Pick<Annotations, 'removals'> {
+): Steps<Pick<Annotations, 'removals'>> {
   const earliest = new Map<string, number>();
   for (const { edited = [] } of outcomes?.values() ?? [])
     for (const [actor, counter] of edited)
@@ -31,7 +33,7 @@ export function nextRemovals(
   const removals: Removal[] = [];
   let paths = 0;
   for (const removal of [
-    removalBy(write),
+    yield* removalBy(write),
     ...[...distinct.values()].sort((a, b) => latestIn(b) - latestIn(a)),
   ]) {
     const count = removal.unset.length + removal.replaced.length;
@@ -43,13 +45,14 @@ export function nextRemovals(
   return removals.length > 0 ? { removals } : {};
 }
 
-function removalBy({ before, after, dot }: Parameters<typeof nextRemovals>[2]): Removal {
-  const filled = filledPaths(after);
-  const emptied = [...filledPaths(before)]
-    .filter((at) => !filled.has(at) && (at === '' || filled.has(parentOf(at))))
-    .slice(0, maxPaths);
-  const written = emptied.length > 0 ? after.parts.filter((part) => part.kind === 'leaf') : [];
-  const objects = new Set(written.flatMap((leaf) => (compareDots(leaf.dot, dot) ? [] : leaf.at)));
+function* removalBy({ before, after, dot }: Parameters<typeof nextRemovals>[2]): Steps<Removal> {
+  const filled = yield* filledPaths(after);
+  const isEmptied = (at: string) => !filled.has(at) && (at === '' || filled.has(parentOf(at)));
+  const emptied = (yield* filterInSteps(yield* filledPaths(before), isEmptied)).slice(0, maxPaths);
+  const objects = new Set<string>();
+  yield* forEachInSteps(emptied.length > 0 ? after.parts : [], (part) => {
+    if (part.kind === 'leaf' && compareDots(part.dot, dot) === 0) objects.add(part.at);
+  });
   const isReplaced = (at: string): boolean => at !== '' && objects.has(parentOf(at));
   return {
     seen: Object.fromEntries(after.seen),
@@ -58,12 +61,12 @@ function removalBy({ before, after, dot }: Parameters<typeof nextRemovals>[2]): 
   };
 }
 
-function filledPaths({ parts }: MergingDocument): ReadonlySet<string> {
+function* filledPaths({ parts }: MergingDocument): Steps<ReadonlySet<string>> {
   const paths = new Set<string>();
-  for (const part of parts) {
-    if (!kindOfPart(part)) continue;
+  yield* forEachInSteps(parts, (part) => {
+    if (!kindOfPart(part)) return;
     for (let { at } = part; !paths.has(at); at = at && parentOf(at)) paths.add(at);
-  }
+  });
   return paths;
 }
 

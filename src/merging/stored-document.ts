@@ -3,9 +3,11 @@ import { compareDots, formatDot, PI, type Dot } from '../causality/dot.ts';
 import type { Annotations, StoredParts } from '../causality/stored-parts.ts';
 import { withDot, emptyVector } from '../causality/version-vector.ts';
 import type { MergingDocument, Part } from './document.ts';
-import { parseTree, type JsonTree } from '../json/tree.ts';
-import { childPath } from '../json/pointer.ts';
-import { textOf, viewOf, type Node } from './view.ts';
+import { parseTreeInSteps } from '../json/tree.ts';
+import { forEachLeaf } from './leaves.ts';
+import { listNodes, textOf, viewOf } from './view.ts';
+import { filterInSteps, forEachInSteps, mapInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /**
  * The actor of document parts written by consensus. Parts cannot use the version's own dot, which a re-tag changes. A
@@ -14,32 +16,31 @@ import { textOf, viewOf, type Node } from './view.ts';
 export const CONSENSUS_ACTOR = 'round';
 
 /** Decodes a version into a document that has seen the version and its writer's context. */
-export function decodeDocument(version: Sibling): MergingDocument {
+export function* decodeDocument(version: Sibling): Steps<MergingDocument> {
   const { dot, earlier = [], past = emptyVector, value, parts: stored } = version;
   const seen = [dot, ...earlier].reduce(withDot, past);
   // A renewed version's parts keep its first dot. Parts written by consensus use `CONSENSUS_ACTOR`.
   const round = dot.actor === PI ? past.get(CONSENSUS_ACTOR) : undefined;
   const ownDot =
     round === undefined ? (earlier[0] ?? dot) : { actor: CONSENSUS_ACTOR, counter: round };
-  const parts: Part[] = (stored?.more ?? []).map((part) =>
+  const parts: Part[] = yield* mapInSteps(stored?.more ?? [], (part) =>
     fromStoredPart(part as StoredPart, stored),
   );
   if (value === null) return { parts, seen };
   const writes = writesOf(stored);
-  const add = (at: string, tree: JsonTree): void => {
+  yield* forEachLeaf('', yield* parseTreeInSteps(value), (at, text) => {
     const write = stored ? writes.next().value : ownDot;
-    const isLeaf = typeof tree === 'string';
-    if (write) parts.push({ at, dot: write, kind: 'leaf', text: isLeaf ? tree : '{}' });
-    if (!isLeaf) for (const [name, member] of tree) add(childPath(at, name), member);
-  };
-  add('', parseTree(value));
+    if (write) parts.push({ at, dot: write, kind: 'leaf', text });
+  });
   return { parts, seen };
 }
 
 /** Yields the dot of each node of the value in order, or undefined for a node described in `more`. */
 function* writesOf(stored: StoredParts | undefined): Generator<Dot | undefined, undefined> {
-  for (const [write, count] of stored?.runs ?? [])
-    for (let remaining = count; remaining > 0; remaining -= 1) yield dotAt(stored, write);
+  for (const [write, count] of stored?.runs ?? []) {
+    const dot = dotAt(stored, write);
+    for (let remaining = count; remaining > 0; remaining -= 1) yield dot;
+  }
   return undefined;
 }
 
@@ -49,12 +50,12 @@ function dotAt(stored: StoredParts | undefined, write: number): Dot | undefined 
 }
 
 /** Encodes a document as a version's `value` and `parts`. `value` is null if the document has no content. */
-export function encodeDocument(
+export function* encodeDocument(
   { parts }: Pick<MergingDocument, 'parts'>,
   ownDot: Dot,
   annotations: Annotations = {},
-): Pick<Sibling, 'value' | 'parts'> {
-  const { root, lost } = viewOf(parts);
+): Steps<Pick<Sibling, 'value' | 'parts'>> {
+  const { root, lost } = yield* viewOf(parts);
   const dots = new Map<string, { readonly index: number; readonly dot: Dot }>();
   const indexOf = (dot: Dot): number => {
     const name = formatDot(dot);
@@ -64,7 +65,7 @@ export function encodeDocument(
   };
   const plain = new Set<Part>();
   const runs: [number, number][] = [];
-  const add = (node: Node): void => {
+  yield* forEachInSteps(yield* listNodes(root), (node) => {
     const [first, second] = node.parts;
     // A leaf that lost to the members of an object is not in the value, so it must go into `more`.
     const isPlain = first !== undefined && first === node.base && !second && !first.isContested;
@@ -73,13 +74,12 @@ export function encodeDocument(
     const last = runs.at(-1);
     if (last?.[0] === write) last[1] += 1;
     else runs.push([write, 1]);
-    node.members.forEach(add);
-  };
-  if (root) add(root);
-  const more = parts.filter((part) => !plain.has(part)).map((part) => toStoredPart(part, indexOf));
+  });
+  const others = yield* filterInSteps(parts, (part) => !plain.has(part));
+  const more = yield* mapInSteps(others, (part) => toStoredPart(part, indexOf));
   const [first] = runs;
   const isOwn = runs.length === 1 && first?.[0] === 0 && areAllSameDot(dots.values(), ownDot);
-  const value = root ? textOf(root) : null;
+  const value = root ? yield* textOf(root) : null;
   const isAnnotated = annotations.created ?? annotations.removals;
   if (more.length === 0 && (isOwn || !root) && !isAnnotated) return { value };
   const stored: StoredParts = {
@@ -97,6 +97,10 @@ export function encodeDocument(
 export function hasInexactLists({ parts }: Sibling): boolean {
   const more = (parts?.more ?? []) as readonly StoredPart[];
   return !parts?.exactLists && more.some(changesList);
+}
+
+export function hasContestedLeaf({ parts }: Sibling): boolean {
+  return ((parts?.more ?? []) as readonly StoredPart[]).some((part) => 'isContested' in part);
 }
 
 /** Returns the paths of the numbers in a version that have been incremented. */

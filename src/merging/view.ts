@@ -2,9 +2,11 @@ import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import { counterValue } from './counter.ts';
 import { isCountable, sumOf } from './decimal.ts';
 import type { Part, PartOf } from './document.ts';
-import { byName, objectText } from '../json/tree.ts';
+import { memberText } from '../json/tree.ts';
 import { elementsAt, ordersOf } from './list.ts';
 import { lastNameOf, parentOf } from '../json/pointer.ts';
+import { isStepOver, sortInSteps } from '../runtime/steps.ts';
+import type { Steps } from '../runtime/time-slices.ts';
 
 /** The visible value at one path. */
 export interface Node {
@@ -31,27 +33,33 @@ export interface View {
   readonly lost: readonly Dot[];
 }
 
+const noMembers: readonly Node[] = [];
+
 /**
  * Computes the visible value of a document. If concurrent writes to one path cannot be merged, the later one wins.
  * `preferred`, if given, wins every conflict.
  */
-export function viewOf(parts: readonly Part[], preferred?: Dot): View {
-  const index = indexByPath(parts);
+export function* viewOf(parts: readonly Part[], preferred?: Dot): Steps<View> {
   const lost = new Map<string, Dot>();
   const isLater = (a: Dot, b: Dot): boolean => {
-    const [prefersA, prefersB] = [a, b].map(
-      (dot) => preferred && compareDots(dot, preferred) === 0,
-    );
-    return prefersA === prefersB ? compareDots(a, b) > 0 : prefersA === true;
+    if (!preferred) return compareDots(a, b) > 0;
+    const [prefersA, prefersB] = [compareDots(a, preferred) === 0, compareDots(b, preferred) === 0];
+    return prefersA === prefersB ? compareDots(a, b) > 0 : prefersA;
   };
   const latestOf = (dots: readonly Dot[]): Dot | undefined =>
     dots.reduce<Dot | undefined>(
       (best, dot) => (best && !isLater(dot, best) ? best : dot),
       undefined,
     );
-  const buildNode = (at: string): Node | undefined => {
-    const partsHere = index.parts.get(at) ?? [];
-    const members = [...(index.children.get(at) ?? [])].flatMap((path) => buildNode(path) ?? []);
+  const asLeaf = { members: noMembers, latestOf };
+  function* buildNode({ at, parts: partsHere, children }: Branch): Steps<Node | undefined> {
+    const members: Node[] = [];
+    for (const child of children ? yield* sortInSteps(children, byName) : []) {
+      const leaf = child.children ? undefined : plainNode(child.at, child.parts, asLeaf);
+      const member = leaf ?? (yield* buildNode(child));
+      if (member) members.push(member);
+      if (isStepOver(child.parts.length + 1)) yield;
+    }
     const plain = plainNode(at, partsHere, { members, latestOf });
     if (plain) return plain;
     const claims = new Map<Kind, Dot>();
@@ -71,14 +79,15 @@ export function viewOf(parts: readonly Part[], preferred?: Dot): View {
     const base = leaves.find(({ dot }) => dot === last);
     const losers = leaves.filter(({ text }) => text !== base?.text).map(({ dot }) => dot);
     for (const [other, dot] of claims) if (other !== kind) losers.push(dot);
-    const common = { at, kind, latest, base, parts: partsHere };
+    const common = { kind, base, parts: partsHere };
     const orders = ordersAt(common, isLater);
     losers.push(...orders.filter(({ text }) => text !== orders[0]?.text).map(({ dot }) => dot));
     for (const dot of losers) lost.set(formatDot(dot), dot);
-    if (kind === 'object') return { ...common, text: '', members };
-    return { ...common, text: textAt(common, orders), members: [] };
-  };
-  const root = buildNode('');
+    if (kind === 'object') return { at, kind, latest, base, parts: partsHere, text: '', members };
+    const text = yield* textAt(common, orders);
+    return { at, kind, latest, base, parts: partsHere, text, members: noMembers };
+  }
+  const root = yield* buildNode(yield* indexByPath(parts));
   return { root, lost: [...lost.values()].sort((a, b) => compareDots(b, a)) };
 }
 
@@ -101,25 +110,48 @@ function plainNode(
   const [base, second] = parts;
   if (base?.kind !== 'leaf' || second) return undefined;
   const kind = kindOfText(base.text);
-  const common = { at, kind, base, parts, members };
-  if (kind !== 'object')
-    return members.length > 0 ? undefined : { ...common, latest: base.dot, text: base.text };
+  if (kind !== 'object') {
+    if (members.length > 0) return undefined;
+    return { at, kind, latest: base.dot, base, parts, text: base.text, members };
+  }
   const latest = latestOf(members.map((member) => member.latest).concat(base.dot)) ?? base.dot;
-  return { ...common, latest, text: '' };
+  return { at, kind, latest, base, parts, text: '', members };
 }
 
-export function textOf({ kind, text, members }: Node): string {
+export function* textOf({ kind, text, members }: Node): Steps<string> {
   if (kind !== 'object') return text;
-  return objectText(members.map((member) => [lastNameOf(member.at), textOf(member)]));
+  const texts: string[] = [];
+  for (const member of members) {
+    const inner = member.kind === 'object' ? yield* textOf(member) : member.text;
+    texts.push(memberText(lastNameOf(member.at), inner));
+    if (isStepOver()) yield;
+  }
+  return `{${texts.join(',')}}`;
 }
 
-export function nodesOf(root: Node | undefined): ReadonlyMap<string, Node> {
+export function* nodesOf(root: Node | undefined): Steps<ReadonlyMap<string, Node>> {
   const nodes = new Map<string, Node>();
-  const add = (node: Node): void => {
+  for (const node of yield* listNodes(root)) {
     nodes.set(node.at, node);
-    node.members.forEach(add);
-  };
-  if (root) add(root);
+    if (isStepOver()) yield;
+  }
+  return nodes;
+}
+
+/** Lists a node and its descendants, each before its members. With `includes`, it skips the members that fail. */
+export function* listNodes(
+  root: Node | undefined,
+  includes?: (at: string) => boolean,
+): Steps<readonly Node[]> {
+  const nodes: Node[] = [];
+  const pending = root ? [root] : [];
+  for (let node = pending.pop(); node; node = pending.pop()) {
+    if (isStepOver()) yield;
+    if (node !== root && includes?.(node.at) === false) continue;
+    nodes.push(node);
+    if (node.members.length > 0)
+      for (const member of node.members.toReversed()) pending.push(member);
+  }
   return nodes;
 }
 
@@ -146,43 +178,46 @@ export function kindOfPart(part: Part): Kind | undefined {
   }
 }
 
-function textAt(
+function* textAt(
   { kind, base, parts }: Pick<Node, 'kind' | 'base' | 'parts'>,
   orders: readonly PartOf<'order'>[],
-): string {
+): Steps<string> {
   if (parts.length === 1 && base) return base.text;
-  if (kind === 'list') return `[${elementsAt({ base, parts }, orders).join(',')}]`;
+  if (kind === 'list') return `[${(yield* elementsAt({ base, parts }, orders)).join(',')}]`;
   const counted = kind === 'number' ? counterValue(parts) : undefined;
   const start = base?.text ?? '0';
   return counted === undefined || !isCountable(start) ? start : sumOf([start, counted]);
 }
 
-interface PathIndex {
-  readonly parts: ReadonlyMap<string, readonly Part[]>;
-  /** The child paths of each path, sorted by name. */
-  readonly children: ReadonlyMap<string, readonly string[]>;
+/** A path that has parts, or whose descendants do. */
+interface Branch {
+  readonly at: string;
+  readonly name: string;
+  parts: Part[];
+  children: Branch[] | undefined;
 }
 
-function indexByPath(parts: readonly Part[]): PathIndex {
-  const byPath = new Map<string, Part[]>();
-  const children = new Map<string, Set<string>>();
+function* indexByPath(parts: readonly Part[]): Steps<Branch> {
+  const root: Branch = { at: '', name: '', parts: [], children: undefined };
+  const branches = new Map([['', root]]);
+  const branchAt = (at: string): Branch => {
+    const existing = branches.get(at);
+    if (existing) return existing;
+    const branch = { at, name: lastNameOf(at), parts: [], children: undefined };
+    branches.set(at, branch);
+    (branchAt(parentOf(at)).children ??= []).push(branch);
+    return branch;
+  };
   for (const part of parts) {
-    const existing = byPath.get(part.at);
-    if (existing) {
-      existing.push(part);
-      continue;
-    }
-    byPath.set(part.at, [part]);
-    for (let at = part.at; at !== ''; at = parentOf(at)) {
-      const siblings = children.get(parentOf(at));
-      if (siblings?.has(at)) break;
-      if (siblings) siblings.add(at);
-      else children.set(parentOf(at), new Set([at]));
-    }
+    const branch = branchAt(part.at);
+    // `push` would reserve room for many parts, and most paths have one.
+    if (branch.parts.length === 0) branch.parts = [part];
+    else branch.parts.push(part);
+    if (isStepOver()) yield;
   }
-  const sorted = [...children].map(([at, paths]): [string, string[]] => {
-    const named = [...paths].map((path): [string, string] => [lastNameOf(path), path]);
-    return [at, named.sort(byName).map(([, path]) => path)];
-  });
-  return { parts: byPath, children: new Map(sorted) };
+  return root;
+}
+
+function byName(a: Branch, b: Branch): number {
+  return a.name < b.name ? -1 : 1;
 }

@@ -66,6 +66,8 @@ export class Proposal<Item extends ProposedOperation> {
    * most one can be chosen, because each was built on a state without the others.
    */
   #pending: readonly PlannedRound<Item>[] = [];
+  /** Kept until `onPromised` returns them, because a decision can be interrupted and repeated. */
+  readonly #lost: Item[] = [];
   #ballotFloor: number;
   #blocked = { by: 0, sinceMs: 0 };
   /** The last reservation that rejected a prepare. */
@@ -150,6 +152,15 @@ export class Proposal<Item extends ProposedOperation> {
     cells: readonly Cell[],
     reserves?: Reservation,
   ): { readonly lost: readonly Item[]; readonly step: Step<Item> | undefined } {
+    const step = this.#stepAfterPromises(ballot, cells, reserves);
+    return { lost: this.#lost.splice(0), step };
+  }
+
+  #stepAfterPromises(
+    ballot: number,
+    cells: readonly Cell[],
+    reserves?: Reservation,
+  ): Step<Item> | undefined {
     this.#ownBallots.add(ballot);
     const state = stateOf(cells);
     const base = baseOf(state);
@@ -158,16 +169,17 @@ export class Proposal<Item extends ProposedOperation> {
     const applied = this.#pending[fates.indexOf('applied')];
     const isUnknown = !applied && fates.includes('unknown');
     const lost = isUnknown ? this.#group.filter(({ proposed }) => proposed) : [];
+    this.#lost.push(...lost);
     if (isUnknown) this.#pending = [];
     this.#group = this.#group.filter((item) => !lost.includes(item));
-    if (this.#group.length === 0) return { lost, step: undefined };
-    if (applied) return { lost, step: this.#confirm(applied, { ballot, cells, reserves }) };
+    if (this.#group.length === 0) return undefined;
+    if (applied) return this.#confirm(applied, { ballot, cells, reserves });
     // A later round could still adopt our half-accepted proposal unless a higher ballot is accepted. This round must
     // therefore be accepted even if it changes nothing.
     const mustAccept = this.isHalfAccepted || this.#mustAccept();
     const step = this.#decide({ cells, ballot, reserves }, mustAccept);
-    if (step.kind === 'answer' || mustAccept || base === 0 || reserves) return { lost, step };
-    return { lost, step: { ...step, next: this.#piggybackBallot(ballot) } };
+    if (step.kind === 'answer' || mustAccept || base === 0 || reserves) return step;
+    return { ...step, next: this.#piggybackBallot(ballot) };
   }
 
   /** `higherPromises` are the promises of the replicas that rejected the prepare. */

@@ -1,9 +1,9 @@
-import type { Cell } from '../causality/cell.ts';
 import { termsOfCell } from '../indexing/cell-terms.ts';
 import { parseValue } from '../indexing/encoding.ts';
 import { termsOf } from '../indexing/terms.ts';
 import { catalogOf } from '../service/indexes/index-lookup.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';
+import type { Entry } from '../service/store.ts';
 
 /**
  * Returns the size of the index entries of a value (JSON text). It can be a thousand times that of the value, because
@@ -21,8 +21,15 @@ export function indexBytesOfValue({ indexes = [] }: Keyspace, key: string, value
   return bytesOf(key, [...new Set(indexes.flatMap((index) => termsOf(index, parsed)))]);
 }
 
-export function indexBytesOfCell(keyspace: Keyspace, key: string, cell: Cell): number {
-  return keyspace.indexes?.length ? bytesOf(key, termsOfCell(catalogOf(keyspace), cell)) : 0;
+export function indexBytesOfEntry(keyspace: Keyspace, { key, cell, live }: Entry): number {
+  if (!keyspace.indexes?.length) return 0;
+  const catalog = catalogOf(keyspace);
+  // The entry has the merged document already, and a second merge could be long.
+  const isMerged = catalog.merges && live[0] !== cell.siblings[0];
+  return bytesOf(
+    key,
+    termsOfCell(catalog, isMerged ? { ...cell, siblings: live.slice(0, 1) } : cell),
+  );
 }
 
 function bytesOf(key: string, terms: readonly string[]): number {

@@ -4,7 +4,7 @@ import type { Caller, Data, Entry, ResultOf, StoreLayer, WriteRequest } from '..
 import { StoreError } from '../errors.ts';
 import type { Quota } from '../tenancy/tenant-record.ts';
 import type { Admission } from './admission.ts';
-import { indexBytesOfCell } from './index-size.ts';
+import { indexBytesOfEntry } from './index-size.ts';
 import {
   addressOf,
   growthOf,
@@ -156,7 +156,7 @@ export class StorageQuota {
     const { entry } = result;
     // The entries that an edit adds are not known in advance.
     if (item.isEdit === true && value !== '' && entry.keyspace.indexes?.length) return false;
-    const oldIndexBytes = indexBytes > 0 ? indexBytesOfCell(entry.keyspace, key, entry.cell) : 0;
+    const oldIndexBytes = indexBytes > 0 ? indexBytesOfEntry(entry.keyspace, entry) : 0;
     return bytes + oldIndexBytes >= Buffer.byteLength(value) + indexBytes;
   }
 
@@ -191,7 +191,7 @@ function unforeseenIndexBytes(
   const written = new Set(own.map(addressOf));
   const actual = entriesOf(result)
     .filter((entry) => written.has(addressOf({ keyspace: entry.keyspace.name, key: entry.key })))
-    .reduce((sum, { key, cell }) => sum + indexBytesOfCell(keyspace, key, cell), 0);
+    .reduce((sum, entry) => sum + indexBytesOfEntry(keyspace, entry), 0);
   return actual - own.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
 }
 

@@ -2,7 +2,7 @@ import type { Clock } from './clock.ts';
 
 const sliceMs = 20;
 
-type SliceClock = Pick<Clock, 'monotonicMs' | 'endOfTick'>;
+export type SliceClock = Pick<Clock, 'monotonicMs' | 'endOfTick'>;
 
 interface Waiter {
   readonly resume: () => void;
@@ -65,6 +65,20 @@ export function takeSlice(clock: SliceClock, estimatedMs: number): Promise<void>
   if (slice.isOver) return slice.next(false, estimatedMs);
   slice.spend(estimatedMs);
   return undefined;
+}
+
+export function isSliceOver(clock: SliceClock): boolean {
+  return sliceOf(clock).isOver;
+}
+
+/** Runs a step at once, and counts its time toward the slice. */
+export function chargeSlice<Result>(clock: SliceClock, step: () => Result): Result {
+  const startMs = clock.monotonicMs();
+  try {
+    return step();
+  } finally {
+    sliceOf(clock).spend(Math.max(0, clock.monotonicMs() - startMs));
+  }
 }
 
 /** Calls `step` until `isDone`, and lets other requests run in between. Returns a promise only if it has to wait. */

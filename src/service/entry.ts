@@ -17,19 +17,35 @@ import { policies } from './policies.ts';
 import { scalarTypesIn } from './records/counter-range.ts';
 import { resolutions } from './resolution.ts';
 import type { ConsistencyOptions, Entry } from './store.ts';
+import { withPauses } from '../runtime/pauses.ts';
+import type { SliceClock } from '../runtime/time-slices.ts';
 
-/** Returns the cell as a reader sees it at `nowMs`. */
-export function toEntry(
-  keyspace: Keyspace,
-  key: string,
-  args: { cell: Cell; nowMs: number },
-): Entry {
+interface Reading {
+  readonly cell: Cell;
+  readonly nowMs: number;
+  /** Set if the losing variants of a document are not needed, which can save its merge. */
+  readonly ignoresLosers?: boolean;
+}
+
+/** Like `toEntry`, but lets other requests run during a long merge. Returns a promise only if it has to wait. */
+export function toEntryInTurn(
+  clock: SliceClock,
+  { keyspace, key }: Pick<Entry, 'keyspace' | 'key'>,
+  reading: Reading,
+): Entry | Promise<Entry> {
+  return withPauses(clock, () => toEntry(keyspace, key, reading));
+}
+
+/** Returns the cell as a reader sees it at `nowMs`. A gateway calls it within `withPauses`, because it may merge. */
+export function toEntry(keyspace: Keyspace, key: string, args: Reading): Entry {
   const { cell, nowMs } = args;
   if (policies[keyspace.conflicts].merges) {
     const { model } = keyspace;
-    const merged = model
-      ? withCountersInRange(recordOf(cell), cell.siblings, scalarTypesIn(model))
-      : documentOf(cell);
+    const exact =
+      args.ignoresLosers && cell.siblings.length === 1
+        ? mergedVersions(cell, -Infinity, { isRecord: model !== undefined, maxLosers: 0 })
+        : (model ? recordOf : documentOf)(cell);
+    const merged = model ? withCountersInRange(exact, cell.siblings, scalarTypesIn(model)) : exact;
     // The first version carries the expiry of the whole document.
     const isExpired = (merged[0]?.expiresAtMs ?? Infinity) <= nowMs;
     return { keyspace, key, cell, live: isExpired ? [] : merged };

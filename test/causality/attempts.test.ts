@@ -13,6 +13,7 @@ import { settlementId } from '../../src/causality/outcomes.ts';
 import { compose } from '../../src/coordinator/write/compose.ts';
 import { HybridClock } from '../../src/runtime/hybrid-clock.ts';
 import { ManualClock } from '../support/manual-clock.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 
 const clock = new ManualClock();
 const hybridClock = new HybridClock(clock);
@@ -21,7 +22,7 @@ let writes = 0;
 function minted(incarnation, cell, own) {
   clock.pass(1);
   const change = { writeId: `w${++writes}`, seen: seenNothing, maxSiblings: 9, ...own };
-  return compose({ cell }, [{ change }], { incarnation, clock, hybridClock }).cell;
+  return finish(compose({ cell }, [{ change }], { incarnation, clock, hybridClock })).cell;
 }
 
 const attempt = (at, fingerprint = 'f', value = '"sent"', cell = emptyCell) =>

@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { DocumentEditor } from '../../src/merging/editor.ts';
-import { Bench, me } from '../support/bench.ts';
+import { Bench, me, mintMs, rejectionOf } from '../support/bench.ts';
 
 afterEach(() => jest.restoreAllMocks());
 
@@ -15,7 +15,7 @@ function countEdits(clock) {
   jest.spyOn(DocumentEditor.prototype, 'place').mockImplementation(function (...args) {
     spentMs += 30;
     perTurn[perTurn.length - 1] += 1;
-    place.apply(this, args);
+    return place.apply(this, args);
   });
   return perTurn;
 }
@@ -50,4 +50,35 @@ test.each([
   expect(Math.max(...perTurn)).toBe(1);
   const { entry } = await bench.run(bench.store.get(me, { keyspace: 'docs', key: 'a' }, options));
   expect(Object.keys(JSON.parse(entry.live[0].value))).toHaveLength(1 + 2 * 4);
+});
+
+/** Starts an update whose merge takes 2.5 times the time limit of a replica, and moves the clock by itself. */
+async function startLongMerge(timeoutMs) {
+  const bench = new Bench();
+  const keyspace = await bench.keyspace('docs', { conflicts: 'MERGE' });
+  const { place } = DocumentEditor.prototype;
+  const spy = jest.spyOn(DocumentEditor.prototype, 'place').mockImplementation(function* (...args) {
+    bench.clock.pass(mintMs / 2);
+    yield;
+    yield* place.apply(this, args);
+  });
+  const value = JSON.stringify('x'.repeat(10_000));
+  const changes = [...'abcde'].map((name) => ({ kind: 'set', path: `/${name}`, value }));
+  const request = { keyspace: 'docs', key: 'k', changes };
+  const updating = bench.store.update(me, request, { level: 'ALL', timeoutMs });
+  const versions = () => bench.replicas.map((one) => bench.values(one, keyspace, 'k').length);
+  return { bench, updating, versions, edits: spy.mock.calls };
+}
+
+test('a merge that outlasts the time limit of a replica runs once and is stored', async () => {
+  const { updating, versions, edits } = await startLongMerge(10_000);
+  await updating;
+  expect([versions(), edits.length]).toEqual([[1, 1, 1], 5]);
+});
+
+test('a merge that outlasts the request writes nothing, and the error says so', async () => {
+  const { bench, updating, versions } = await startLongMerge(1.5 * mintMs);
+  expect(await rejectionOf(updating)).toMatchObject({ code: 'OVERLOADED', outcome: 'NONE' });
+  await bench.quiet();
+  expect(versions()).toEqual([0, 0, 0]);
 });

@@ -2,12 +2,16 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { join, type Cell } from '../../src/causality/cell.ts';
 import { decodeCell, encodeCell } from '../../src/causality/cell-codec.ts';
-import { joinDocuments, type MergingDocument } from '../../src/merging/document.ts';
+import { joinDocuments as joinInSteps, type MergingDocument } from '../../src/merging/document.ts';
 import { canonicalText } from '../../src/json/tree.ts';
 import { documentOf, versionsOf } from '../../src/merging/merged-cell.ts';
 import { play, steps, valueOf, type Played, type Step } from '../merging/histories.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 
 const shown = (cell: Cell): string => JSON.stringify(valueOf(cell));
+const joinDocuments = (a, b) => finish(joinInSteps(a, b));
+const documentIn = (cell) => finish(documentOf(versionsOf(cell)));
+
 const partsOf = ({ parts, seen }: MergingDocument): string =>
   JSON.stringify([
     parts.map((part) => canonicalText(JSON.stringify(part))).sort(),
@@ -48,7 +52,7 @@ describe('MERGE documents, over all reachable states', () => {
         const all = shown(join(join(a, b), c));
         expect(shown(join(a, join(b, c)))).toBe(all);
         expect(shown(join(join(c, b), join(a, b)))).toBe(all);
-        const [x, y, z] = [a, b, c].map((cell) => documentOf(versionsOf(cell)));
+        const [x, y, z] = [a, b, c].map((cell) => documentIn(cell));
         const once = joinDocuments(joinDocuments(x!, y!), z!);
         expect(partsOf(joinDocuments(x!, joinDocuments(z!, y!)))).toBe(partsOf(once));
         expect(partsOf(joinDocuments(once, y!))).toBe(partsOf(once));
@@ -62,7 +66,7 @@ describe('MERGE documents, over all reachable states', () => {
       fc.property(steps, (history) => {
         const cell = play(history).cells.reduce(join);
         const stored = decodeCell(encodeCell(cell));
-        expect(partsOf(documentOf(versionsOf(stored)))).toBe(partsOf(documentOf(versionsOf(cell))));
+        expect(partsOf(documentIn(stored))).toBe(partsOf(documentIn(cell)));
       }),
       { numRuns: 200 },
     );

@@ -8,6 +8,7 @@ import {
 import { documentOrError } from '../../src/coordinator/write/compose-document.ts';
 import type { Edit } from '../../src/merging/edit.ts';
 import { documentFingerprints, mergedVersions } from '../../src/merging/merged-cell.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 
 /**
  * A step in a random history of one document on three replicas, which exchange states late, twice or out of order. The
@@ -112,7 +113,7 @@ export function play(
         },
       };
       const where = { start: me.cell, actor: 'abc'[step.at]!, nowUs, nowMs: nowUs / 1_000 };
-      const next = documentOrError(me.cell, change, where);
+      const next = finish(documentOrError(me.cell, change, where));
       if (next instanceof Error) throw next;
       keep({
         cell: spoil(withIdempotencyRecord(next, change, nowUs)),

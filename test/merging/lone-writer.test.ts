@@ -1,11 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { emptyCell, join, type Cell } from '../../src/causality/cell.ts';
-import { joinDocuments, type MergingDocument } from '../../src/merging/document.ts';
+import { joinDocuments as joinInSteps, type MergingDocument } from '../../src/merging/document.ts';
 import { canonicalText } from '../../src/json/tree.ts';
 import { documentOf, versionsOf } from '../../src/merging/merged-cell.ts';
 import { expectedAfter, operation } from './plain-json.ts';
 import { diverge, textIn, write, type Step } from './writes.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 
 const replica = fc.nat(2);
 const steps = fc.array(fc.record({ operation, replica }), { maxLength: 16, size: 'max' });
@@ -49,6 +50,7 @@ describe('a single writer reads the same text as it would from a plain JSON valu
 });
 
 test('the join of any documents is associative, commutative and idempotent', () => {
+  const joinDocuments = (a, b) => finish(joinInSteps(a, b));
   const partsOf = ({ parts }: MergingDocument) =>
     parts.map((part) => canonicalText(JSON.stringify(part))).sort();
   fc.assert(
@@ -57,7 +59,7 @@ test('the join of any documents is associative, commutative and idempotent', () 
       const text = textIn(join(join(a, b), c));
       expect(textIn(join(a, join(c, b)))).toBe(text);
       expect(textIn(join(join(c, b), join(a, b)))).toBe(text);
-      const [x, y, z] = [a, b, c].map((cell) => documentOf(versionsOf(cell)));
+      const [x, y, z] = [a, b, c].map((cell) => finish(documentOf(versionsOf(cell))));
       const joined = joinDocuments(joinDocuments(x!, y!), z!);
       expect(partsOf(joinDocuments(x!, joinDocuments(z!, y!)))).toEqual(partsOf(joined));
       expect(partsOf(joinDocuments(joined, y!))).toEqual(partsOf(joined));

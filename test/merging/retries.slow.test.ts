@@ -4,6 +4,7 @@ import { decodeCell, digestOf, encodeCell } from '../../src/causality/cell-codec
 import { emptyCell, join, seenNothing, seenOf, visibleVersions } from '../../src/causality/cell.ts';
 import { compose } from '../../src/coordinator/write/compose.ts';
 import { documentFingerprints, mergedRecord } from '../../src/merging/merged-cell.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 
 const numRuns = 200;
 const set = (path, value) => ({ kind: 'set', path, value: JSON.stringify(value) });
@@ -34,7 +35,7 @@ const writes = {
 function mint(cell, actor, nowUs, change) {
   const clocks = { clock: { nowMs: () => 0 }, hybridClock: { tick: () => nowUs } };
   const queued = { change: { seen: seenNothing, maxSiblings: 99, ...change } };
-  const next = compose({ cell }, [queued], { incarnation: actor, ...clocks });
+  const next = finish(compose({ cell }, [queued], { incarnation: actor, ...clocks }));
   for (const [, error] of next.rejected) throw error;
   return decodeCell(encodeCell(next.cell));
 }

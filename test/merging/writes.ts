@@ -5,6 +5,7 @@ import { documentOrError } from '../../src/coordinator/write/compose-document.ts
 import { StoreError } from '../../src/errors.ts';
 import { documentFingerprints, mergedVersions } from '../../src/merging/merged-cell.ts';
 import { savedBy, type Operation } from './plain-json.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 
 /** One operation, and the replica that mints it. The clocks of the three replicas differ by several steps. */
 export interface Step {
@@ -40,12 +41,14 @@ export function write(cell: Cell, step: Step, index: number, read = cell): Cell 
     },
   };
   const nowUs = 1_000_000 + index * 10 + replica * 35;
-  const next = documentOrError(cell, change, {
-    start: cell,
-    actor: 'abc'[replica]!,
-    nowUs,
-    nowMs: 0,
-  });
+  const next = finish(
+    documentOrError(cell, change, {
+      start: cell,
+      actor: 'abc'[replica]!,
+      nowUs,
+      nowMs: 0,
+    }),
+  );
   if (next instanceof StoreError && next.code === 'BAD_USER_INPUT') return 'refused';
   if (next instanceof Error) throw next;
   return decodeCell(encodeCell(withIdempotencyRecord(next, change, nowUs)));

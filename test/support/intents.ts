@@ -5,6 +5,7 @@ import { createDocumentDraft } from '../../src/service/write/evaluate.ts';
 import { finishIntent, prepareIntent } from '../../src/transactions/operations.ts';
 import { abort, commit } from '../../src/transactions/record.ts';
 import { transactionRules } from '../../src/transactions/rules.ts';
+import { finish as finishSteps } from '../../src/runtime/time-slices.ts';
 
 /** Stand in for the value of a key that the transaction deletes, or only checks. */
 export const deleted = Symbol('deleted');
@@ -83,10 +84,12 @@ function operationOf(deps, keyspace, { value, expiresAtMs }) {
   const change = { ...content, seen: seenNothing, maxSiblings: 1, merging };
   const draftOf = (state) =>
     conflicts === 'MERGE'
-      ? createDocumentDraft(
-          state,
-          { change, isWhole: true },
-          { nowMs: deps.clock.nowMs(), stamp: () => deps.hybridClock.tick() },
+      ? finishSteps(
+          createDocumentDraft(
+            state,
+            { change, isWhole: true },
+            { nowMs: deps.clock.nowMs(), stamp: () => deps.hybridClock.tick() },
+          ),
         )
       : { version: { ...content, writtenAtUs: deps.hybridClock.tick() } };
   return { decide: (state) => ({ kind: 'write', result, draft: draftOf(state) }) };

@@ -1,9 +1,10 @@
 import type { Cell } from '../../causality/cell.ts';
 import type { LookupResult } from '../../rules/scope.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { toEntry } from '../../service/entry.ts';
+import { toEntryInTurn } from '../../service/entry.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { lookupId, lookupResultOf } from './lookup-reader.ts';
+import type { Entry } from '../../service/store.ts';
 
 /** The state in which a write leaves its key. Both members are absent until its transaction evaluates it. */
 export interface WriteResult {
@@ -49,10 +50,15 @@ export class WriteResults {
     const written = this.#keys[position];
     if (!written) return;
     const { keyspace, key } = written;
+    const settle = (entry: Entry | undefined): void => {
+      pending.result = entry ? lookupResultOf(entry) : failed;
+    };
     const pending: WriteResult = {
       ready: after.then((cell) => {
-        const entry = cell && toEntry(keyspace, key, { cell, nowMs: this.#clock.nowMs() });
-        pending.result = entry ? lookupResultOf(entry) : failed;
+        const entry =
+          cell &&
+          toEntryInTurn(this.#clock, { keyspace, key }, { cell, nowMs: this.#clock.nowMs() });
+        return entry instanceof Promise ? entry.then(settle) : settle(entry);
       }),
     };
     this.#results[position] = pending;

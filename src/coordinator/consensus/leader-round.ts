@@ -28,6 +28,7 @@ import {
   type Run,
   type RunDeps,
 } from './run.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 /** `overtaken`: another gateway wrote first. `failed`: a round with a prepare is needed. */
 type LeaderOutcome = 'settled' | 'overtaken' | 'failed';
@@ -88,7 +89,10 @@ async function readAndPropose(deps: RunDeps, run: Run, number: number): Promise<
   const reserved = chosen.isReserved
     ? reservedBallotAfter(deps, run, { stored, number })
     : undefined;
-  const planned = !reserved || proposal.isHalfAccepted ? proposal.onChosen(stored.cell) : undefined;
+  const planning =
+    (!reserved || proposal.isHalfAccepted) &&
+    withPauses(deps.clock, () => proposal.onChosen(stored.cell));
+  const planned = planning instanceof Promise ? await planning : planning;
   if (planned) return respond({ planned });
   if (!reserved) {
     proposal.onPrepareFailed(chosen.promised, deps.clock.monotonicMs());

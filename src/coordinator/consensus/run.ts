@@ -12,6 +12,7 @@ import type { Ballots } from './ballots.ts';
 import { resolveAll, type PendingOperation } from './consensus-call.ts';
 import type { PromiseCache } from './promise-cache.ts';
 import type { EarlyPromises } from './promises.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface ConsensusDeps extends Pick<
   Deps,
@@ -82,7 +83,8 @@ export function isUnapplied(attempts: readonly Attempt<JoinOutcome>[]): boolean 
 
 /**
  * Evaluates a round's operations in the event loop's shared time slice, because the rounds of many large keys can start
- * together. Returns undefined if all have timed out, and a promise only if it has to wait.
+ * together. Returns undefined if all have timed out, and a promise only if it has to wait. `decide` runs again after
+ * each long merge.
  */
 export function decideInSlice<Result>(
   { clock }: RunDeps,
@@ -90,5 +92,6 @@ export function decideInSlice<Result>(
   decide: () => Result,
 ): Result | undefined | Promise<Result | undefined> {
   // Operations that have timed out have reported that nothing was written, so they must not be proposed.
-  return inSlice(clock, () => (proposal.dropSettled() ? decide() : undefined));
+  const work = () => (proposal.dropSettled() ? decide() : undefined);
+  return inSlice(clock, () => withPauses(clock, work)) as ReturnType<typeof decideInSlice<Result>>;
 }

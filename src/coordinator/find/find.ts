@@ -23,6 +23,7 @@ import { retryOnStaleTopology } from '../topology-retry.ts';
 import { traced } from '../traced.ts';
 import { CandidateReader } from './candidates.ts';
 import { overflowError, withOverflow, type OverflowQuery } from './overflow.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 export interface FindOptions extends RangeOptions, OverflowQuery {
   /** The half-open range of positions that the page may cover. */
@@ -62,7 +63,8 @@ export interface FoundPage {
  */
 export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
   const { plan, selection, bounds } = options;
-  const scannerOf = (replica: Scanner): Scanner => withOverflow(replica, options);
+  const scannerOf = (replica: Scanner): Scanner =>
+    withOverflow(replica, { ...options, clock: deps.clock });
   const scan = { ...bounds, index: selection.index.id, scannerOf };
   return traced(deps, { name: 'find', plan }, () =>
     retryOnStaleTopology(deps.clock, { placed, plan }, (current) =>
@@ -119,7 +121,8 @@ class IndexMerge {
     const { plan, known = [] } = this.#options;
     checkRangeCapacity(this.#quorum);
     this.#fetcher.fetchNeeded(this.#position);
-    for (const [key, cell] of known) this.#evaluate(key, cell);
+    const evaluating = this.#evaluateEach(known);
+    if (evaluating instanceof Promise) await evaluating;
     for (;;) {
       this.#fetcher.adoptMatchingPages(this.#position);
       const frontier = this.#frontier();
@@ -151,28 +154,37 @@ class IndexMerge {
     const wanted = Math.max(this.#options.limit + 1, this.#passed);
     const agreed = this.#passed === 0 ? this.#candidates.agreedFirstPage(wanted) : undefined;
     if (agreed) {
-      this.#acceptPage(agreed);
+      const accepting = this.#acceptPage(agreed);
+      if (accepting instanceof Promise) await accepting;
       this.#advanceTo(frontier);
       return true;
     }
     const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
     const batch = listed.slice(0, Math.min(wanted, decideBatchSize));
     const unread = batch.filter((position) => !this.#evaluated.has(keyAt(position)));
-    for (const [key, cell] of await this.#candidates.read(unread)) this.#evaluate(key, cell);
+    const evaluating = this.#evaluateEach(await this.#candidates.read(unread));
+    if (evaluating instanceof Promise) await evaluating;
     for (const position of batch) this.#pass(position);
     const isCaughtUp = batch.length === listed.length;
     this.#advanceTo(isCaughtUp ? frontier : (batch.at(-1) ?? frontier));
     return isCaughtUp;
   }
 
-  #acceptPage(page: ScanPage['cells']): void {
+  #acceptPage(page: ScanPage['cells']): unknown {
+    const unread = new Map<string, Cell>();
     for (const { key: position, stored } of page) {
       const key = keyAt(position);
-      if (!this.#evaluated.has(key)) this.#evaluate(key, stored.cell);
+      if (!this.#evaluated.has(key) && !unread.has(key)) unread.set(key, stored.cell);
       this.#skipped += costOf(stored.cell);
     }
     this.#passed += page.length;
     for (const source of this.#fetcher.sources) source.dropAll();
+    return this.#evaluateEach(unread);
+  }
+
+  /** Returns a promise if it has to wait for a merge. */
+  #evaluateEach(cells: Iterable<readonly [key: string, cell: Cell]>): unknown {
+    return mapWithPauses(this.#deps.clock, [...cells], ([key, cell]) => this.#evaluate(key, cell));
   }
 
   #pass(position: string): void {

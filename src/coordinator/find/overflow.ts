@@ -14,6 +14,8 @@ import {
 import type { Scanner } from '../range/placed-range.ts';
 import { PageOrder } from '../range/range-order.ts';
 import type { RangeSource } from '../range/range-source.ts';
+import { withPauses } from '../../runtime/pauses.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export interface OverflowQuery {
   readonly selection: Selection;
@@ -30,7 +32,10 @@ const overflowPage = { limit: 500, bytes: 1_048_576 } as const;
  * on its own, because two can list the same cell in different ways, if different releases wrote it. An index without
  * such entries takes no further calls.
  */
-export function withOverflow(replica: Scanner, query: OverflowQuery): Scanner {
+export function withOverflow(
+  replica: Scanner,
+  query: OverflowQuery & { readonly clock: Clock },
+): Scanner {
   return {
     // Digests do not cover the added entries, so a digest must never equal that of a completed page.
     async pageDigest(request, options) {
@@ -52,7 +57,7 @@ export function withOverflow(replica: Scanner, query: OverflowQuery): Scanner {
 /** Returns the entries within the request's bounds. A version needs only its lowest one, where `find` places it. */
 async function readOverflow(
   replica: Scanner,
-  { selection, merges, request }: OverflowQuery & { readonly request: ScanRequest },
+  { selection, merges, request, clock }: OverflowQuery & { request: ScanRequest; clock: Clock },
   options: CallOptions,
 ): Promise<Entries> {
   const { from = selection.from, to = selection.to } = request;
@@ -67,7 +72,8 @@ async function readOverflow(
     bytes += storedBytes(stored.cell);
     if (keys > indexLimits.overflowKeys || bytes > indexLimits.overflowBytes)
       throw new OverflowLimitError();
-    for (const { value } of listedVersions({ merges }, stored.cell)) {
+    const listed = withPauses(clock, () => listedVersions({ merges }, stored.cell));
+    for (const { value } of listed instanceof Promise ? await listed : listed) {
       const position = value === null ? undefined : positionIn(selection, keyAt(at), [value]);
       if (position && contains({ from, to }, position)) entries.push({ key: position, stored });
     }

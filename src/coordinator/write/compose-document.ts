@@ -22,16 +22,24 @@ import { counterTypesOf } from '../../merging/counter-limits.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
-import { applyEdits, type Edit } from '../../merging/edit.ts';
+import { applyEdits, editChars, type Edit } from '../../merging/edit.ts';
 import { nextGeneration } from '../../merging/generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
-import { documentOf, hasRoot, memberOrderOf, versionsOf } from '../../merging/merged-cell.ts';
+import {
+  documentChars,
+  documentOf,
+  hasRoot,
+  memberOrderOf,
+  versionsOf,
+} from '../../merging/merged-cell.ts';
 import { checkPathChars } from '../../merging/path-checks.ts';
 import { applyPut } from '../../merging/put.ts';
 import { nextRemovals } from '../../merging/removals.ts';
 import { encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';
+import { mapInSteps } from '../../runtime/steps.ts';
+import type { Steps } from '../../runtime/time-slices.ts';
 
 /** The minting replica lacks writes that the writer has seen, or holds state that only a quorum can confirm. */
 export class QuorumReadRequiredError extends Error {}
@@ -42,6 +50,14 @@ export function mergesDocuments(change: Change): change is DocumentChange {
   return change.merging !== undefined;
 }
 
+/** Estimates the size of the input of `documentVersion`. */
+export function changeChars(cell: Cell, { value, merging }: Change): number {
+  if (!merging) return 0;
+  const { edits, found, basis } = merging;
+  const chars = documentChars(cell) + (found ? documentChars(found) : 0) + (value?.length ?? 0);
+  return chars + (edits === 'PUT' ? (basis?.prints.length ?? 0) : editChars(edits));
+}
+
 /**
  * Applies a document change to a cell, or returns a BAD_USER_INPUT or `QuorumReadRequiredError` error.
  *
@@ -49,7 +65,7 @@ export function mergesDocuments(change: Change): change is DocumentChange {
  * replicas, and are merged on read. `start` is the cell before this swap, so any version that it lacks is from the same
  * batch.
  */
-export function documentOrError(
+export function* documentOrError(
   stored: Cell,
   change: DocumentChange,
   mint: {
@@ -58,7 +74,7 @@ export function documentOrError(
     readonly nowUs: number;
     readonly nowMs: number;
   },
-): Cell | Error {
+): Steps<Cell | Error> {
   const { found } = change.merging;
   const joined = found ? join(stored, found) : stored;
   if (!hasSufficientState(joined, change) || mustVerifyExpiry(joined, change, mint.nowMs))
@@ -69,7 +85,7 @@ export function documentOrError(
   const timesDot = creationTimesDot(change, mint.nowUs);
   const seen = withCreation(seenOf(withoutHiddenRegister(joined)), change.merging, timesDot);
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
-  const version = versionOrError(joined, change, { dot, timesDot, ...mint });
+  const version = yield* versionOrError(joined, change, { dot, timesDot, ...mint });
   if (version instanceof Error) return version;
   const overtook = stored.siblings
     .filter((sibling) => !mint.start.siblings.includes(sibling))
@@ -114,20 +130,22 @@ function creationTimesDot(
   return { ...creationDot, counter: timeUs > 0 && timeUs < nowUs ? timeUs : nowUs };
 }
 
-function withTimesAt(
+function* withTimesAt(
   document: MergingDocument,
   dot: Dot | undefined,
   { schema }: MergingChange,
-): MergingDocument {
+): Steps<MergingDocument> {
   if (!dot) return document;
   const paths = schema?.timeFields?.map((name) => childPath('', name)) ?? [];
-  const parts = document.parts.map((part) => (paths.includes(part.at) ? { ...part, dot } : part));
+  const parts = yield* mapInSteps(document.parts, (part) =>
+    paths.includes(part.at) ? { ...part, dot } : part,
+  );
   return { ...document, parts };
 }
 
-function versionOrError(...request: Parameters<typeof documentVersion>): Sibling | Error {
+function* versionOrError(...request: Parameters<typeof documentVersion>): Steps<Sibling | Error> {
   try {
-    return documentVersion(...request);
+    return yield* documentVersion(...request);
   } catch (error) {
     if (error instanceof StoreError) return error;
     throw error;
@@ -155,7 +173,7 @@ function mustVerifyExpiry(cell: Cell, { merging }: DocumentChange, nowMs: number
 }
 
 /** Builds the next version of a document, for an ordinary or a consensus write. Throws BAD_USER_INPUT. */
-export function documentVersion(
+export function* documentVersion(
   cell: Cell,
   change: DocumentChange,
   mint: {
@@ -164,16 +182,16 @@ export function documentVersion(
     readonly nowUs: number;
     readonly nowMs: number;
   },
-): Sibling {
+): Steps<Sibling> {
   const { merging, value } = change;
   const by = editContextOf(cell, change, mint.dot);
   const versions = versionsOf(cell);
   const lifetime = lifetimeOf(versions, cell.outcomes);
-  const document = documentOf(versions, cell);
+  const document = yield* documentOf(versions, cell);
   const isEmpty =
     isDeletedOrExpired(versions, lifetime, mint.nowMs) || isRemnant(document, merging);
-  const before = isEmpty ? clearDocument(document, by) : document;
-  const previous = isEmpty ? null : memberOrderOf(versions, before);
+  const before = isEmpty ? yield* clearDocument(document, by) : document;
+  const previous = isEmpty ? null : yield* memberOrderOf(versions, before);
   const edits = merging.isWhole && value !== null ? setAll(value) : merging.edits;
   // No writer removed the expired content, so ignore the basis and write the put in full.
   const hasExpired = isEmpty && versions.every((version) => version.value !== null);
@@ -181,21 +199,21 @@ export function documentVersion(
   const { schema } = merging;
   const step = { edits, value, by, basis };
   const applied = schema
-    ? applyToRecord(before, step, { schema, previous })
-    : applyChange(before, step);
-  const after = withTimesAt(applied, mint.timesDot, merging);
+    ? yield* applyToRecord(before, step, { schema, previous })
+    : yield* applyChange(before, step);
+  const after = yield* withTimesAt(applied, mint.timesDot, merging);
   const generation = generationAfter(
     versions,
     merging,
     isEmpty && value !== null ? mint.dot : undefined,
   );
-  const next = encodeDocument(after, mint.dot, {
+  const next = yield* encodeDocument(after, mint.dot, {
     ...generation,
-    ...nextRemovals(versions, cell.outcomes, { before, after, dot: by.dot }),
-    ...counterTypesOf(after, schema?.typeAt),
+    ...(yield* nextRemovals(versions, cell.outcomes, { before, after, dot: by.dot })),
+    ...(yield* counterTypesOf(after, schema?.typeAt)),
   });
-  checkDocument(merging, { ...after, previous, value: next.value });
-  const text = next.value && inWrittenOrder(next.value, { previous, edits, value });
+  yield* checkDocument(merging, { ...after, previous, value: next.value });
+  const text = next.value && (yield* inWrittenOrder(next.value, { previous, edits, value }));
   const version = {
     ...versionOf({ ...change, expiresAtMs: undefined }, mint),
     ...next,
@@ -231,22 +249,27 @@ interface Step extends Pick<MergingChange, 'edits' | 'basis'>, Pick<Change, 'val
   readonly by: EditContext;
 }
 
-function applyChange(before: MergingDocument, { edits, value, by, basis }: Step): MergingDocument {
-  return edits === 'PUT' ? applyPut(before, value, { by, basis }) : applyEdits(before, edits, by);
+function* applyChange(
+  before: MergingDocument,
+  { edits, value, by, basis }: Step,
+): Steps<MergingDocument> {
+  return edits === 'PUT'
+    ? yield* applyPut(before, value, { by, basis })
+    : yield* applyEdits(before, edits, by);
 }
 
 /** Never leaves part of a record: a put after a deletion is written in full, and a deletion takes unseen edits along. */
-function applyToRecord(
+function* applyToRecord(
   before: MergingDocument,
   step: Step,
   { schema, previous }: { schema: DocumentSchema; previous: string | null },
-): MergingDocument {
+): Steps<MergingDocument> {
   const { by } = step;
   schema.checkBefore(previous, by.once !== undefined && by.hasRecord(by.once));
   const edits = step.edits === 'PUT' ? step.edits : schema.completeEdits(previous, step.edits);
   const basis = previous === null || schema.deletesRecord ? undefined : step.basis;
-  const after = applyChange(before, { ...step, edits, basis });
-  return hasRoot(after) ? after : clearDocument(after, by);
+  const after = yield* applyChange(before, { ...step, edits, basis });
+  return hasRoot(after) ? after : yield* clearDocument(after, by);
 }
 
 function isRemnant(document: MergingDocument, { schema }: MergingChange): boolean {
@@ -271,21 +294,23 @@ function expiryAfter(
 }
 
 /** Clears an expired document, including its counters. */
-function clearDocument(document: MergingDocument, by: EditContext): MergingDocument {
+function* clearDocument(document: MergingDocument, by: EditContext): Steps<MergingDocument> {
   return document.parts.length === 0
     ? document
-    : applyPut(document, null, { by, basis: undefined });
+    : yield* applyPut(document, null, { by, basis: undefined });
 }
 
 /** A deletion always passes. */
-function checkDocument(
+function* checkDocument(
   merging: MergingChange,
   { parts, previous, value }: MergingDocument & { previous: string | null; value: string | null },
-): void {
+): Steps<void> {
   if (value === null) return;
   checkSize(value, merging);
   checkPathChars(parts.reduce((sum, { at }) => sum + at.length, 0));
+  yield;
   merging.schema?.checkResult(previous, value);
+  yield;
   merging.checkLists?.(previous, value);
 }
 

@@ -8,6 +8,7 @@ import type { HybridClock } from '../../runtime/hybrid-clock.ts';
 import type { CachedCell } from './cell-cache.ts';
 import { documentOrError, mergesDocuments } from './compose-document.ts';
 import { isDisputed, withIdempotencyRecord, versionOf, type Change } from './change.ts';
+import type { Steps } from '../../runtime/time-slices.ts';
 
 /**
  * The limit on the total size of a key's concurrent values. Every write stores all of them again, and a client must be
@@ -46,11 +47,11 @@ const tombstoneGraceMs = 60_000;
  * Changes that fail against this cell are returned in `rejected`, because the cell may be a stale guess. Changes that
  * would fail against any newer cell too are rejected immediately.
  */
-export function compose<T extends QueuedChange>(
+export function* compose<T extends QueuedChange>(
   { cell: start, emptied }: CachedCell,
   group: readonly T[],
   args: { incarnation: string | undefined; clock: Clock; hybridClock: HybridClock },
-): { cell: Cell; applied: T[]; rejected: [T, Error][] } {
+): Steps<{ cell: Cell; applied: T[]; rejected: [T, Error][] }> {
   const { clock, hybridClock } = args;
   const actor = actorOf(args.incarnation ?? '', emptied);
   const applied: T[] = [];
@@ -82,7 +83,7 @@ export function compose<T extends QueuedChange>(
     const nowUs = hybridClock.tick();
     const mint = { start, actor, nowUs, nowMs: clock.nowMs() };
     const next = mergesDocuments(change)
-      ? documentOrError(cell, change, mint)
+      ? yield* documentOrError(cell, change, mint)
       : versionOrLimit(cell, change, mint);
     if (next instanceof Error) rejected.push([queued, next]);
     else {

@@ -6,6 +6,7 @@ import type { Deps } from '../deps.ts';
 import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import type { Change } from './change.ts';
 import { recoveredMint, type Minted } from './minted.ts';
+import type { MintDeadlines } from './minter.ts';
 
 interface MintAttempt {
   readonly target: Target;
@@ -36,7 +37,7 @@ export async function mintAt(
   const { replica } = target;
   const before = { incarnation: replica.incarnation, us: hybridClock.tick() };
   const applyByMs = Math.min(clock.monotonicMs() + timeoutMs, plan.deadlineMs);
-  const deadlines = { applyByMs, deadlineMs: plan.deadlineMs };
+  const deadlines: MintDeadlines = { applyByMs, deadlineMs: plan.deadlineMs, mayPostpone: true };
   const location = { replica, ref: key.ref };
   const site =
     target.role === 'primary' ? { ...location, majority: retirementQuorum(key) } : location;
@@ -44,9 +45,18 @@ export async function mintAt(
   const minting = minter
     .mint(site, change, deadlines)
     .catch((error: unknown) => asDefiniteFailure(error, (uncertain) => (lastError = uncertain)));
-  const result = await withDeadline(clock, minting.catch(ignoreReplicaErrors), applyByMs);
-  if (result) return result;
-  await clock.sleep(Math.max(0, applyByMs - clock.monotonicMs()));
+  const settled = minting.catch(ignoreReplicaErrors);
+  for (let untilMs = applyByMs; ;) {
+    const result = await withDeadline(clock, settled, untilMs);
+    if (result) return result;
+    // A merge postpones the time to the deadline, and moves it forward again when it ends.
+    if (lastError || deadlines.applyByMs <= untilMs) break;
+    untilMs = Math.min(deadlines.applyByMs, clock.monotonicMs() + timeoutMs);
+  }
+  deadlines.mayPostpone = false;
+  if (deadlines.isMerging)
+    return new ReplicaError('TIMEOUT', 'timed out merging the document', false);
+  await clock.sleep(Math.max(0, deadlines.applyByMs - clock.monotonicMs()));
   const polled = pollMintOutcome(deps, key, { ...args, before });
   const outcome = Promise.any([minting, polled]).catch(ignoreReplicaErrors);
   return (

@@ -8,19 +8,26 @@ import type { DeletionMarker } from '../../repair/retirement/deletion-marker.ts'
 import type { HybridClock } from '../../runtime/hybrid-clock.ts';
 import { CellCache, type CachedCell } from './cell-cache.ts';
 import type { Change } from './change.ts';
+import { changeChars } from './compose-document.ts';
 import { compose } from './compose.ts';
 import { createMinted, type Minted } from './minted.ts';
 import { SlotMap } from '../../runtime/slots.ts';
 import { smallCacheBytes } from '../../runtime/heap.ts';
-import { inSlice } from '../../runtime/time-slices.ts';
+import { resultOf, withPauses } from '../../runtime/pauses.ts';
+import { finish, inSlice } from '../../runtime/time-slices.ts';
 
 /** The change may not take effect after `applyByMs`. The caller stops waiting at `deadlineMs`. */
 export interface MintDeadlines {
-  readonly applyByMs: number;
+  applyByMs: number;
   readonly deadlineMs: number;
+  /** While the caller keeps this set, the minter postpones `applyByMs` by the time that it spends on a merge. */
+  mayPostpone?: boolean;
+  /** Set during such a merge. No swap is in flight, and none follows if the caller clears `mayPostpone`. */
+  isMerging?: boolean;
 }
 
-interface PendingMint extends MintDeadlines {
+interface PendingMint {
+  readonly deadlines: MintDeadlines;
   readonly change: Change;
   readonly resolve: (minted: Minted) => void;
   readonly reject: (error: Error) => void;
@@ -71,7 +78,7 @@ export class Minter {
     // Batched with a later epoch, a stale write would pass the fence and still count its quorum under the old epoch.
     const name = `${site.replica.id}\0${site.ref.epoch ?? 0}\0${refName(site.ref)}`;
     return new Promise((resolve, reject) => {
-      const pending = { change, ...deadlines, resolve, reject };
+      const pending = { change, deadlines, resolve, reject };
       const queue = this.#queues.get(name);
       if (queue) return this.#enqueue(queue, pending);
       const created: MintQueue = {
@@ -88,8 +95,8 @@ export class Minter {
   /** Queues a change behind the in-flight swap, and rejects it if it is still queued at its `applyByMs`. */
   #enqueue(queue: MintQueue, pending: PendingMint): void {
     queue.waiting.push(pending);
-    if (pending.applyByMs >= queue.busyUntilMs) return;
-    this.#clock.after(pending.applyByMs - this.#clock.monotonicMs(), () => {
+    if (pending.deadlines.applyByMs >= queue.busyUntilMs) return;
+    this.#clock.after(pending.deadlines.applyByMs - this.#clock.monotonicMs(), () => {
       const isStillWaiting = queue.waiting.includes(pending);
       queue.waiting = queue.waiting.filter((other) => other !== pending);
       if (isStillWaiting) pending.reject(queueTimeout());
@@ -116,7 +123,7 @@ export class Minter {
   /** Rejects expired changes, so that they do not shorten the batch's deadline, and returns the rest. */
   #rejectExpired(group: PendingMint[]): PendingMint[] {
     const nowMs = this.#clock.monotonicMs();
-    const late = group.filter(({ applyByMs }) => applyByMs <= nowMs);
+    const late = group.filter(({ deadlines }) => deadlines.applyByMs <= nowMs);
     for (const { reject } of late) reject(queueTimeout());
     return late.length === 0 ? group : group.filter((pending) => !late.includes(pending));
   }
@@ -126,31 +133,57 @@ export class Minter {
     // The cell may be larger than the one that the group was sized for.
     if (this.#queues.get(name) === queue)
       queue.waiting.unshift(...group.splice(groupSizeFor(current, group)));
+    const clock = this.#clock;
+    const merges = group.some(({ change }) => change.merging);
     const step = () => {
-      const nowMs = this.#clock.monotonicMs();
-      if (group.some(({ applyByMs }) => applyByMs <= nowMs)) return undefined;
+      const nowMs = clock.monotonicMs();
+      if (group.some(({ deadlines }) => deadlines.applyByMs <= nowMs)) return undefined;
       const { incarnation } = queue.replica;
-      return compose(current, group, {
-        clock: this.#clock,
-        hybridClock: this.#hybridClock,
-        incarnation,
-      });
+      const steps = () =>
+        compose(current, group, { clock, hybridClock: this.#hybridClock, incarnation });
+      if (!merges) return finish(steps());
+      const chars = group.reduce((sum, { change }) => sum + changeChars(current.cell, change), 0);
+      return resultOf({ chars, inputs: [incarnation], steps });
     };
-    return group[0]?.change.merging ? inSlice(this.#clock, step) : step();
+    return merges ? inSlice(clock, () => withPauses(clock, step)) : step();
+  }
+
+  /** The replica's time limit excludes the gateway's own work, or a large document could never be written. */
+  async #postponing<Result>(
+    group: readonly PendingMint[],
+    composing: Promise<Result>,
+  ): Promise<Result | undefined> {
+    const startMs = this.#clock.monotonicMs();
+    const open = group
+      .filter(({ deadlines }) => deadlines.mayPostpone)
+      .map(({ deadlines }) => ({ deadlines, leftMs: deadlines.applyByMs - startMs }));
+    for (const { deadlines } of open)
+      Object.assign(deadlines, { applyByMs: deadlines.deadlineMs, isMerging: true });
+    const composed = await composing;
+    const nowMs = this.#clock.monotonicMs();
+    for (const { deadlines, leftMs } of open) {
+      const applyByMs = deadlines.mayPostpone
+        ? Math.min(nowMs + leftMs, deadlines.deadlineMs)
+        : nowMs;
+      Object.assign(deadlines, { applyByMs, isMerging: false });
+    }
+    return earliestApplyBy(group) > nowMs ? composed : undefined;
   }
 
   async #mintGroup(name: string, queue: MintQueue, group: PendingMint[]): Promise<void> {
     // Use the earliest time, because after it that writer may have moved on to another replica.
-    const applyByMs = Math.min(...group.map((pending) => pending.applyByMs));
-    const deadlineMs = Math.max(...group.map((pending) => pending.deadlineMs));
+    let applyByMs = earliestApplyBy(group);
+    const deadlineMs = Math.max(...group.map((pending) => pending.deadlines.deadlineMs));
     queue.busyUntilMs = applyByMs;
     let current = this.#cache.get(name) ?? absentCell;
     let verified = false;
     while (this.#clock.monotonicMs() < applyByMs) {
       const { site } = queue;
       const composing = this.#composeInTurn(name, queue, group, current);
-      const composed = composing instanceof Promise ? await composing : composing;
+      const composed =
+        composing instanceof Promise ? await this.#postponing(group, composing) : composing;
       if (!composed) break;
+      if (composing instanceof Promise) applyByMs = earliestApplyBy(group);
       const { cell, applied, rejected } = composed;
       if (!verified && cell === current.cell && needsRead(group, rejected.length)) {
         // Never reject a write based on a cached cell. Another gateway may have resolved the conflict since.
@@ -202,6 +235,10 @@ function groupSizeFor({ cell }: CachedCell, waiting: readonly PendingMint[]): nu
     return (totalChars += documentChars) > maxDocumentCharsPerSwap;
   });
   return excess < 0 ? maxGroupSize : Math.max(1, excess);
+}
+
+function earliestApplyBy(group: readonly PendingMint[]): number {
+  return Math.min(...group.map(({ deadlines }) => deadlines.applyByMs));
 }
 
 function needsRead(group: readonly PendingMint[], rejectedCount: number): boolean {

@@ -52,6 +52,7 @@ export class CausalOrder {
   readonly #queues = new Map<string, Batch[]>();
   readonly #finished = new Map<string, number>();
   readonly #pendingByKey = new Map<string, PendingChange[]>();
+  #draining: Promise<void> | undefined;
 
   /** Queues a page from `replica`, to be released after the reads in `needs` have finished. */
   offer(
@@ -80,15 +81,37 @@ export class CausalOrder {
     return awaited;
   }
 
-  /** Releases every item that is ready, in causal order. */
-  drain(release: (released: ReleasedItem) => void): void {
+  /** Releases every item that is ready, in causal order. If `release` returns a promise, all later items wait for it. */
+  drain(release: (released: ReleasedItem) => unknown): Promise<void> | undefined {
+    if (this.#draining) return this.#draining;
+    const items = this.#readyItems();
+    const work = (): Promise<unknown> | undefined => {
+      for (let next = items.next(); !next.done; next = items.next()) {
+        const waiting = release(next.value);
+        if (waiting instanceof Promise) return waiting;
+      }
+      return undefined;
+    };
+    const finish = async (first: Promise<unknown>): Promise<void> => {
+      try {
+        for (let waiting: typeof first | undefined = first; waiting; waiting = work())
+          await waiting;
+      } finally {
+        this.#draining = undefined;
+      }
+    };
+    const first = work();
+    return (this.#draining = first && finish(first));
+  }
+
+  *#readyItems(): Generator<ReleasedItem, void> {
     for (let progress = true; progress;) {
       progress = false;
       for (const [replica, queue] of this.#queues) {
         const [batch] = queue;
         if (!batch || !this.#isReady(batch)) continue;
         queue.shift();
-        for (const item of batch.items) this.#release(replica, item, release);
+        for (const item of batch.items) yield* this.#withReplaced(replica, item);
         progress = true;
       }
     }
@@ -109,7 +132,7 @@ export class CausalOrder {
     return true;
   }
 
-  #release(replica: string, item: LogItem, release: (released: ReleasedItem) => void): void {
+  *#withReplaced(replica: string, item: LogItem): Generator<ReleasedItem, void> {
     if (item.kind === 'change') {
       this.#unindex(item.change);
       for (const other of this.#pendingByKey.get(refName(item.change)) ?? []) {
@@ -120,14 +143,14 @@ export class CausalOrder {
         )
           continue;
         other.releasedEarly = true;
-        release({
+        yield {
           replica: other.replica,
           item: { kind: 'change', change: other.change },
           early: true,
-        });
+        };
       }
     }
-    release({ replica, item, early: false });
+    yield { replica, item, early: false };
   }
 
   #index(replica: string, change: Change): void {

@@ -16,6 +16,7 @@ import { RecentChangesBatcher } from './recent-changes-batcher.ts';
 import { SubscriberRegistry } from './registry.ts';
 import type { Subscriber } from './subscriber.ts';
 import { Tail } from './tail.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface HubOptions {
   readonly clock: Clock;
@@ -256,14 +257,14 @@ export class Hub {
     this.#order = new CausalOrder();
   }
 
-  #onPage(tail: Tail, page: ChangePage, window: number): void {
+  #onPage(tail: Tail, page: ChangePage, window: number): Promise<void> | undefined {
     const hasChanges = page.kind === 'page' && page.changes.length > 0;
     this.#order.offer(tail.id, {
       items: toLogItems(page, window),
       needs: hasChanges ? this.#requestReads(tail) : new Map(),
     });
     this.#order.markReadFinished(tail.id, tail.readsStarted);
-    this.#drain();
+    return this.#drain();
   }
 
   #requestReads(tail: Tail): ReadonlyMap<string, number> {
@@ -278,14 +279,19 @@ export class Hub {
 
   #onTailLost(tail: Tail): void {
     this.#order.stopWaitingFor(tail.id);
-    this.#drain();
+    void this.#drain();
     for (const member of this.#members.values()) member.onTailChange();
   }
 
-  #drain(): void {
-    this.#order.drain((released) => this.#dispatch(released));
+  /** Returns a promise while a change waits for its merge. The tails then wait too, which must not count as slow. */
+  #drain(): Promise<void> | undefined {
+    const { clock, log } = this.#options;
+    const order = this.#order;
+    const draining = order.drain((released) =>
+      withPauses(clock, () => order === this.#order && this.#dispatch(released)),
+    );
     const awaited = this.#order.awaitedReplicas();
-    if (awaited.size === 0) {
+    if (draining || awaited.size === 0) {
       this.#cancelHoldTimer?.();
       this.#cancelHoldTimer = undefined;
     } else {
@@ -293,21 +299,26 @@ export class Hub {
       this.#cancelHoldTimer ??= this.#options.clock.after(this.#options.holdMs ?? 250, () => {
         this.#cancelHoldTimer = undefined;
         for (const replica of this.#order.awaitedReplicas()) this.#order.stopWaitingFor(replica);
-        this.#drain();
+        void this.#drain();
       });
     }
+    return draining
+      ?.catch((error: unknown) => log.error({ err: error }, 'failed to dispatch a change'))
+      .then(() => this.#drain());
   }
 
   #dispatch({ replica, item, early }: ReleasedItem): void {
     switch (item.kind) {
       case 'change': {
+        // First, because it can pause, and the dispatch then starts again.
+        const queries = this.queries.route(replica, item.change);
         if (!early) this.#dispatched.set(replica, item.change.position);
         const deliver = (subscriber: Subscriber): void => {
           if (this.#members.get(subscriber)?.joined.has(replica))
             subscriber.deliver(replica, item.change, early);
         };
         for (const subscriber of this.#registry.subscribersOf(item.change)) deliver(subscriber);
-        for (const subscriber of this.queries.route(replica, item.change)) deliver(subscriber);
+        for (const subscriber of queries) deliver(subscriber);
         return;
       }
       case 'end':

@@ -27,8 +27,8 @@ export interface TailOptions {
 export interface TailEvents {
   /** Returns the filter for the next read. */
   wanted(): ChangeFilter;
-  /** Called after each read. `window` is the number of the first read of the page's window. */
-  onPage(tail: Tail, page: ChangePage, window: number): void;
+  /** Called after each read. `window` is the number of the first read of the page's window. The next read waits for the result. */
+  onPage(tail: Tail, page: ChangePage, window: number): Promise<void> | undefined;
   /** Called when the replica fails. The tail keeps retrying from its last position. */
   onLost(tail: Tail): void;
 }
@@ -141,7 +141,11 @@ export class Tail {
       more = page.kind === 'page' && page.more;
       const foundChanges = page.kind === 'gap' || page.changes.length > 0;
       this.#emptyReads = foundChanges ? 0 : this.#emptyReads + 1;
-      this.#events.onPage(this, page, window);
+      const dispatching = this.#events.onPage(this, page, window);
+      if (dispatching) {
+        await dispatching;
+        if (this.#isStopped()) return;
+      }
       if (more) continue;
       const shouldListen = this.#wakePolicy.onRead({
         atMs: this.#options.clock.monotonicMs(),

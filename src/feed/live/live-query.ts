@@ -15,6 +15,7 @@ import { EventQueue } from '../subscription/event-queue.ts';
 import type { LiveQueryOptions } from './contract.ts';
 import type { Page } from './query-reader.ts';
 import { QueryRun } from './query-run.ts';
+import { mapWithPauses, withPauses } from '../../runtime/pauses.ts';
 
 interface RunPlan {
   readonly after: FeedCursor | undefined;
@@ -138,14 +139,19 @@ export class LiveQuery<T> implements Subscriber {
   }
 
   async #seed(run: QueryRun, plan: RunPlan): Promise<void> {
-    const { limits, log, isReplacement } = this.#options;
+    const { clock, limits, log, isReplacement } = this.#options;
     const first = Math.min(pageSizes.seed, limits.maxSeedKeys);
     let [after, count]: [string | undefined, number] = [undefined, 0];
     try {
       do {
         const { matches, next, isPartial } = await run.readPage({ first, after });
         if (this.queue.closed) return;
-        for (const match of matches) run.results.seed(match, plan.after === undefined);
+        const seeding = mapWithPauses(
+          clock,
+          matches,
+          (match) => this.queue.closed || run.results.seed(match, plan.after === undefined),
+        );
+        if (seeding instanceof Promise) await seeding;
         if (isPartial) this.#missed = { page: { first, after }, isPartial };
         [after, count] = [next, count + first];
       } while (after !== undefined && count < limits.maxSeedKeys);
@@ -174,7 +180,10 @@ export class LiveQuery<T> implements Subscriber {
       for (const match of matches) {
         await this.queue.waitForCapacity();
         if (this.queue.closed) return;
-        run.emit(run.results.seed(match, true));
+        const sending = withPauses(this.#options.clock, () => {
+          if (!this.queue.closed) run.emit(run.results.seed(match, true));
+        });
+        if (sending instanceof Promise) await sending;
       }
       this.queue.holding?.remove(cells);
       after = next;

@@ -3,12 +3,15 @@ import type { Cancel, Clock } from '../../runtime/clock.ts';
 import type { Limiter } from '../../runtime/limiter.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
 import type { KeyState } from './query-reader.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface PendingReadsOptions {
   readonly clock: Clock;
   readonly limiter: Limiter;
   readonly delayMs: number;
   readonly read: (key: string) => Promise<KeyState>;
+  /** Merges what `onRead` will need, and may pause. Until it returns, the key stays pending. */
+  readonly prepare: (key: string, state: KeyState) => unknown;
   /** `state` is undefined if the read failed. It is then tried again. */
   readonly onRead: (key: string, state: KeyState | undefined) => void;
 }
@@ -126,14 +129,21 @@ export class PendingReads {
   }
 
   async #read(key: string, read: PendingRead): Promise<boolean> {
-    const { clock, delayMs, onRead } = this.#options;
+    const { clock, delayMs, prepare, onRead } = this.#options;
     read.hasNewReport = false;
     const state = await this.#options.read(key).catch(() => undefined);
-    if (this.#reads.get(key) !== read) return true;
-    Object.assign(read, { hasFailed: !state, dueMs: clock.monotonicMs() + delayMs });
-    if (state) this.#finish(key, read);
-    onRead(key, state);
-    return state !== undefined;
+    return withPauses(clock, () => {
+      if (this.#reads.get(key) !== read) return true;
+      if (state) {
+        // `confirm` must not drop the key during a pause.
+        read.isRequired = true;
+        prepare(key, state);
+      }
+      Object.assign(read, { hasFailed: !state, dueMs: clock.monotonicMs() + delayMs });
+      if (state) this.#finish(key, read);
+      onRead(key, state);
+      return state !== undefined;
+    });
   }
 
   /** A key with a newer report keeps its place in the order, and therefore its cursor. */

@@ -8,6 +8,7 @@ import { ProgressTracker } from '../resume/progress-tracker.ts';
 import type { LiveQueryOptions, Update } from './contract.ts';
 import type { MatchPage, Page } from './query-reader.ts';
 import { ResultSet } from './result-set.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface RunOptions {
   readonly subscriber: Subscriber;
@@ -131,8 +132,14 @@ export class QueryRun {
         this.#run.onGap('backlog');
         return;
       }
-      reader.shift();
-      this.emit(this.#reportPast(replica, change));
+      const reporting = withPauses(this.#options.clock, () => {
+        if (!this.#isFollowing()) return;
+        // The change's terms may take a merge, which must pause before anything has changed.
+        if (!change.isLock) this.#route.matches(change);
+        reader.shift();
+        this.emit(this.#reportPast(replica, change));
+      });
+      if (reporting instanceof Promise) await reporting;
     }
     if (!this.#isFollowing()) return;
     if (reader.gap !== undefined) {

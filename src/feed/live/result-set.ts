@@ -18,6 +18,7 @@ import { PendingReads } from './pending-reads.ts';
 import type { KeyState } from './query-reader.ts';
 import { SkippedStates } from './skipped-states.ts';
 import { VisibleKeys } from './visible-keys.ts';
+import { unlessLong } from '../../runtime/pauses.ts';
 
 export interface ResultSetEvents {
   /** Returns a cursor from before the report that is being handled. */
@@ -65,6 +66,7 @@ export class ResultSet {
       limiter: hub.queries.readLimiter,
       delayMs: limits.confirmMs,
       read: (key) => reader.key(key),
+      prepare: (key, state) => this.#entryOf(key, this.#recordRead(key, state), this.#nowMs),
       onRead: (key, state) => this.#onRead(key, state),
     });
     this.#expiries = new Expiries({
@@ -192,8 +194,17 @@ export class ResultSet {
     if (this.#reads.size > this.#options.limits.maxKeys) this.#events.onGap('unread');
   }
 
+  /** Returns the key's confirmed state. */
+  #recordRead(key: string, { cell }: KeyState): Cell {
+    this.#seen.recordRead(key, cell);
+    return this.#seen.lastEmitted(key) ?? cell;
+  }
+
+  #entryOf(key: string, cell: Cell, nowMs: number): Entry {
+    return toEntry(this.#options.keyspace(), key, { cell, nowMs, ignoresLosers: true });
+  }
+
   #onRead(key: string, state: KeyState | undefined): void {
-    if (state) this.#seen.recordRead(key, state.cell);
     const update = state
       ? this.#decide({ ...state, cell: this.#seen.lastEmitted(key) ?? state.cell })
       : this.#decideCached(key, 0);
@@ -209,15 +220,19 @@ export class ResultSet {
   #decideCached(key: string, confirmedBy: number): Update | undefined {
     const cell = this.#seen.lastEmitted(key);
     if (!cell || cell.context.size === 0) return undefined;
-    return this.#decide({ key, cell, confirmedBy: confirmedBy || this.#seen.requiredReports(key) });
+    const state = { key, cell, confirmedBy: confirmedBy || this.#seen.requiredReports(key) };
+    const decided = unlessLong(() => ({ update: this.#decide(state) }));
+    // A read can wait for a long merge, and holds back the cursor until then.
+    if (!decided) this.#schedule(key, true);
+    return decided?.update;
   }
 
-  /** Compares a key's confirmed state with what the client may have. */
+  /** Compares a key's confirmed state with what the client may have. It changes nothing before its merge, which can pause. */
   #decide(state: KeyState): Update | undefined {
     const { key, cell } = state;
-    const { keyspace, selector } = this.#options;
+    const { selector } = this.#options;
     const atMs = this.#nowMs;
-    const entry = toEntry(keyspace(), key, { cell, nowMs: atMs });
+    const entry = this.#entryOf(key, cell, atMs);
     const wasVisible = this.#visible.wasVisible(key);
     const { length } = entry.live;
     const isKnown = wasVisible === true && length > 0 && this.#sent.get(cell) === length;

@@ -65,7 +65,7 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly limits: SubscriptionLimits;
   /** Called when the client consumes the message. */
   /** `seenMs` is when the message was queued, in monotonic time. */
-  readonly toEvent: (message: FeedMessage, seenMs?: number) => T;
+  readonly toEvent: (message: FeedMessage, seenMs?: number) => T | Promise<T>;
   /** Reads a key's current state. `isComplete` is true if every replica that may hold it responded. */
   readonly lookup: (key: string) => Promise<{ readonly cell: Cell; readonly isComplete: boolean }>;
   /** Yields the entries to send first, in pages. Undefined if no snapshot was requested. */
@@ -92,7 +92,7 @@ export interface SnapshotEntry {
 
 const overhead = 100;
 
-export function toQueueItem<T>(message: FeedMessage, create: () => T): QueueItem<T> {
+export function toQueueItem<T>(message: FeedMessage, create: QueueItem<T>['create']): QueueItem<T> {
   const cell =
     message.kind === 'changed' ? message.cell : message.kind === 'left' && message.skipped;
   return cell ? { create, size: cellSize(cell), cells: [cell] } : { create, size: overhead };

@@ -40,6 +40,7 @@ import {
 import { transactionOf } from '../transaction-of.ts';
 import { Subscription } from './subscription.ts';
 import type { CommonOptions, SubscriptionOptions } from './contract.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface SharedFeedState {
   readonly deps: FeedDeps;
@@ -226,8 +227,7 @@ function createEventFactory(options: {
   selector: Selector;
 }): ToEvent {
   const { deps, caller, keyspace, selector } = options;
-  return (message, seenMs) => {
-    deps.metrics.feedEvents.inc({ kind: message.kind });
+  const toEvent = (...[message, seenMs]: Parameters<ToEvent>): ChangeEvent => {
     const cursor = deps.signer.sign(
       'bookmark',
       cursorBinding(selector),
@@ -269,5 +269,9 @@ function createEventFactory(options: {
         };
       }
     }
+  };
+  return (message, seenMs) => {
+    deps.metrics.feedEvents.inc({ kind: message.kind });
+    return withPauses(deps.clock, () => toEvent(message, seenMs));
   };
 }

@@ -6,10 +6,19 @@ const maxSizeAhead = 262_144;
 
 /** `create` runs only when the item is consumed, so dropped items cost nothing to build. */
 export interface QueueItem<T> {
-  readonly create: () => T;
+  readonly create: () => T | Promise<T>;
   /** Approximate memory use, in UTF-16 code units. */
   readonly size: number;
   readonly cells?: readonly Cell[];
+}
+
+type Next<T> = IteratorResult<T> | Promise<IteratorResult<T>>;
+
+function consume<T>({ create }: QueueItem<T>): Next<T> {
+  const value = create();
+  return value instanceof Promise
+    ? value.then((event) => ({ value: event, done: false }))
+    : { value, done: false };
 }
 
 /**
@@ -25,8 +34,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
   readonly #onClose: () => void;
   #items: QueueItem<T>[] = [];
   #size = 0;
-  #consumers: { resolve: (result: IteratorResult<T>) => void; reject: (error: Error) => void }[] =
-    [];
+  #consumers: { resolve: (result: Next<T>) => void; reject: (error: Error) => void }[] = [];
   #blockedProducers: (() => void)[] = [];
   #closed = false;
   #error: Error | undefined;
@@ -54,7 +62,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
     if (this.#closed) return true;
     const consumer = this.#consumers.shift();
     if (consumer) {
-      consumer.resolve({ value: item.create(), done: false });
+      consumer.resolve(consume(item));
       return true;
     }
     if (this.#items.length >= this.#limits.maxLength) return false;
@@ -95,7 +103,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T> {
       this.#size -= item.size;
       this.holding?.remove(item.cells ?? []);
       if (this.#hasCapacity()) this.#wakeProducers();
-      return Promise.resolve({ value: item.create(), done: false });
+      return Promise.resolve(consume(item));
     }
     if (this.#error) {
       const error = this.#error;

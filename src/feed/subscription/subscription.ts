@@ -310,7 +310,7 @@ export class Subscription<T> implements Subscriber {
     if (!this.queue.push(item)) this.#overflow();
   }
 
-  #toEvent(message: FeedMessage, seenMs?: number): T {
+  #toEvent(message: FeedMessage, seenMs?: number): T | Promise<T> {
     this.#lastDeliveredCursor = message.cursor;
     return this.#options.toEvent(message, seenMs);
   }

@@ -7,6 +7,7 @@ import { RawJson } from '../../json/raw.ts';
 import { sourceOnly, withoutInfo } from '../execution/resolver-inputs.ts';
 import type { Resolvers } from '../resolver-types.generated.ts';
 import { formatOptionalTime, formatTime, updatedAtOf } from './timestamps.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export const entryResolvers: Pick<
   Resolvers,
@@ -34,7 +35,9 @@ export const entryResolvers: Pick<
     inConflict: sourceOnly(isInConflict),
     siblings: sourceOnly(({ live }) => live),
     // Computed on demand, because signing is expensive.
-    context: withoutInfo((entry, _args, { store, principal }) => store.contextOf(entry, principal)),
+    context: withoutInfo((entry, _args, { store, principal, clock }) =>
+      withPauses(clock, () => store.contextOf(entry, principal)),
+    ),
     updatedAt: sourceOnly(({ cell }) => updatedAtOf(cell)),
     expiresAt: sourceOnly((entry) => formatOptionalTime(currentVersion(entry)?.expiresAtMs)),
   },

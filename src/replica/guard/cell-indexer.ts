@@ -16,6 +16,7 @@ import {
   type Replica,
   type SwapRequest,
 } from '../replica.ts';
+import { mapWithPauses, withPauses } from '../../runtime/pauses.ts';
 
 type Writes = Pick<Replica, 'swap' | 'keepNewest' | 'copyIn'>;
 
@@ -56,10 +57,13 @@ export class CellIndexer implements Writes {
     return this.#write(ref, options, (catalog) => {
       if (missesUniqueIndex(request, catalog))
         return refuse(new UniqueIndexFenceError(), catalog === cached);
-      if (hasUncheckedList(catalog, request.next, options.listsCheckedFor ?? request.decidedFor))
-        return refuse(new ListFenceError(), catalog === cached);
-      const terms = cellTerms(catalog, request.retires ? undefined : request.next);
-      return this.#replica.swap(ref, terms ? { ...request, terms } : request, options);
+      const sending = withPauses(this.#clock, () => {
+        if (hasUncheckedList(catalog, request.next, options.listsCheckedFor ?? request.decidedFor))
+          return () => refuse(new ListFenceError(), catalog === cached);
+        const terms = cellTerms(catalog, request.retires ? undefined : request.next);
+        return () => this.#replica.swap(ref, terms ? { ...request, terms } : request, options);
+      });
+      return sending instanceof Promise ? sending.then((send) => send()) : sending();
     });
   };
 
@@ -76,8 +80,10 @@ export class CellIndexer implements Writes {
   copyIn: Writes['copyIn'] = (rows, options) =>
     this.#write(rows, options, (catalog) => {
       if (catalog.version === 0) return this.#replica.copyIn(rows, options);
-      const byRow = rows.decode().map((cell) => termsOfCell(catalog, cell));
-      return this.#replica.copyIn(rows, { ...options, terms: { version: catalog.version, byRow } });
+      const send = (byRow: readonly (readonly string[])[]) =>
+        this.#replica.copyIn(rows, { ...options, terms: { version: catalog.version, byRow } });
+      const terms = mapWithPauses(this.#clock, rows.decode(), (cell) => termsOfCell(catalog, cell));
+      return terms instanceof Promise ? terms.then(send) : send(terms);
     });
 
   #write<T>(

@@ -25,12 +25,12 @@ export interface Rows {
 /** Returns the key or index position at which a key with this cell is listed, or undefined if it is not. */
 export type PlaceOf = (key: string, cell: Cell) => string | undefined;
 
-/** Drops every cell that a count has no use for. The page must be a forward one. */
-export function withBareKeys<P extends Rows>(page: P, placeOf: PlaceOf): P {
+/** Drops every cell that a count has no use for. The page must be a forward one. `places` has the place of each row. */
+export function withBareKeys<P extends Rows>(page: P, places: readonly (string | undefined)[]): P {
   const rows: Row[] = [];
   const bareKeys: string[] = [];
-  for (const row of page.rows) {
-    const isListed = (row.position ?? placeOf(row.key, row.cell)) !== undefined;
+  for (const [at, row] of page.rows.entries()) {
+    const isListed = places[at] !== undefined;
     if (isListed && isDispensable(row.cell)) bareKeys.push(detached(row.key));
     else rows.push(row);
   }

@@ -19,6 +19,7 @@ import type { Filled } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
 import { detached } from '../../runtime/detached.ts';
 import { cellBytes, detachedCell, nextExpiryMs } from './sizes.ts';
+import { mapWithPauses, withPauses } from '../../runtime/pauses.ts';
 
 interface Page extends Rows {
   readonly receipt: Receipt;
@@ -176,7 +177,13 @@ class PageRead<P extends Page> {
     const lookup = this.#lookup;
     lookup.count('miss');
     const full = await read(readOptions);
-    const page = placeOf ? withBareKeys(full, placeOf) : full;
+    const { clock } = this.#deps.coordinator;
+    const places =
+      placeOf &&
+      mapWithPauses(clock, full.rows, (row) => row.position ?? placeOf(row.key, row.cell));
+    const page = places
+      ? withBareKeys(full, places instanceof Promise ? await places : places)
+      : full;
     this.#pageBytes = pageBytes(page, keyspace);
     const isBounded = lookup.isBounded || lookup.table.entries.get(this.#name)?.isBounded;
     if (!isBounded && !lookup.cache.mayWatch(this.#pageBytes)) return page;
@@ -210,10 +217,12 @@ class PageRead<P extends Page> {
       if (!result || !agreeingReplicas(result.receipt)?.every((id) => ids.includes(id)))
         return undefined;
       const [row, { cell }] = [rows[index], result];
-      const stays = row
-        ? !intentOf(cell) && keepsPlace(row, cell)
-        : placeOf && staysBare(page, { key, cell }, { bounds, placeOf });
-      if (!stays) return undefined;
+      const stays = withPauses(coordinator.clock, () =>
+        row
+          ? !intentOf(cell) && keepsPlace(row, cell)
+          : placeOf && staysBare(page, { key, cell }, { bounds, placeOf }),
+      );
+      if (!(stays instanceof Promise ? await stays : stays)) return undefined;
       if (row) rows[index] = { ...row, cell };
     }
     const bytes = rows.reduce((sum, { cell }) => sum + valueBytes(cell), 0);

@@ -4,6 +4,8 @@ import { allTermsOf, positionOf } from '../../indexing/terms.ts';
 import { RangeIndex } from '../../placement/range-index.ts';
 import type { PolledChange } from '../../replica/change-poller.ts';
 import type { CacheEntry, Dependencies } from './cache-entry.ts';
+import { unlessLong } from '../../runtime/pauses.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** Finds the entries of one keyspace that a change concerns, without visiting the others. */
 export class EntryRouter {
@@ -44,12 +46,13 @@ export class EntryRouter {
   }
 
   /** The result is a copy, so entries may be deleted while the caller iterates. */
-  route({ key, cell }: PolledChange): ReadonlySet<CacheEntry> {
+  route({ key, cell }: PolledChange, clock: Clock): ReadonlySet<CacheEntry> {
     const found = new Set([...(this.#byKey.get(key) ?? []), ...this.#byKeyRange.find(key)]);
     if (this.#indexPages.size === 0) return found;
-    // Without its cell, the key may have entered any page.
-    if (!cell) return new Set([...found, ...this.#indexPages]);
-    for (const term of termsOfCell(this.#catalog, cell, allTermsOf))
+    const terms = cell && unlessLong(() => termsOfCell(this.#catalog, cell, allTermsOf), clock);
+    // Without its terms, the key may have entered any page.
+    if (!terms) return new Set([...found, ...this.#indexPages]);
+    for (const term of terms)
       for (const page of this.#byPosition.find(positionOf(term, key))) found.add(page);
     return found;
   }

@@ -197,7 +197,15 @@ export class KeyspaceCache implements Charged {
     const onLapsed = (entry: CacheEntry): void => this.#releaseUnlessBounded(entry);
     // Polls for other keyspaces keep delivering this one's changes, even if it is no longer read.
     const onDelivered = (): void => void this.mayValidate(this.#deps.clock.monotonicMs());
-    return (this.#watcher ??= new Watcher({ keyspace, logs, payoff, onLapsed, onDelivered }));
+    const { clock } = this.#deps;
+    return (this.#watcher ??= new Watcher({
+      keyspace,
+      clock,
+      logs,
+      payoff,
+      onLapsed,
+      onDelivered,
+    }));
   }
 
   #stopWatching(): void {

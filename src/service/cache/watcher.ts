@@ -7,6 +7,7 @@ import { EntryRouter } from './entry-router.ts';
 import type { Follower, Span } from './log-tail.ts';
 import { costs, type Payoff } from './payoff.ts';
 import type { TenantLogs } from './tenant-logs.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** Collects the changes that arrive while a read is in flight. It must be opened before the read is sent. */
 export interface Watch {
@@ -17,6 +18,7 @@ export interface Watch {
 
 interface WatcherOptions {
   readonly keyspace: Keyspace;
+  readonly clock: Clock;
   readonly logs: TenantLogs;
   readonly payoff: Payoff;
   /** Called when an entry stops being watched. */
@@ -108,7 +110,7 @@ export class Watcher implements Follower {
     for (const entry of added) if (entry.dependencies) router.add(entry, entry.dependencies);
     for (const { span, changes } of delivered)
       for (const change of changes)
-        for (const entry of router.route(change))
+        for (const entry of router.route(change, this.#options.clock))
           if (entry.witnesses?.spans.includes(span)) this.#apply(entry, change);
   }
 
@@ -117,7 +119,7 @@ export class Watcher implements Follower {
     this.#options.payoff.add(-costs.change * changes.length);
     for (const { delivered } of this.#watches) delivered.push({ span, changes });
     for (const change of changes)
-      for (const entry of this.#router.route(change)) {
+      for (const entry of this.#router.route(change, this.#options.clock)) {
         if (!entry.witnesses?.spans.includes(span)) continue;
         entry.freeze();
         this.#apply(entry, change);

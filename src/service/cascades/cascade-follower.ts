@@ -13,6 +13,7 @@ import { isOpen, linksOf, type Link } from './link.ts';
 import { LogTails, type LogBatch } from './log-tails.ts';
 import { findDeleted, type CascadeDeps } from './reads.ts';
 import { isDeleted, movedRecord, parentsOf } from './verdicts.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 export interface FollowerDeps extends CascadeDeps {
   readonly records: CascadeRecords;
@@ -209,22 +210,29 @@ export class CascadeFollower {
     parents: readonly Change[],
     children: readonly Change[],
   ): Promise<Required<Omit<Findings, 'needsScan'>>> {
-    const nowMs = this.#deps.coordinator.clock.nowMs();
-    const entriesOf = (keyspace: Keyspace, changes: readonly Change[]) =>
-      changes.map(({ key, cell }) => toEntry(keyspace, key, { cell, nowMs }));
-    const childEntries = entriesOf(link.child, children);
-    const ids = [
-      ...entriesOf(link.parent, parents).flatMap((entry) =>
-        isDeleted(link, entry) ? entry.key : [],
-      ),
-      ...childEntries.flatMap((entry) => parentsOf(link, entry).flatMap((id) => id ?? [])),
-    ];
+    const { clock } = this.#deps.coordinator;
+    const nowMs = clock.nowMs();
+    const moved: string[] = [];
+    const ofParent =
+      ({ key, cell }: Change) =>
+      () =>
+        isDeleted(link, toEntry(link.parent, key, { cell, nowMs })) ? [key] : [];
+    const ofChild =
+      ({ key, cell }: Change) =>
+      () => {
+        const entry = toEntry(link.child, key, { cell, nowMs });
+        if (movedRecord(entry)) moved.push(key);
+        return parentsOf(link, entry).flatMap((id) => id ?? []);
+      };
+    const finders = [...parents.map(ofParent), ...children.map(ofChild)];
+    const finding = mapWithPauses(clock, finders, (findIds) => findIds());
+    const ids = (finding instanceof Promise ? await finding : finding).flat();
     // One tenant's unavailable keys must not stop the others, so its job checks them later.
     const deleted = await findDeleted(this.#deps, link, ids).catch((error: unknown) => {
       if (error instanceof StoreError) return ids.filter(isValidKey);
       throw error;
     });
-    return { deleted, moved: childEntries.flatMap((one) => (movedRecord(one) ? one.key : [])) };
+    return { deleted, moved };
   }
 }
 

@@ -14,6 +14,7 @@ import {
   type CascadeDeps,
 } from './reads.ts';
 import { cascadeSuffix, followsParent, movedRecord, parentsOf } from './verdicts.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 /** `changed`: the record is no longer as it was read. `refused`: its model does not accept the write. */
 type WriteOutcome = 'written' | 'changed' | 'refused';
@@ -85,7 +86,7 @@ export async function followParents(
 
 /** Writes as a typed mutation with a context does, so claims, indexes, events and `@updatedAt` follow. */
 async function writeChild(
-  { store }: CascadeDeps,
+  { store, coordinator }: CascadeDeps,
   link: Link,
   entry: Entry,
   parent: string,
@@ -93,10 +94,11 @@ async function writeChild(
   const { tenant, child, field, action } = link;
   const shape = child.model;
   if (!shape) throw new Error('a link has a child without a model');
+  const context = withPauses(coordinator.clock, () => store.contextOf(entry, { tenant }));
   const target = {
     keyspace: child.name,
     key: entry.key,
-    context: store.contextOf(entry, { tenant }),
+    context: context instanceof Promise ? await context : context,
   };
   if (action === 'SET_NULL') {
     const changes = [{ kind: 'set', path: `/${field}`, value: 'null' }] as const;
@@ -122,10 +124,12 @@ async function restoreMoved(
   const { entries } = await store.getMany(caller, batch, readOptions(link.child, 'QUORUM'));
   const unfinished = new Set<string>();
   await forEachLimited(entries, maxConcurrentWrites, async (entry) => {
-    const { value, expiresAtMs } = movedRecord(entry) ?? {};
+    const moved = withPauses(coordinator.clock, () => movedRecord(entry));
+    const { value, expiresAtMs } = (moved instanceof Promise ? await moved : moved) ?? {};
     const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);
     if (!value || (ttlSeconds ?? 1) <= 0) return;
-    const expect = { context: store.contextOf(entry, caller) };
+    const context = withPauses(coordinator.clock, () => store.contextOf(entry, caller));
+    const expect = { context: context instanceof Promise ? await context : context };
     const request = { keyspace, key: entry.key, expect, value, ttlSeconds, keepChildren: true };
     const writing = store
       .compareAndSet(caller, request, writeOptions)

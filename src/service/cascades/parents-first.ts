@@ -5,7 +5,7 @@ import { read } from '../../coordinator/read/read.ts';
 import { StoreError } from '../../errors.ts';
 import { mapInSlices } from '../../runtime/time-slices.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { toEntry } from '../entry.ts';
+import { toEntryInTurn } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { failedItem, type RequestScope } from '../request/request-scope.ts';
 import { isValidKey } from '../request/validation.ts';
@@ -124,7 +124,9 @@ async function hasDeleted(
   const reads = [...keys].filter(isValidKey).map(async (key) => {
     const placed = cluster.placeKey(keyspace, key);
     const { cell } = await read(coordinator, placed, globalMajority(placed, resolved.plan));
-    const { live } = toEntry(keyspace, key, { cell, nowMs: coordinator.clock.nowMs() });
+    const { clock } = coordinator;
+    const merging = toEntryInTurn(clock, { keyspace, key }, { cell, nowMs: clock.nowMs() });
+    const { live } = merging instanceof Promise ? await merging : merging;
     return live.length === 0 && unreplacedVersions(cell).some(({ value }) => value === null);
   });
   try {

@@ -12,6 +12,7 @@ import type { ConsistencyOptions, Entry, Page, Store } from '../store.ts';
 import type { Link } from './link.ts';
 import { isPrepared, mayHideRevival } from './prepared-cascades.ts';
 import { isDeleted } from './verdicts.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 export interface CascadeDeps {
   readonly coordinator: Deps;
@@ -36,7 +37,7 @@ export function readOptions({ minimumReadLevel }: Keyspace, level: ReadLevel): C
 
 /** Returns those of the IDs that a majority holds as deleted. Throws CONFLICT if the keyspace has been replaced. */
 export async function findDeleted(
-  { store }: CascadeDeps,
+  { store, coordinator }: CascadeDeps,
   link: Link,
   ids: Iterable<string>,
   level: ReadLevel = 'QUORUM',
@@ -49,7 +50,10 @@ export async function findDeleted(
     const batch = { keyspace: parent.name, keys: keys.slice(from, from + maxBatchSize) };
     const { entries } = await store.getMany({ tenant }, batch, readOptions(parent, level));
     checkGeneration(parent, entries);
-    for (const entry of entries) if (isDeleted(link, entry)) deleted.push(entry.key);
+    const checking = mapWithPauses(coordinator.clock, entries, (entry) => {
+      if (isDeleted(link, entry)) deleted.push(entry.key);
+    });
+    if (checking instanceof Promise) await checking;
   }
   return deleted;
 }

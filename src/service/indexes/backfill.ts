@@ -5,6 +5,7 @@ import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import type { StoredKeyspace, TermPage, TermRow } from '../../replica/index-store.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { PageCost, PageScheduler } from './page-scheduler.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 export interface BackfillDeps {
   readonly coordinator: Pick<Deps, 'clock' | 'metrics'>;
@@ -58,7 +59,13 @@ async function fillPage(
   const request = { ...keyspace, after, limit: settings.pageRows, bytes: pageBytes };
   const read = await replica.readTerms(request, deadlineIn(clock, callTimeoutMs));
   const computeStartMs = clock.monotonicMs();
-  const page = withinEntryLimit(catalog, read);
+  // `termsOfCell` keeps each result with its cell, so the merges happen here.
+  let entries = 0;
+  const counting = mapWithPauses(clock, read.rows, ({ cell }) =>
+    entries < pageEntries ? (entries += termsOfCell(catalog, cell).length) : entries,
+  );
+  const totals = counting instanceof Promise ? await counting : counting;
+  const page = withinEntryLimit(read, totals);
   const rows = changedRows(catalog, page);
   const computeMs = clock.monotonicMs() - computeStartMs;
   await beforeWrite(page.rows);
@@ -83,11 +90,9 @@ async function fillPage(
   return { isStored, upTo, rows: scanned, computeMs };
 }
 
-function withinEntryLimit(catalog: IndexCatalog, page: TermPage): TermPage {
-  let entries = 0;
-  const last = page.rows.findIndex(
-    ({ cell }) => (entries += termsOfCell(catalog, cell).length) >= pageEntries,
-  );
+/** `totals` has the number of entries up to each row. */
+function withinEntryLimit(page: TermPage, totals: readonly number[]): TermPage {
+  const last = totals.findIndex((total) => total >= pageEntries);
   return last < 0 ? page : { ...page, rows: page.rows.slice(0, last + 1), exhausted: false };
 }
 

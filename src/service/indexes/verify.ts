@@ -14,6 +14,8 @@ import type { UniqueDeps } from '../unique/unique-writes.ts';
 import type { IndexDifference, IndexVerification, VerifyArguments } from './index-api.ts';
 import { catalogOf } from './index-lookup.ts';
 import { callReachable, readState, type IndexRequest } from './index-status.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export interface VerifyDeps extends UniqueDeps {
   readonly signer: Signer;
@@ -36,6 +38,7 @@ interface Cursor {
 }
 
 interface PageRequest extends IndexRequest {
+  readonly clock: Clock;
   readonly cursor: Cursor;
   readonly limit: number;
   /** Returns the terms that this release stores for a cell, and those that earlier ones do. Both are valid. */
@@ -122,7 +125,13 @@ async function compareEntries(deps: VerifyDeps, request: IndexRequest, start: Cu
   const differences: IndexDifference[] = [];
   let checked = 0;
   while (cursor.phase < claimsPhase) {
-    const page = { ...nextStep(), cursor, termsOf, limit: settings.pageRows };
+    const page = {
+      ...nextStep(),
+      clock: coordinator.clock,
+      cursor,
+      termsOf,
+      limit: settings.pageRows,
+    };
     const pages = await callReachable(replicas, (replica) => checkPage(replica, page));
     const result = combine(pages, cursor);
     differences.push(...result.differences);
@@ -184,12 +193,12 @@ async function checkKeys(replica: GuardedReplica, request: PageRequest): Promise
     { tenant, storageName, after: cursor.after, limit, bytes: pageBytes },
     { deadlineMs },
   );
-  const checked = rows.map(({ key, cell, terms }) => {
+  const checked = mapWithPauses(request.clock, rows, ({ key, cell, terms }) => {
     const stored = new Set(terms);
     const isComplete = termsOf(cell).some((form) => form.every((term) => stored.has(term)));
     return { at: key, key, isWrong: !isComplete };
   });
-  return { replica, rows: checked, exhausted };
+  return { replica, rows: checked instanceof Promise ? await checked : checked, exhausted };
 }
 
 async function checkEntries(replica: GuardedReplica, request: PageRequest): Promise<CheckedPage> {
@@ -201,10 +210,10 @@ async function checkEntries(replica: GuardedReplica, request: PageRequest): Prom
     { tenant, storageName, index: index.id, ...bounds, reverse: false, limit, bytes: pageBytes },
     { deadlineMs, forRepair: true },
   );
-  const rows = cells.map(({ key: at, stored }) => ({
+  const rows = mapWithPauses(request.clock, cells, ({ key: at, stored }) => ({
     at,
     key: keyAt(at),
     isWrong: !termsOf(stored.cell).some((form) => form.includes(termAt(at))),
   }));
-  return { replica, rows, exhausted };
+  return { replica, rows: rows instanceof Promise ? await rows : rows, exhausted };
 }

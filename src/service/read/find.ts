@@ -52,6 +52,8 @@ import type {
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
 import type { Reader, ReadOptions } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export interface FindDeps {
   readonly coordinator: Deps;
@@ -162,10 +164,14 @@ async function readQuery(
   const omitValues = shouldOmitValues(keyspace, options);
   const reverse = query.last !== undefined;
   const edges: IndexEdge[] = [];
-  for (const { key, cell, position } of reverse ? page.rows.toReversed() : page.rows) {
-    const entry = toEntry(keyspace, key, { cell, nowMs });
+  const merging = mapWithPauses(
+    coordinator.clock,
+    reverse ? page.rows.toReversed() : page.rows,
+    ({ key, cell, position }) => ({ entry: toEntry(keyspace, key, { cell, nowMs }), position }),
+  );
+  for (const { entry, position } of merging instanceof Promise ? await merging : merging) {
     if (!stillMatches(selection, entry, query)) continue;
-    if (!omitValues) options.responseSize?.add(valueBytes(cell));
+    if (!omitValues) options.responseSize?.add(valueBytes(entry.cell));
     edges.push(new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer));
   }
   const result = {
@@ -254,7 +260,11 @@ async function readPage(
   const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
   const { clock } = deps.coordinator;
   const positionOf = (key: string, cell: Cell): string | undefined =>
-    placeEntry(selection, toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }), args);
+    placeEntry(
+      selection,
+      toEntry(keyspace, key, { cell, nowMs: clock.nowMs(), ignoresLosers: true }),
+      args,
+    );
   const scan = { limit, reverse, bounds, positionOf };
   const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
     readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
@@ -274,7 +284,9 @@ async function readPage(
     placeOf: allowsBareKeys && !reverse ? positionOf : undefined,
     read,
   });
-  if (!known || reflectsAll(page, { ...scan, known })) return page;
+  if (!known) return page;
+  const checks = reflectsEach(clock, page, { ...scan, known });
+  if (!(checks instanceof Promise ? await checks : checks).includes(false)) return page;
   const covered = await read(withBoundForSession(readOptions), known);
   return readOptions.bound ? asFresh(covered) : covered;
 }
@@ -288,14 +300,14 @@ type IndexPage = FoundPage & Pick<Rows, 'bareKeys'>;
 type KnownCells = ReadonlyMap<string, Cell>;
 type IndexScan = Pick<FindOptions, 'limit' | 'reverse' | 'bounds' | 'positionOf' | 'known'>;
 
-/** Reports whether a page that was read without the session's keys would be the same with them. */
-function reflectsAll({ rows, bareKeys, basis }: IndexPage, scan: IndexScan): boolean {
+/** Reports for each of the session's keys whether a page that was read without it would be the same with it. */
+function reflectsEach(clock: Clock, { rows, bareKeys, basis }: IndexPage, scan: IndexScan) {
   const { known = [], bounds, reverse, positionOf } = scan;
   const evaluated = new Map(
     [...rows, ...(basis?.others ?? [])].map(({ key, cell }) => [key, cell]),
   );
   const { from, to = bounds.to } = scannedRange(bounds, { reverse, next: basis?.next });
-  return [...known].every(([key, cell]) => {
+  return mapWithPauses(clock, [...known], ([key, cell]) => {
     const own = evaluated.get(key);
     if (own) return digestOf(own) === digestOf(cell);
     if (bareKeys?.includes(key)) return false;

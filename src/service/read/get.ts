@@ -29,6 +29,7 @@ import type {
   KeysArguments,
 } from '../store.ts';
 import type { KeyInKeyspace } from './entry-read.ts';
+import { unlessLong } from '../../runtime/pauses.ts';
 
 interface GetDeps {
   readonly coordinator: { readonly clock: Clock };
@@ -116,7 +117,8 @@ export function recentEntry(
   const found = recentKey(deps.cache, key, { keyspace, plan: freshPlan(plan, bound), reuse });
   if (!found) return undefined;
   const { cell, currentAtMs } = found;
-  return { entry: toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }), currentAtMs };
+  const entry = unlessLong(() => toEntry(keyspace, key, { cell, nowMs: clock.nowMs() }), clock);
+  return entry && { entry, currentAtMs };
 }
 
 /** Below this timeout there is no time for two attempts, so the batch is skipped. */

@@ -22,6 +22,7 @@ import { withPageErrors } from './session-errors.ts';
 import type { Signer } from '../signing/signer.ts';
 import { inheritDependencies, markPartial, type Floor, type Session } from '../sessions/session.ts';
 import type { Entry, RangeResult, RangeArguments } from '../store.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 interface RangeDeps {
   readonly deps: Deps;
@@ -82,7 +83,9 @@ export async function readRange(
   // A session level checks every row's cell against the session.
   const mayBeBare = allowsBareKeys && !reverse && readOptions.level.floor === 'none';
   const placeOf: PlaceOf = (key, cell) =>
-    toEntry(keyspace, key, { cell, nowMs: deps.clock.nowMs() }).live.length > 0 ? key : undefined;
+    toEntry(keyspace, key, { cell, nowMs: deps.clock.nowMs(), ignoresLosers: true }).live.length > 0
+      ? key
+      : undefined;
   const reading = readCachedPage<RangePage & Pick<Rows, 'bareKeys'>>(
     { coordinator: deps, cluster, cache },
     {
@@ -154,11 +157,11 @@ async function coverRows(
 ): Promise<{ rows: readonly Entry[]; more: boolean; isFull?: boolean; session: Session }> {
   const { page, bounds, limit, reverse, readOptions } = args;
   const { deps } = rangeDeps;
-  const nowMs = deps.clock.nowMs();
   const ignoresSession = readOptions.level.floor === 'none';
-  const entries = ignoresSession
-    ? page.rows.map(({ key, cell }) => toEntry(keyspace, key, { cell, nowMs }))
-    : await coveredEntries(rangeDeps, keyspace, args);
+  const merging = ignoresSession
+    ? entriesOf(rangeDeps, keyspace, page)
+    : coveredEntries(rangeDeps, keyspace, args);
+  const entries = merging instanceof Promise ? await merging : merging;
   const live = entries.filter((entry) => entry.live.length > 0);
   const scanned = { keyspace, bounds };
   if (ignoresSession)
@@ -176,16 +179,22 @@ async function coverRows(
   return { rows, more: page.more || isFull, isFull, session };
 }
 
+function entriesOf({ deps: { clock } }: RangeDeps, keyspace: Keyspace, { rows }: RangePage) {
+  const nowMs = clock.nowMs();
+  return mapWithPauses(clock, rows, ({ key, cell }) => toEntry(keyspace, key, { cell, nowMs }));
+}
+
 /** Returns an entry for every key on the page, and for every key in the page's range that the session lists. */
 async function coveredEntries(
-  { deps, cluster, reader }: RangeDeps,
+  rangeDeps: RangeDeps,
   keyspace: Keyspace,
   { page, bounds, reverse, readOptions }: PageToCover,
 ): Promise<readonly Entry[]> {
   const cells = new Map(page.rows.map(({ key, cell }) => [key, cell]));
-  const entries = new Map(
-    page.rows.map(({ key, cell }) => [key, reader.entry({ keyspace, key }, cell)]),
-  );
+  const { deps, cluster, reader } = rangeDeps;
+  const merging = entriesOf(rangeDeps, keyspace, page);
+  const onPage = merging instanceof Promise ? await merging : merging;
+  const entries = new Map(onPage.map((entry) => [entry.key, entry]));
   const last = page.more ? (page.upTo ?? page.rows.at(-1)?.key) : undefined;
   const isOnPage = ({ key }: Floor): boolean =>
     last === undefined || (reverse ? compareKeys(key, last) >= 0 : compareKeys(key, last) <= 0);
@@ -201,7 +210,8 @@ async function coveredEntries(
     const cell = await reader.resolved(keyspace, key, found.cell, readOptions);
     cells.set(key, cell);
     receipts.set(key, found.receipt);
-    entries.set(key, reader.entry({ keyspace, key }, cell));
+    const entry = reader.entry({ keyspace, key }, cell);
+    entries.set(key, entry instanceof Promise ? await entry : entry);
   });
   await Promise.all(resolving);
   await Promise.all(

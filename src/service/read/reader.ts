@@ -12,7 +12,7 @@ import type { Reuse } from '../cache/cache-lookup.ts';
 import { readKeys } from '../cache/cached-keys.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
+import { shouldOmitValues, toEntryInTurn, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { majority } from '../../placement/quorum.ts';
 import type { Level } from '../levels.ts';
@@ -126,7 +126,8 @@ export class Reader {
     readOptions: ReadOptions,
     { cell, receipt }: { cell: Cell | undefined; receipt: Receipt },
   ): Promise<Entry | undefined> {
-    const found = { entry: this.entry(target, cell ?? emptyCell), receipt };
+    const reading = this.#entryRead(target, { cell: cell ?? emptyCell, receipt });
+    const found = reading instanceof Promise ? await reading : reading;
     const { plan } = readOptions;
     const isCovered =
       cell !== undefined && this.#coverage.isCovered(target, { readOptions, plan, found });
@@ -155,18 +156,19 @@ export class Reader {
   ): EntryRead | Promise<EntryRead> {
     const { cell } = found.entry;
     if (!intentOf(cell)) return found;
-    return this.resolved(target.keyspace, target.key, cell, readOptions).then((committed) => ({
-      ...found,
-      entry: this.entry(target, committed),
-    }));
+    return this.resolved(target.keyspace, target.key, cell, readOptions).then((committed) =>
+      this.#entryRead(target, { cell: committed, receipt: found.receipt }),
+    );
   }
 
   #locate(keyspace: Keyspace, key: string): LocatedKey {
     return { keyspace, key, placed: this.#deps.cluster.placeClientKey(keyspace, key) };
   }
 
-  entry({ keyspace, key }: KeyInKeyspace, cell: Cell): Entry {
-    return toEntry(keyspace, key, { cell, nowMs: this.#deps.coordinator.clock.nowMs() });
+  /** Returns a promise only if it has to wait for a merge. */
+  entry(target: KeyInKeyspace, cell: Cell): Entry | Promise<Entry> {
+    const { clock } = this.#deps.coordinator;
+    return toEntryInTurn(clock, target, { cell, nowMs: clock.nowMs() });
   }
 
   /** Like `read` for several keys. Keys with the same plan are read together. */
@@ -266,13 +268,21 @@ export class Reader {
     if (!result) return this.#readByConsensus(target, plan);
     const found = this.#entryRead(target, result);
     if (readOptions.level.route === 'consensus') return found;
-    return this.#coverage.isCovered(target, { readOptions, plan, found })
-      ? found
-      : this.#coverage.readUntilCovered(target, { readOptions, plan, found });
+    const cover = (read: EntryRead) =>
+      this.#coverage.isCovered(target, { readOptions, plan, found: read })
+        ? read
+        : this.#coverage.readUntilCovered(target, { readOptions, plan, found: read });
+    return isResolved(found) ? cover(found) : found.then(cover);
   }
 
-  #entryRead(target: KeyInKeyspace, { cell, receipt }: ReadResult): EntryRead {
-    return { entry: this.entry(target, cell), receipt };
+  #entryRead(
+    target: KeyInKeyspace,
+    { cell, receipt }: Pick<ReadResult, 'cell' | 'receipt'>,
+  ): EntryRead | Promise<EntryRead> {
+    const entry = this.entry(target, cell);
+    return entry instanceof Promise
+      ? entry.then((merged) => ({ entry: merged, receipt }))
+      : { entry, receipt };
   }
 
   /** Runs a full CASPaxos round to learn the chosen value when a quorum disagrees about it. */

@@ -3,7 +3,7 @@ import type { Deps } from '../../coordinator/deps.ts';
 import type { Plan } from '../../coordinator/plan.ts';
 import { readCovering } from '../../coordinator/read/read-covering.ts';
 import { read } from '../../coordinator/read/read.ts';
-import { toEntry } from '../entry.ts';
+import { toEntryInTurn } from '../entry.ts';
 import type { Level } from '../levels.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
@@ -48,24 +48,26 @@ export class SessionCoverage {
     const { coordinator, sessions } = this.#deps;
     const { level, session } = readOptions;
     const { placed: key } = target;
-    const entryOf = (cell: Cell): Entry =>
-      toEntry(target.keyspace, target.key, { cell, nowMs: coordinator.clock.nowMs() });
+    const entryOf = (cell: Cell): Entry | Promise<Entry> =>
+      toEntryInTurn(coordinator.clock, target, { cell, nowMs: coordinator.clock.nowMs() });
     const floor = sessions.floor(session, level, target);
-    const covers = (cell: Cell): boolean => sessions.isCovered(entryOf(cell), floor, level);
+    const covers = (cell: Cell): boolean => sessions.isCovered({ ...target, cell }, floor, level);
     let seen = found;
     if (!covers(found.entry.cell)) {
       const reading = readCovering(coordinator, key, { plan, covers, found: found.entry.cell });
       const { cell, receipt } = await withSessionErrors(reading);
-      seen = { entry: entryOf(cell), receipt };
+      const entry = entryOf(cell);
+      seen = { entry: entry instanceof Promise ? await entry : entry, receipt };
     }
     if (!sessions.hasUnlistedDependencies(seen.entry, level, session)) return seen;
     // The writer's unlisted dependencies were on a quorum, so any later read of that quorum includes them.
     const quorumPlan = sessions.planForDependencies(seen.entry, plan);
     const { cell, receipt } = await withSessionErrors(read(coordinator, key, quorumPlan));
+    const entry = entryOf(key.convergence.join(seen.entry.cell, cell));
     const next = {
       readOptions: { level, session: sessions.withEntryRead(session, seen.entry) },
       plan: quorumPlan,
-      found: { entry: entryOf(key.convergence.join(seen.entry.cell, cell)), receipt },
+      found: { entry: entry instanceof Promise ? await entry : entry, receipt },
     };
     return this.isCovered(target, next) ? next.found : this.readUntilCovered(target, next);
   }

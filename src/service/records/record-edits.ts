@@ -1,11 +1,13 @@
 import { emptyDocument } from '../../merging/document.ts';
-import { applyEdits, type Edit } from '../../merging/edit.ts';
+import { applyEdits, editChars, type Edit } from '../../merging/edit.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
 import { textOf, viewOf } from '../../merging/view.ts';
 import { currentVersion } from '../entry.ts';
 import { checkValue } from '../request/validation.ts';
 import type { Entry } from '../store.ts';
 import { countedText } from './removed-members.ts';
+import { resultOf } from '../../runtime/pauses.ts';
+import type { Steps } from '../../runtime/time-slices.ts';
 
 /**
  * The edits of a typed update in a keyspace that stores plain values. A consensus round turns them into a value. Such a
@@ -22,14 +24,27 @@ const scratch = { dot: { actor: 'scratch', counter: 1 }, hasRecord: () => false 
 /** Returns the value of an existing record after the edits. Throws BAD_USER_INPUT. */
 export function editRecord(before: Entry, { edits, maxValueBytes }: PlainEdits): string {
   const previous = (currentVersion(before) ?? before.live[0])?.value ?? '{}';
-  const stored = applyEdits(emptyDocument, [{ kind: 'set', path: '', value: previous }], scratch);
-  const by = { ...scratch, dot: { ...scratch.dot, counter: 2 } };
-  const { root } = viewOf(applyEdits(stored, edits, by).parts);
-  const value = inWrittenOrder(root ? textOf(root) : '{}', { previous, edits, value: null });
+  const value = resultOf({
+    chars: previous.length + editChars(edits),
+    inputs: [editText, previous, edits],
+    steps: () => editText(previous, edits),
+  });
   const { model } = before.keyspace;
   checkValue(
     { ...before.keyspace, maxValueBytes },
     model ? countedText(model, value, maxValueBytes) : value,
   );
   return value;
+}
+
+function* editText(previous: string, edits: readonly Edit[]): Steps<string> {
+  const stored = yield* applyEdits(
+    emptyDocument,
+    [{ kind: 'set', path: '', value: previous }],
+    scratch,
+  );
+  const by = { ...scratch, dot: { ...scratch.dot, counter: 2 } };
+  const { root } = yield* viewOf((yield* applyEdits(stored, edits, by)).parts);
+  const text = root ? yield* textOf(root) : '{}';
+  return yield* inWrittenOrder(text, { previous, edits, value: null });
 }

@@ -4,7 +4,7 @@ import { range } from '../../coordinator/range/range.ts';
 import { indexLimits } from '../../indexing/definition.ts';
 import { keyAfter, prefixBounds } from '../../placement/key-bounds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { toEntry } from '../entry.ts';
+import { toEntryInTurn } from '../entry.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
@@ -12,6 +12,7 @@ import type { Entry } from '../store.ts';
 import { systemPlan } from '../system/system-keyspace.ts';
 import { heldTerms } from '../unique/held-terms.ts';
 import type { ModelProblem, RecordCheck } from './push-api.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface ScanDeps {
   readonly coordinator: Deps;
@@ -91,7 +92,8 @@ async function scanShare(deps: ScanDeps, share: Share): Promise<boolean> {
   const owners = new Map<string, string>();
   for await (const { key, cell } of entriesOf(deps, keyspace)) {
     const nowMs = coordinator.clock.nowMs();
-    const { terms, skipped } = heldTerms(constraints, cell, nowMs);
+    const held = withPauses(coordinator.clock, () => heldTerms(constraints, cell, nowMs));
+    const { terms, skipped } = held instanceof Promise ? await held : held;
     if (skipped) ids.add(key);
     for (const { term, expiresAtMs } of terms.values()) {
       const digest = hash('sha256', term);
@@ -121,7 +123,8 @@ async function* entriesOf(deps: ScanDeps, keyspace: Keyspace): AsyncGenerator<En
     const request = { plan: systemPlan(clock, placed), limit: pageRows, reverse: false };
     const page = await range(coordinator, placed, request);
     for (const { key, cell } of page.rows) {
-      const entry = toEntry(keyspace, key, { cell, nowMs: clock.nowMs() });
+      const merging = toEntryInTurn(clock, { keyspace, key }, { cell, nowMs: clock.nowMs() });
+      const entry = merging instanceof Promise ? await merging : merging;
       if (entry.live.length > 0) yield entry;
     }
     const last = page.upTo ?? page.rows.at(-1)?.key;

@@ -190,7 +190,11 @@ export class SessionManager {
   }
 
   /** Returns whether the entry reflects `floor` and its own versions' dependencies on the same key. */
-  isCovered(entry: Entry, floor: VersionVector, level: Level): boolean {
+  isCovered(
+    entry: Pick<Entry, 'keyspace' | 'key' | 'cell'>,
+    floor: VersionVector,
+    level: Level,
+  ): boolean {
     const { reflects } = policies[entry.keyspace.conflicts];
     const own =
       level.floor === 'all'

@@ -11,6 +11,7 @@ import { evaluateInOrder } from './in-order.ts';
 import { untilGuardDecides, type LockedKey, type Participant } from './participant.ts';
 import { resolveIntent } from './resolve-intent.ts';
 import type { TransactionDeps } from './transaction-deps.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 /**
  * Returns the further keys that a transaction needs, given all that it has locked so far. It is called until it returns
@@ -53,7 +54,9 @@ export async function prepareWaves(
   const locked: LockedKey[] = [];
   while (attempt.local.state === 'preparing') {
     locked.push(...keys.filter((key) => key !== undefined));
-    const wave = request.dependents?.(locked, rules.oneTime ? nowMs : clock.nowMs()) ?? [];
+    const atMs = rules.oneTime ? nowMs : clock.nowMs();
+    const finding = withPauses(clock, () => request.dependents?.(locked, atMs) ?? []);
+    const wave = finding instanceof Promise ? await finding : finding;
     if (wave.length === 0) return { kind: 'locked', keys: locked };
     keys = valuesOf(await attempt.prepareAll(wave));
   }
@@ -72,7 +75,8 @@ export async function evaluateUnlocked(
 ): Promise<readonly LockedKey[]> {
   const evaluate = async (participant: Participant): Promise<LockedKey> => {
     const { cell, receipt } = await readCommitted(deps, participant.key, plan);
-    const decision = participant.operation.decide(cell);
+    const deciding = withPauses(deps.coordinator.clock, () => participant.operation.decide(cell));
+    const decision = deciding instanceof Promise ? await deciding : deciding;
     const after = decision.kind === 'write' ? cellOf(decision.draft) : cell;
     return { participant, result: decision.result, before: cell, after, receipt };
   };

@@ -22,6 +22,7 @@ import { checkKeyCount, nameOf } from './transaction-keys.ts';
 import { startTransactionScope, type TransactionScope } from './transaction-scope.ts';
 import { prepareStep } from './transaction-step.ts';
 import { withHold, type TransactDeps } from './with-hold.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 type SnapshotDeps = TransactDeps & { readonly sessions: SessionManager };
 
@@ -61,13 +62,17 @@ export async function snapshot(
       readAtOneMoment(held, scope, keys),
     ));
   const meter = scope.meterPass();
-  const reads = args.keys.flatMap((ref) => {
+  const cells = args.keys.flatMap((ref) => {
     const found = pass.get(nameOf(ref, 'keys'));
     if (!found) return [];
-    const { cell, receipt } = found;
-    meter?.add(valueBytes(cell));
-    return { entry: toEntry(scope.of(ref.keyspace).keyspace, ref.key, { cell, nowMs }), receipt };
+    meter?.add(valueBytes(found.cell));
+    return { ...found, ref };
   });
+  const merging = mapWithPauses(deps.coordinator.clock, cells, ({ ref, cell, receipt }) => ({
+    entry: toEntry(scope.of(ref.keyspace).keyspace, ref.key, { cell, nowMs }),
+    receipt,
+  }));
+  const reads = merging instanceof Promise ? await merging : merging;
   const session = await deps.requests.fitSession(scope, sessionAfter(deps, scope, reads));
   const receipt = combineReceipts([...new Set(reads.map((read) => read.receipt))]);
   return deps.requests.finish(scope, session, {

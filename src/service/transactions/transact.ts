@@ -4,7 +4,7 @@ import { StoreError } from '../../errors.ts';
 import { mapInSlices } from '../../runtime/time-slices.ts';
 import { inTurn } from '../records/validation-turns.ts';
 import { withLevel } from '../request/request-plan.ts';
-import type { Store, TransactResult } from '../store.ts';
+import type { Entry, Store, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
 import { afterCascades } from '../write/cascade-writes.ts';
 import { writeVersion } from '../write/writer.ts';
@@ -16,6 +16,8 @@ import { transactionKeys, type TransactionKey } from './transaction-keys.ts';
 import { startTransactionScope, type TransactionScope } from './transaction-scope.ts';
 import { fingerprintOf, prepareStep } from './transaction-step.ts';
 import { withHold, type TransactDeps } from './with-hold.ts';
+import { mapWithPauses, withPauses } from '../../runtime/pauses.ts';
+import { toEntry } from '../entry.ts';
 
 export async function transact(
   deps: TransactDeps,
@@ -37,7 +39,14 @@ export async function transact(
     const details = { ...error.details, keyspace: first?.keyspace, key: first?.key };
     throw new StoreError(error.code, error.message, details);
   });
-  return toResponse(deps, scope, { keys, result });
+  const { clock } = deps.coordinator;
+  const nowMs = clock.nowMs();
+  const merging = mapWithPauses(clock, [...keys.entries()], ([position, { keyspace, key }]) => {
+    const cell = result.keys[position]?.cell;
+    return cell && toEntry(scope.of(keyspace).keyspace, key, { cell, nowMs });
+  });
+  const merged = merging instanceof Promise ? await merging : merging;
+  return toResponse(deps, scope, { keys, result, merged });
 }
 
 type Retry = { readonly idempotencyKey: string | undefined };
@@ -97,7 +106,9 @@ async function runOnOneKey(
       : transactionIdFor(scope.caller.tenant, key.idempotencyKey);
   const check = async () => {
     const found = await readCommitted(intents, step.key, scope.resolved.plan);
-    return { ...found, ...step.operation.decide(found.cell).result };
+    const deciding = withPauses(coordinator.clock, () => step.operation.decide(found.cell));
+    const { result } = deciding instanceof Promise ? await deciding : deciding;
+    return { ...found, ...result };
   };
   const { applied = true, ...state } = await (write
     ? writeVersion(coordinator, { ...write, expect, change: { ...write.change, transaction } })
@@ -108,17 +119,24 @@ async function runOnOneKey(
 
 /** The response size is not metered, because a transaction must not fail once it has committed. */
 function toResponse(
-  { requests, reader }: TransactDeps,
+  { requests }: TransactDeps,
   scope: TransactionScope,
-  { keys, result }: { keys: readonly TransactionKey[]; result: TransactionResult },
+  {
+    keys,
+    result,
+    merged,
+  }: {
+    keys: readonly TransactionKey[];
+    result: TransactionResult;
+    merged: readonly (Entry | undefined)[];
+  },
 ): TransactResult {
   const { applied, failed, transaction, writeId = '' } = result;
   let { session } = scope;
-  const entries = keys.flatMap(({ keyspace, key }, position) => {
-    const state = result.keys[position];
-    if (!state) return [];
+  const entries = keys.flatMap(({ keyspace }, position) => {
+    const [state, entry] = [result.keys[position], merged[position]];
+    if (!state || !entry) return [];
     const own = scope.of(keyspace);
-    const entry = reader.entry({ keyspace: own.keyspace, key }, state.cell);
     // Space was reserved for every key, so one that was only checked is listed like a write.
     session = requests.afterWrite(own, session, { entry, writeId, receipt: state.receipt });
     return [entry];

@@ -16,6 +16,7 @@ import { claimIn, claimKey, claimPrefix, valueIn } from './claims.ts';
 import { heldTerms, type HeldTerm } from './held-terms.ts';
 import { scanMembers } from './member-scan.ts';
 import { claimExistingKey, type UniqueDeps } from './unique-writes.ts';
+import { withPauses } from '../../runtime/pauses.ts';
 
 export interface ClaimBuilderDeps extends UniqueDeps {
   readonly settings: { readonly pageRows: number };
@@ -135,7 +136,10 @@ export class ClaimBuilder {
     const { coordinator, cluster, claims } = this.#deps;
     const cell = await this.#settle(cluster.placeKey(keyspace, key), copies);
     const nowMs = coordinator.clock.nowMs();
-    const { terms, skipped } = heldTerms({ keyspace, indexes: [index] }, cell, nowMs);
+    const merging = withPauses(coordinator.clock, () =>
+      heldTerms({ keyspace, indexes: [index] }, cell, nowMs),
+    );
+    const { terms, skipped } = merging instanceof Promise ? await merging : merging;
     if (skipped) return false;
     const horizonMs = claims.horizonAt(nowMs);
     for (const held of terms.values()) {

@@ -12,6 +12,7 @@ import { readCommitted } from '../transactions/prepare.ts';
 import { claimIn, claimKey } from './claims.ts';
 import { heldTerms, type HeldTerm } from './held-terms.ts';
 import { claimExistingKey, type UniqueDeps } from './unique-writes.ts';
+import { mapWithPauses, withPauses } from '../../runtime/pauses.ts';
 
 interface Subject {
   readonly keyspace: Keyspace;
@@ -71,9 +72,11 @@ async function readPage(
   const plan = systemPlan(coordinator.clock, placed);
   const page = await range(coordinator, placed, { plan, limit, reverse: false });
   let terms = 0;
-  const last = page.rows.findIndex(
-    ({ cell }) => (terms += liveTerms(subject, cell, 0).terms.length) > limit,
+  const counting = mapWithPauses(coordinator.clock, page.rows, ({ cell }) =>
+    terms > limit ? terms : (terms += liveTerms(subject, cell, 0).terms.length),
   );
+  const totals = counting instanceof Promise ? await counting : counting;
+  const last = totals.findIndex((total) => total > limit);
   if (last >= 0) return { rows: page.rows.slice(0, last + 1), upTo: page.rows[last]?.key };
   return { rows: page.rows, upTo: page.more ? (page.upTo ?? page.rows.at(-1)?.key) : undefined };
 }
@@ -84,7 +87,8 @@ async function hasClaims(
   subject: Subject,
   { key, cell }: { readonly key: string; readonly cell: Cell },
 ): Promise<boolean> {
-  const { terms, skipped } = liveTerms(subject, cell, deps.coordinator.clock.nowMs());
+  const merging = currentTerms(deps, subject, cell);
+  const { terms, skipped } = merging instanceof Promise ? await merging : merging;
   return !skipped && (await unclaimedAmong(deps, subject, { key, terms })).length === 0;
 }
 
@@ -99,7 +103,8 @@ async function examine(
 ): Promise<Finding | undefined> {
   const { clock } = deps.coordinator;
   const cell = await readKey(deps, subject.keyspace, key);
-  const { terms, skipped } = liveTerms(subject, cell, clock.nowMs());
+  const merging = currentTerms(deps, subject, cell);
+  const { terms, skipped } = merging instanceof Promise ? await merging : merging;
   if (skipped) return { key, reason: skipped.reason };
   const unclaimed = await unclaimedAmong(deps, subject, { key, terms });
   let duplicate: { held: HeldTerm; existingKey: string } | undefined;
@@ -151,10 +156,15 @@ async function findOtherHolder(
   const candidates = new Set(pages.flatMap(({ cells }) => cells.map((entry) => keyAt(entry.key))));
   candidates.delete(key);
   for (const other of candidates) {
-    const { terms } = liveTerms(subject, await readKey(deps, keyspace, other), clock.nowMs());
+    const merging = currentTerms(deps, subject, await readKey(deps, keyspace, other));
+    const { terms } = merging instanceof Promise ? await merging : merging;
     if (terms.some((held) => held.term === term)) return other;
   }
   return undefined;
+}
+
+function currentTerms({ coordinator: { clock } }: UniqueDeps, subject: Subject, cell: Cell) {
+  return withPauses(clock, () => liveTerms(subject, cell, clock.nowMs()));
 }
 
 function liveTerms({ keyspace, index }: Subject, cell: Cell, nowMs: number) {

@@ -86,7 +86,7 @@ export function deleteIfExpired(
   { cell, nowMs }: { readonly cell: Cell; readonly nowMs: number },
 ): Decision<Evaluation> {
   const isLiveAt = (atMs: number): boolean =>
-    toEntry(keyspace, '', { cell, nowMs: atMs }).live.length > 0;
+    toEntry(keyspace, '', { cell, nowMs: atMs, ignoresLosers: true }).live.length > 0;
   return isLiveAt(0) && !isLiveAt(nowMs) ? claims.write(applied, undefined) : lockOnly;
 }
 

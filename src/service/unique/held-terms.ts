@@ -34,7 +34,7 @@ export function heldTerms(
   cell: Cell,
   nowMs: number,
 ): HeldTerms {
-  const { live } = toEntry(keyspace, '', { cell, nowMs: 0 });
+  const { live } = toEntry(keyspace, '', { cell, nowMs: 0, ignoresLosers: true });
   const versions = policies[keyspace.conflicts].merges ? live.slice(0, 1) : live;
   const terms = new Map<string, HeldTerm>();
   let skipped: HeldTerms['skipped'];

@@ -33,6 +33,7 @@ import {
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { marksChosenVersions, ordinaryRouteOf, type Route } from './route.ts';
 import { localMajority } from './write-quorums.ts';
+import { sameInEachAttempt, unlessLong } from '../../runtime/pauses.ts';
 
 export interface WriterDeps extends QuorumDeps, CascadeWriteDeps {
   readonly unique: UniqueDeps;
@@ -156,7 +157,9 @@ function operationOf(deps: WriterDeps, write: PreparedWrite): Operation<Outcome>
 }
 
 export function evaluateNow({ clock, hybridClock }: Deps, write: PreparedWrite, state: Cell): Step {
-  return evaluate(write, state, { nowMs: clock.nowMs(), stamp: () => hybridClock.tick() });
+  const nowMs = sameInEachAttempt('now', () => clock.nowMs());
+  const stamp = () => sameInEachAttempt(`stamp ${write.change.writeId}`, () => hybridClock.tick());
+  return evaluate(write, state, { nowMs, stamp });
 }
 
 function conditionOf({ clock }: Deps, write: PreparedWrite): Operation<Outcome>['expects'] {
@@ -164,8 +167,10 @@ function conditionOf({ clock }: Deps, write: PreparedWrite): Operation<Outcome>[
   if (requiresCurrentContext(write))
     return (state) => missedVersions(write, state, clock.nowMs()).length === 0;
   if (!expect) return undefined;
-  return (cell) =>
+  const isMet = (cell: Cell): boolean =>
     meetsExpectation(toEntry(keyspace, key.ref.key, { cell, nowMs: clock.nowMs() }), expect);
+  // It only orders the waiting operations, which is not worth a long merge.
+  return (cell) => unlessLong(() => isMet(cell), clock) ?? true;
 }
 
 /** Returns undefined if the key has changed so that the write does not apply. The next round finds out why. */

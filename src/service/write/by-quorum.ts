@@ -31,7 +31,7 @@ import { findChanged } from '../../json/equal.ts';
 import { documentFingerprints } from '../../merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
 import type { Verdict } from '../../rules/decide.ts';
-import { toEntry } from '../entry.ts';
+import { toEntry, toEntryInTurn } from '../entry.ts';
 import { policies } from '../policies.ts';
 import { notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
@@ -54,6 +54,7 @@ import {
   localMajority,
   nearestMajority,
 } from './write-quorums.ts';
+import { unlessLong, withPauses } from '../../runtime/pauses.ts';
 
 export interface QuorumDeps extends Deps {
   readonly confirmer: AttemptConfirmer;
@@ -97,7 +98,8 @@ async function readAndStore(
   const isLookUp = route.readFirst !== undefined && route.readFirst !== 'level';
   const found = isLookUp ? await lookUp(deps, write, route) : undefined;
   if (found?.repeated) return { ...found.repeated, isRepeated: true };
-  const earlier = found && findEarlierCreation(write, found.cell);
+  const checking = found && withPauses(deps.clock, () => findEarlierCreation(write, found.cell));
+  const earlier = checking instanceof Promise ? await checking : checking;
   if (earlier instanceof StoreError) throw earlier;
   if (earlier)
     return { ...(await read(deps, key, { ...route.plan, writeBack: true })), isRepeated: true };
@@ -152,8 +154,10 @@ async function authorize(
   { keyspace, key, plan, guard, record, change }: PreparedWrite & { readonly guard: WriteGuard },
   { current = emptyCell, majorityCell, nowMs }: PriorStates,
 ): Promise<Entry | 'undecided'> {
-  const entryOf = (cell: Cell) => toEntry(keyspace, key.ref.key, { cell, nowMs });
-  let before = entryOf(current);
+  const entryOf = (cell: Cell) =>
+    toEntryInTurn(deps.clock, { keyspace, key: key.ref.key }, { cell, nowMs });
+  const merging = entryOf(current);
+  let before = merging instanceof Promise ? await merging : merging;
   let isFromQuorum = current === majorityCell || isOnAnyQuorum(key, plan);
   const decide = (): Verdict | 'UNSEEN' => {
     if (record?.action === 'create') return guard.canWrite(before, change.value) ? 'ALLOW' : 'DENY';
@@ -168,7 +172,8 @@ async function authorize(
     // A generic write may change a record that its writer cannot read.
     if (verdict === 'UNDECIDED' || (isFromQuorum && !record)) return 'undecided';
     if (isFromQuorum) throw notFoundError({ keyspace: keyspace.name, key: key.ref.key });
-    before = entryOf(join(current, (await read(deps, key, nearestMajority(key, plan))).cell));
+    const next = entryOf(join(current, (await read(deps, key, nearestMajority(key, plan))).cell));
+    before = next instanceof Promise ? await next : next;
     isFromQuorum = true;
   }
 }
@@ -304,7 +309,7 @@ async function lookUpLocally(deps: Deps, write: PreparedWrite): Promise<Found | 
   const first = retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
   // Only a global majority knows whether a fence, or an attempt made by consensus, was chosen.
   if (first?.ballot !== undefined || isBeingResolved(cell, change.writeId)) return undefined;
-  if (!first && unmarkedVersion(cell) && findEarlierCreation(write, cell)) return undefined;
+  if (!first && unmarkedVersion(cell) && mayHaveEarlierCreation(write, cell)) return undefined;
   return { cell, repeated: first && found };
 }
 
@@ -336,8 +341,12 @@ async function lookUpBeforeForward(deps: Deps, write: PreparedWrite): Promise<Fo
 /** Reports whether the cell shows no earlier attempt and no pending fence. Throws like `firstOutcome`. */
 function isNewWrite({ clock }: Deps, write: PreparedWrite, cell: Cell): boolean {
   const { retryable } = write;
-  if (hasPendingResolution(cell) || findEarlierCreation(write, cell)) return false;
+  if (hasPendingResolution(cell) || mayHaveEarlierCreation(write, cell)) return false;
   return !retryable || firstOutcome(cell, retryable, clock.nowMs()) === undefined;
+}
+
+function mayHaveEarlierCreation(write: PreparedWrite, cell: Cell): boolean {
+  return unlessLong(() => findEarlierCreation(write, cell) !== undefined) ?? true;
 }
 
 /** A refused write starts the confirmation itself, because no other write may be left to do so. */
@@ -446,7 +455,10 @@ async function writeDocument(
   },
 ): Promise<WriteResult> {
   const { key, plan, replaced, current } = request;
-  let change = replaced ? rebaseOn(request.change, replaced) : request.change;
+  const rebasing = replaced
+    ? withPauses(deps.clock, () => rebaseOn(request.change, replaced))
+    : request.change;
+  let change = rebasing instanceof Promise ? await rebasing : rebasing;
   const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
   const verifiesExpiry = isOnAnyQuorum(key, plan);
   // Only a majority read shows that a consensus version was chosen.

@@ -21,6 +21,7 @@ import type {
   Store,
 } from '../store.ts';
 import { isDecidedByOverlap, localOverlap } from './local-overlap.ts';
+import { mapWithPauses } from '../../runtime/pauses.ts';
 
 export type DeletionStore = Pick<Store, 'keyspace' | 'getMany' | 'range' | 'putMany' | 'contextOf'>;
 
@@ -65,7 +66,7 @@ export async function deleteMany(
     level.level === 'QUORUM' && timing.cluster ? localOverlap(keyspace, timing.cluster) : undefined;
   const nearby = replicas === undefined ? undefined : await read({ level: undefined, replicas });
   const found = nearby?.entries.every(isDecidedByOverlap) ? nearby : await read();
-  return deleteEntries(store, caller, {
+  return deleteEntries(store, timing, caller, {
     keyspace: args.keyspace,
     entries: found.entries.filter(({ live }) => live.length > 0),
     consistency: { ...options(), session: found.session },
@@ -104,7 +105,7 @@ export async function deleteRange(
       .catch(ignoreAfterProgress(deleted));
     const batch =
       found &&
-      (await deleteEntries(store, caller, {
+      (await deleteEntries(store, timing, caller, {
         keyspace: args.keyspace,
         entries: found.edges.map(({ entry }) => entry),
         consistency: { ...options(), session: found.session },
@@ -147,11 +148,12 @@ function resumeCursor(
 /** Deletes each entry with the context it was read with, so that newer versions survive. */
 async function deleteEntries(
   store: DeletionStore,
+  { coordinator }: TimingDeps,
   caller: Caller,
   args: { keyspace: string; entries: readonly Entry[]; consistency: ConsistencyOptions },
 ): Promise<DeleteManyResult> {
   const { keyspace, entries, consistency } = args;
-  const items = entries.map((entry) => {
+  const signing = mapWithPauses(coordinator.clock, entries, (entry) => {
     // `overwrite` bypasses `strictContext`, because the caller passed no context to check.
     return {
       key: entry.key,
@@ -160,6 +162,7 @@ async function deleteEntries(
       overwrite: true,
     };
   });
+  const items = signing instanceof Promise ? await signing : signing;
   const { results, session } = await store.putMany(caller, { keyspace, items }, consistency);
   const failed = results.filter((item) => 'error' in item);
   return { deleted: results.length - failed.length, failed, session };

@@ -16,6 +16,7 @@ import { PI } from '../../causality/dot.ts';
 import { intersect, merge } from '../../causality/version-vector.ts';
 import { contentOf, type Change } from '../../coordinator/write/change.ts';
 import {
+  changeChars,
   documentVersion,
   mergesDocuments,
   withCreation,
@@ -51,6 +52,8 @@ import { findEarlierCreation } from './generated-ids.ts';
 import { firstOutcome } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
 import { isProtectedPut } from './route.ts';
+import { resultOf } from '../../runtime/pauses.ts';
+import type { Steps } from '../../runtime/time-slices.ts';
 
 export type Step =
   | { readonly kind: 'write'; readonly draft: Draft; readonly result: Result }
@@ -385,7 +388,11 @@ function createDraft({ write, change: requested, before, time }: Encounter): Dra
   if (!mergesDocuments(change))
     return { version: contentOf(withKeptExpiry(change, before), time.stamp()), seen: change.seen };
   const isWhole = isLinearizable(write) ? expect !== undefined || !isStrict : replacesCurrent;
-  return createDocumentDraft(before.cell, { change, isWhole }, time);
+  return resultOf({
+    chars: changeChars(before.cell, change),
+    inputs: [createDocumentDraft, before.cell, change, isWhole, time.nowMs],
+    steps: () => createDocumentDraft(before.cell, { change, isWhole }, time),
+  });
 }
 
 /**
@@ -393,17 +400,17 @@ function createDraft({ write, change: requested, before, time }: Encounter): Dra
  * otherwise it changes only what differs from what its writer read. Throws BAD_USER_INPUT if an edit does not fit the
  * document.
  */
-export function createDocumentDraft(
+export function* createDocumentDraft(
   state: Cell,
   { change, isWhole }: { change: DocumentChange; isWhole: boolean },
   { nowMs, stamp }: Time,
-): Draft {
+): Steps<Draft> {
   const nowUs = stamp();
   const lastRound = seenOf(state).context.get(CONSENSUS_ACTOR) ?? 0;
   const dot = { actor: CONSENSUS_ACTOR, counter: Math.max(nowUs, lastRound + 1) };
   const merging = isWhole ? { ...change.merging, isWhole, basis: undefined } : change.merging;
   const mint = { dot, nowUs, nowMs };
-  const { dot: _dot, ...version } = documentVersion(state, { ...change, merging }, mint);
+  const { dot: _dot, ...version } = yield* documentVersion(state, { ...change, merging }, mint);
   const context = merge(change.seen.context, new Map([[dot.actor, dot.counter]]));
   return { version, seen: withCreation({ ...change.seen, context }, merging) };
 }

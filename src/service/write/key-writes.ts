@@ -107,7 +107,8 @@ async function apply(
     ? { ...requested, resolved: { ...requested.resolved, ...raisedTo } }
     : requested;
   deps.confirmer.confirmIfDue(prepared.key, cell);
-  const entry = deps.reader.entry({ keyspace, key: write.key }, cell);
+  const merging = deps.reader.entry({ keyspace, key: write.key }, cell);
+  const entry = merging instanceof Promise ? await merging : merging;
   const { writeId } = prepared.change;
   return {
     result: { entry, writeId, overwritten, receipt: withLevel(keyspace, scope.resolved, receipt) },
@@ -134,7 +135,8 @@ export async function writeIfExpected(
   const written = await deps.cache.invalidateAfter(writing, caller, [args]);
   const { cell, receipt, applied = true } = written;
   deps.confirmer.confirmIfDue(prepared.key, cell);
-  const entry = deps.reader.entry({ keyspace, key: args.key }, cell);
+  const merging = deps.reader.entry({ keyspace, key: args.key }, cell);
+  const entry = merging instanceof Promise ? await merging : merging;
   const { writeId } = prepared.change;
   const after = applied
     ? requests.afterWrite(scope, session, { entry, writeId, receipt })

@@ -8,6 +8,7 @@ import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';
+import { finish } from '../../../src/runtime/time-slices.ts';
 
 /** Replaces methods of the store below the access rules, which lookups and cascades use too. */
 function overriding(methods: (store: Store, world: World) => Partial<Store>): () => Defects {
@@ -24,10 +25,10 @@ function withoutCrossedAttempts(cell: Cell): Cell {
     ),
   );
   const undo = (version: Sibling): Sibling => {
-    const parts = decodeDocument(version).parts.filter(
+    const parts = finish(decodeDocument(version)).parts.filter(
       ({ kind, dot }) => kind !== 'leaf' || !attempts.has(formatDot(dot)),
     );
-    return { ...version, ...encodeDocument({ parts }, version.dot) };
+    return { ...version, ...finish(encodeDocument({ parts }, version.dot)) };
   };
   return { ...cell, siblings: cell.siblings.map(undo) };
 }

@@ -7,6 +7,7 @@ import { formatOptionalTime, updatedAtOf } from '../../resolvers/timestamps.ts';
 import { toValues, type ModelRecord } from '../record.ts';
 import { apiShapeOf, memberName } from '../../../models/aliases.ts';
 import type { Values } from './decode-values.ts';
+import { withPauses } from '../../../runtime/pauses.ts';
 
 export type FieldResolvers = Readonly<
   Record<string, { readonly resolve: (...inputs: never[]) => unknown }>
@@ -36,8 +37,8 @@ export function renamedFieldResolvers(fields: readonly Field[]): FieldResolvers 
 const entryResolvers = {
   revision: sourceOnly(({ entry }: ModelRecord) => revisionOf(entry.cell)),
   context: withoutInfo(({ entry }: ModelRecord, _args: unknown, context: RequestContext) => {
-    const { store, principal } = requestContextOf(context);
-    return store.contextOf(entry, principal);
+    const { store, principal, clock } = requestContextOf(context);
+    return withPauses(clock, () => store.contextOf(entry, principal));
   }),
   updatedAt: sourceOnly(({ entry }: ModelRecord) => updatedAtOf(entry.cell)),
   expiresAt: sourceOnly(({ entry }: ModelRecord) =>
