@@ -64,3 +64,25 @@ export async function forEachLimited<T>(
   await Promise.all(Array.from({ length: maxRunning }, work));
   if (errors.length > 0) throw errors[0];
 }
+
+/**
+ * Like `forEachLimited`, for tasks that compete for room. One that fails with an error for which `lacksRoom` holds runs
+ * again alone after the others, so that a request cannot fail because of its own concurrency.
+ */
+export async function forEachWithRoom<T>(
+  items: Iterable<T>,
+  maxRunning: number,
+  task: (item: T) => Promise<unknown>,
+  lacksRoom: (error: unknown) => boolean,
+): Promise<void> {
+  const postponed: T[] = [];
+  await forEachLimited(items, maxRunning, async (item) => {
+    try {
+      await task(item);
+    } catch (error) {
+      if (maxRunning === 1 || !lacksRoom(error)) throw error;
+      postponed.push(item);
+    }
+  });
+  for (const item of postponed) await task(item);
+}

@@ -1,8 +1,8 @@
 import type { Verdict } from '../../rules/decide.ts';
-import { forEachLimited } from '../../runtime/limiter.ts';
+import { forEachWithRoom } from '../../runtime/limiter.ts';
 import { joinTokens } from '../../service/join-tokens.ts';
 import { policies } from '../../service/policies.ts';
-import { minConcurrentPages } from '../../service/read/find.ts';
+import { isOverloaded, minConcurrentPages } from '../../service/read/find.ts';
 import { checkCount, checkPage } from '../../service/request/validation.ts';
 import type {
   ConsistencyOptions,
@@ -108,15 +108,8 @@ export async function findEachVisible(
       own.releaseLookups();
     }
   };
-  // A query whose lookups find no memory beside those of the others runs again alone.
-  const postponed: Parameters<typeof run>[0][] = [];
-  await forEachLimited(queries.entries(), minConcurrentPages, (query) =>
-    run(query).catch((error: unknown) => {
-      if (!(error instanceof LookupLimitError)) throw error;
-      postponed.push(query);
-    }),
-  );
-  for (const query of postponed) await run(query);
+  const lacksRoom = (error: unknown) => error instanceof LookupLimitError || isOverloaded(error);
+  await forEachWithRoom(queries.entries(), minConcurrentPages, run, lacksRoom);
   const sessions = pages.map(({ session }) => session);
   const session = (await joinTokens(store, request.caller, sessions)) ?? options.session ?? '';
   return { pages, session };

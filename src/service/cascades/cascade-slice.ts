@@ -1,5 +1,6 @@
 /** One bounded step of a cascade. Every write is conditional, so a step is safe to repeat, also concurrently. */
 import { StoreError } from '../../errors.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Entry, Page } from '../store.ts';
 import { isFull, type Backlog, type Progress, type Task } from './backlog.ts';
@@ -25,13 +26,26 @@ const maxChildren = 250;
 const maxConcurrentWrites = 32;
 const writeOptions = { level: 'LINEARIZABLE', timeoutMs: cascadeTimeoutMs } as const;
 
+/** Returns the limits of a slice. No request pays for its memory, so they are lower if large children could fill the heap. */
+export function sliceSizeOf(
+  { maxValueBytes }: Pick<Link['child'], 'maxValueBytes'>,
+  shareBytes = heapShareBytes(),
+) {
+  const children = Math.min(maxChildren, Math.ceil(shareBytes / 4 / maxValueBytes));
+  const writes = Math.ceil((maxConcurrentWrites * children) / maxChildren);
+  return { children, writes, tasks: Math.min(maxTasks, children) };
+}
+
 /** Throws the errors of the store. The backlog then stays as it was. */
 export async function runCascadeSlice(
   deps: CascadeDeps,
   link: Link,
   backlog: Backlog,
 ): Promise<Progress> {
-  const tasks = Object.groupBy(backlog.tasks.slice(0, maxTasks), ({ kind }) => kind);
+  const tasks = Object.groupBy(
+    backlog.tasks.slice(0, sliceSizeOf(link.child).tasks),
+    ({ kind }) => kind,
+  );
   const restored = tasks.MOVED ? await restoreMoved(deps, link, tasks.MOVED) : [];
   const { attempts, processed } = await followParents(deps, link, tasks.DELETED ?? []);
   const scanned =
@@ -55,7 +69,8 @@ export async function followParents(
     tasks.map(({ key }) => key),
   );
   const parents = tasks.filter(({ key }) => suspected.includes(key));
-  const first = Math.ceil(maxChildren / parents.length);
+  const size = sliceSizeOf(link.child);
+  const first = Math.ceil(size.children / parents.length);
   const pages = parents.length > 0 ? await readChildren(deps, link, { parents, first }) : [];
   const pageOf = new Map(parents.map(({ key }, at) => [key, pages[at]]));
   const deleted = await confirmDeleted(
@@ -70,7 +85,7 @@ export async function followParents(
   );
   const unfinished = new Set<string>();
   let processed = 0;
-  await forEachLimited(children, maxConcurrentWrites, async ({ entry, parent }) => {
+  await forEachLimited(children, size.writes, async ({ entry, parent }) => {
     const outcome = await attempt(deps, link, link.action, writeChild(deps, link, entry, parent));
     if (outcome === 'written') processed += 1;
     if (outcome === 'changed') unfinished.add(parent);
@@ -123,7 +138,7 @@ async function restoreMoved(
   const batch = { keyspace, keys: tasks.map(({ key }) => key) };
   const { entries } = await store.getMany(caller, batch, readOptions(link.child, 'QUORUM'));
   const unfinished = new Set<string>();
-  await forEachLimited(entries, maxConcurrentWrites, async (entry) => {
+  await forEachLimited(entries, sliceSizeOf(link.child).writes, async (entry) => {
     const moved = withPauses(coordinator.clock, () => movedRecord(entry));
     const { value, expiresAtMs } = (moved instanceof Promise ? await moved : moved) ?? {};
     const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);

@@ -8,7 +8,7 @@ import { StoreError } from '../../errors.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
 import { contains, select, selectSkipped, type Selection } from '../../indexing/selection.ts';
 import { skippedTerm, termAt } from '../../indexing/terms.ts';
-import { forEachLimited } from '../../runtime/limiter.ts';
+import { forEachWithRoom } from '../../runtime/limiter.ts';
 import type { Rows } from '../cache/bare-keys.ts';
 import { asFresh } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
@@ -101,13 +101,19 @@ export async function findEach(
   const read = await startIndexRead(deps, scope, index, options);
   const pages: Page[] = [];
   const maxRunning = concurrentPages(coordinator.pageBytes / scope.keyspace.maxValueBytes, queries);
-  await forEachLimited(queries.entries(), maxRunning, async ([at, query]) => {
+  const run = async ([at, query]: [number, IndexQuery]): Promise<void> => {
     if (options.isAbandoned?.()) throw abandonedError();
     pages[at] = await readQuery(deps, read, query, options);
-  });
+  };
+  await forEachWithRoom(queries.entries(), maxRunning, run, isOverloaded);
   for (const { receipt } of pages) requests.record(scope, receipt);
   const session = await requests.fitSession(scope, sessionAfter(read, pages));
   return requests.finish(scope, session, { pages });
+}
+
+/** On a small heap, the pages of one request can exceed a replica's limit on calls in flight. */
+export function isOverloaded(error: unknown): boolean {
+  return error instanceof StoreError && error.code === 'OVERLOADED';
 }
 
 /** The number of full pages that one request may have in flight. */
