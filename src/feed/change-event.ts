@@ -60,8 +60,11 @@ export interface ChangesArguments {
   readonly snapshot?: boolean | null | undefined;
   /** ONE, LOCAL_QUORUM, QUORUM, EACH_QUORUM or ALL. Defaults to the weakest that is allowed. */
   readonly consistency?: LevelName | null | undefined;
-  /** For access rules and filters: also reports each selected state that is skipped, after the state that replaced it. */
-  readonly reportsSkipped?: boolean;
+  /**
+   * For access rules and filters: also reports each selected state that is skipped, after the state that replaced it.
+   * With 'once', a state is not reported again when a slower replica reaches it.
+   */
+  readonly reportsSkipped?: boolean | 'once';
   /** The levels that the caller's quota allows. Default: all. */
   readonly allowedLevels?: readonly LevelName[] | undefined;
 }

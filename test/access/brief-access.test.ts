@@ -87,3 +87,76 @@ test.each([
 ])('%s hears nothing of the brief memberships of others', async (_title, setting, steps) => {
   expect(await afterSteps(setting, steps)).toEqual(['']);
 });
+
+describe('access that only a merge of concurrent writes grants', () => {
+  const both = (value) => `size(${value}) == 3`;
+  const onRow = { when: both('value'), keyspace: 'app', key: 't' };
+  const onLookup = { when: both("get('docs', value.kind)"), keyspace: 'docs', key: 'task' };
+
+  /**
+   * Two replicas get a write and then its successor, and the third gets a concurrent one. A read can merge the first
+   * and the concurrent write, although no replica ever stores that state. Returns what Ada heard.
+   */
+  async function afterMerge(
+    { when, keyspace, key },
+    { args = {}, isOld = false, last = { shared: 1 } },
+  ) {
+    let heard;
+    const body = async ({ world, here }) => {
+      await world.createKeyspace('t', 'docs', { conflicts: 'MERGE' });
+      await here.index('byKind', ['/kind']);
+      if (keyspace === 'docs') await here.put(admin, 't', { kind: 'task' });
+      const { cluster, directory, deps } = world.gateways[1].assembled;
+      const found = await directory.reload('t', keyspace);
+      const { ref, targets, convergence } = cluster.placeKey(found, key);
+      const written = (actor, members, past = new Map()) => {
+        const counter = deps.hybridClock.tick();
+        const value = JSON.stringify({ kind: 'task', ...members });
+        const version = {
+          dot: { actor, counter },
+          writeId: `w${counter}`,
+          writtenAtUs: counter,
+          value,
+        };
+        return { siblings: [{ ...version, past }], context: new Map([...past, [actor, counter]]) };
+      };
+      const store = async (places, next) => {
+        for (const { replica } of places.map((place) => targets[place])) {
+          const options = { deadlineMs: deps.clock.monotonicMs() + 1_000 };
+          const { digest } = await replica.read(ref, options);
+          await replica.swap(ref, { expected: digest, next }, options);
+        }
+        await world.sleep(50);
+      };
+      const created = written('one', {});
+      await store([0, 1, 2], created);
+      let first = written('one', { open: 1 }, created.context);
+      if (isOld) await store([0, 1], first);
+      await world.sleep(70_000);
+      const take = await follow(here, ada, args);
+      await world.sleep(5_000);
+      if (!isOld) await store([0, 1], (first = written('one', { open: 1 }, created.context)));
+      const successor = written('one', {}, first.context);
+      const concurrent = written('two', last, created.context);
+      await store([0], successor);
+      await store([2], concurrent);
+      await store([0, 1, 2], convergence.join(successor, concurrent));
+      await world.sleep(3_000);
+      heard = [...new Set(take())].join();
+    };
+    await withAccess(body, { rules: rulesOf(when), conflicts: 'MERGE' });
+    return heard;
+  }
+  const query = { index: 'byKind', equal: ['"task"'] };
+
+  test.each([
+    ['a lookup', onLookup, {}, 'gap'],
+    ['a row of a range', onRow, {}, 'gap'],
+    ['a named key', onRow, { keys: ['t'] }, 'gap'],
+    ['a row of a query', onRow, query, 'left t'],
+  ])('is noticed for %s', async (_title, rule, args, event) => {
+    expect(await afterMerge(rule, { args })).toBe(event);
+    expect(await afterMerge(rule, { args, isOld: true })).toMatch(/gap|left t/);
+    expect(await afterMerge(rule, { args, last: {} })).toBe('');
+  });
+});

@@ -38,6 +38,7 @@ interface Source {
   readonly extent: KeyBounds;
   /** The cursor of its opening bookmark. */
   readonly start: string;
+  readonly reportsSkipped: boolean;
 }
 
 /** The source has the real queue. This one holds a few checked events, and has room for a gap after them. */
@@ -79,7 +80,7 @@ async function subscribeToView(
   // The cursor of another view may be bound to another extent.
   const isSameView = resumed?.viewId === view.id && !view.hidesMatches;
   const after = resumed?.viewId === undefined || isSameView ? resumed?.cursor : undefined;
-  const source = await openSource(deps, caller, { args: { ...args, after }, extent });
+  const source = await openSource(deps, caller, { args: { ...args, after }, extent, view });
   const subscription = new UserSubscription(deps, { caller, args, view, source, watched });
   const needsGap = resumed !== undefined && !(view.isDecided && resumed.viewId === view.id);
   await subscription.start(needsGap);
@@ -89,15 +90,16 @@ async function subscribeToView(
 async function openSource(
   { feed }: SubscriptionDeps,
   caller: Caller,
-  { args, extent }: { args: ChangesArguments; extent: KeyBounds },
+  { args, extent, view }: { args: ChangesArguments; extent: KeyBounds; view: View },
 ): Promise<Source> {
   const isRange = (args.key ?? args.keys ?? args.index ?? undefined) === undefined;
-  const narrowed = isRange
-    ? { ...args, ...extent, prefix: undefined }
-    : { ...args, reportsSkipped: typeof args.index === 'string' || args.reportsSkipped === true };
-  const events = await feed.subscribe(caller, narrowed);
+  const narrowed = isRange ? { ...args, ...extent, prefix: undefined } : args;
+  const hasDepartures = typeof args.index === 'string' || args.reportsSkipped === true;
+  const reportsSkipped = hasDepartures || (!view.isDecided && 'once');
+  const events = await feed.subscribe(caller, { ...narrowed, reportsSkipped });
   const first = await events.next();
-  return { events, extent, start: first.done === true ? '' : first.value.cursor };
+  const start = first.done === true ? '' : first.value.cursor;
+  return { events, extent, start, reportsSkipped: reportsSkipped !== false };
 }
 
 interface Opened {
@@ -230,8 +232,11 @@ class UserSubscription implements Watcher {
     const visibility = await (skipped
       ? view.classifySkipped(skipped)
       : view.classifyDeparture(key));
-    this.#pushDeparture(event, visibility);
-    if (!skipped || !this.#opened.args.reportsSkipped || !(await view.shows(skipped))) return;
+    // Only a query or a filter has an event for a departure. Any other client reads again.
+    const { args, watched } = this.#opened;
+    const needsGap = visibility === 'LEFT' && watched.kind !== 'index' && !args.reportsSkipped;
+    this.#pushDeparture(event, needsGap ? 'UNKNOWN' : visibility);
+    if (!skipped || !args.reportsSkipped || !(await view.shows(skipped))) return;
     const visible = this.#visiblePart(skipped);
     this.#push({ __typename: 'EntryLeft', cursor: this.#userCursor(), key, skipped: visible });
   }
@@ -298,8 +303,10 @@ class UserSubscription implements Watcher {
     // A view without keys keeps the old source, so that the client still gets bookmarks.
     const { extent = this.#source.extent } = view;
     const isMoved =
-      extent.from !== this.#source.extent.from || extent.to !== this.#source.extent.to;
-    if (isMoved) await this.#replaceSource(extent);
+      extent.from !== this.#source.extent.from ||
+      extent.to !== this.#source.extent.to ||
+      !(view.isDecided || this.#source.reportsSkipped);
+    if (isMoved) await this.#replaceSource(extent, view);
     await view.seed();
     this.#adopt(view);
     if (isMoved) this.#cursor = this.#source.start;
@@ -319,10 +326,13 @@ class UserSubscription implements Watcher {
     if (view.isEvicted) view.onEvicted();
   }
 
-  async #replaceSource(extent: KeyBounds): Promise<void> {
+  async #replaceSource(extent: KeyBounds, view: View): Promise<void> {
     const { caller, args: original } = this.#opened;
     const args = { ...original, after: undefined, snapshot: this.#isInSnapshot };
-    const [old, source] = [this.#source, await openSource(this.#deps, caller, { args, extent })];
+    const [old, source] = [
+      this.#source,
+      await openSource(this.#deps, caller, { args, extent, view }),
+    ];
     this.#source = source;
     void old.events.return?.();
     if (this.queue.closed) this.#close();

@@ -10,7 +10,8 @@ import { revealsDuplicate } from './duplicate-attempts.ts';
 import { expiryStateOf } from './expiry.ts';
 import { EvictedKeys } from './evicted-keys.ts';
 import { cellsOf, charsOf, createKeyState, markIfExpired, type KeyState } from './key-state.ts';
-import { newestDotOf, newestTimeUs, storedAtUs } from './newest.ts';
+import type { MergeHistory } from './merge-history.ts';
+import { clockSlackUs, newestDotOf, newestTimeUs, storedAtUs } from './newest.ts';
 
 export interface SeenKeysOptions {
   /** The join of the keyspace's conflict policy. */
@@ -25,6 +26,8 @@ export interface SeenKeysOptions {
   readonly isMoving?: (key: string) => boolean;
   /** Evicts all keys if the gateway needs their memory. */
   readonly memory?: FeedMemory;
+  /** Set if skipped states are reported. It is cleared and closed with the keys. */
+  readonly history?: MergeHistory | undefined;
   readonly maxKeys: number;
   /** The limit on cached values across all keys, in UTF-16 code units. */
   readonly maxChars: number;
@@ -96,6 +99,12 @@ export class SeenKeys {
     return this.#options.need !== undefined;
   }
 
+  /** See `MergeHistory.add`. Call it for every report, if skipped states are reported. */
+  statesAddedBy(replica: string, key: string, cell: Cell): readonly Cell[] | undefined {
+    const { history } = this.#options;
+    return history ? history.add(replica, key, cell, this.lastEmitted(key)) : [cell];
+  }
+
   get size(): number {
     return this.#records.size;
   }
@@ -116,6 +125,7 @@ export class SeenKeys {
   clear(nowUs: number): number {
     for (const record of this.#records.values()) this.#holding?.remove(cellsOf(record));
     this.#records.clear();
+    this.#options.history?.clear(nowUs + clockSlackUs);
     this.#evictedKeys = new EvictedKeys();
     this.#chars = 0;
     this.raiseHorizon(Math.max(this.#newestUs, nowUs));
@@ -125,6 +135,7 @@ export class SeenKeys {
   /** Frees the memory. The caller must emit nothing more. */
   close(): void {
     this.#holding?.close();
+    this.#options.history?.close();
     this.#records.clear();
     this.#chars = 0;
   }

@@ -61,7 +61,7 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly selector: Selector;
   readonly seen: SeenKeys;
   /** See `ChangesArguments.reportsSkipped`. */
-  readonly reportsSkipped?: boolean | undefined;
+  readonly reportsSkipped?: boolean | 'once' | undefined;
   readonly limits: SubscriptionLimits;
   /** Called when the client consumes the message. */
   /** `seenMs` is when the message was queued, in monotonic time. */

@@ -29,6 +29,8 @@ import { createLookup } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
 import { readSnapshot } from './snapshot.ts';
 import { newestTimeUs } from '../dedup/newest.ts';
+import { MergeHistory } from '../dedup/merge-history.ts';
+import { clockSlackUs } from '../dedup/newest.ts';
 import { SeenKeys } from '../dedup/seen-keys.ts';
 import {
   cursorBinding,
@@ -112,17 +114,23 @@ export function createSubscription(
 
 function createSeen(
   { deps, settings, memory }: SharedFeedState,
-  { keyspace, level, latest }: Parts,
+  { keyspace, level, latest, args, common }: Parts,
   ignoreBeforeUs: number,
 ): SeenKeys {
+  const { join, isLww } = policies[keyspace.conflicts];
+  const holders = (key: string) => deps.replicasOf(latest(), key);
+  const sinceUs = 1000 * (common.after ? common.subscribedAtMs : deps.clock.nowMs()) + clockSlackUs;
   return new SeenKeys({
-    join: policies[keyspace.conflicts].join,
+    join,
+    history: args.reportsSkipped
+      ? new MergeHistory({ join, isLww, holders, sinceUs, memory })
+      : undefined,
     // The replication factor can change, and the topology may show that before the directory does.
     need:
       level === 'ONE'
         ? undefined
-        : (holders) => levels[level].readNeed(Math.min(latest().replicationFactor, holders)),
-    holders: (key) => deps.replicasOf(latest(), key),
+        : (count) => levels[level].readNeed(Math.min(latest().replicationFactor, count)),
+    holders,
     groups: confirmingGroups(deps, latest, level),
     isMoving: (key) => deps.isMoving?.(latest(), key) === true,
     memory,

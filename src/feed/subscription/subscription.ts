@@ -267,10 +267,14 @@ export class Subscription<T> implements Subscriber {
   }
 
   #emitSkipped({ replica, change }: FeedStep & { kind: 'change' }): void {
-    const { seen, limits } = this.#options;
-    const { key, cell, isLock } = change;
+    const { seen, limits, reportsSkipped } = this.#options;
+    const { key, isLock } = change;
+    const cell = withoutIntent(change.cell);
+    const added = isLock ? [] : seen.statesAddedBy(replica, key, cell);
+    if (!added) return this.#emitGap('unread');
     const skipped = (this.#skipped ??= new SkippedStates(seen));
-    if (!isLock) skipped.add(key, withoutIntent(cell));
+    if (!isLock && reportsSkipped !== 'once') skipped.add(key, cell);
+    for (const state of added) skipped.add(key, state);
     skipped.settle(key, seen.lastEmitted(key));
     for (const update of skipped.take()) this.#emit({ ...update, cursor: this.#cursor(replica) });
     if (skipped.size > limits.queueChars) this.#emitGap('unread');
