@@ -21,6 +21,7 @@ import { IndexScanLimit } from './index-scan-limit.ts';
 import { UnfilteredReads } from './unfiltered-reads.ts';
 import { fillPage, minFilteredBatchSize, toConnection } from './visible-page.ts';
 import { withSessionAfterFilter } from './visible-session.ts';
+import { readWholePage, readWholePages } from './whole-page.ts';
 
 /**
  * Reads a page of the index entries that the user may see. Unlike a range, it also scans keys that their name alone
@@ -46,7 +47,7 @@ export async function findVisible(
   checkVisibleIndex(request.keyspace, args.index);
   if (planned === 'EVERY_KEY')
     return request.confirmRead(
-      deps.store.scan(request.call(options), args),
+      readWholePage(request, args, options),
       () => allowsEveryKey(readableKeys(request)),
       () => findVisible(request, args, options),
     );
@@ -96,7 +97,7 @@ export async function findEachVisible(
   // This request has read no lookups, so a rule that needs one that is not cached leaves the decision to each query.
   const isAllowed = () => allowsEveryKey(readableKeys(request));
   if (isAllowed())
-    return request.confirmRead(store.scan(request.call(options), args), isAllowed, () =>
+    return request.confirmRead(readWholePages(request, args, options), isAllowed, () =>
       findEachVisible(request, args, options),
     );
   const pages: RangeResult[] = [];

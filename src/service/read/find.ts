@@ -2,7 +2,7 @@ import type { Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import type { Deps } from '../../coordinator/deps.ts';
 import { find as findPage, type FindOptions, type FoundPage } from '../../coordinator/find/find.ts';
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { countEntries } from '../records/shown-size.ts';
 import type { ResolveIntent } from '../../coordinator/range/resolve-intents.ts';
 import { StoreError } from '../../errors.ts';
 import type { SkipReason } from '../../indexing/encoding.ts';
@@ -177,7 +177,7 @@ async function readQuery(
   );
   for (const { entry, position } of merging instanceof Promise ? await merging : merging) {
     if (!stillMatches(selection, entry, query)) continue;
-    if (!omitValues) options.responseSize?.add(valueBytes(entry.cell));
+    if (!omitValues) countEntries(options.responseSize, entry);
     edges.push(new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer));
   }
   const result = {

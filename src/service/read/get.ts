@@ -1,5 +1,5 @@
 import type { Deps } from '../../coordinator/deps.ts';
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { countEntries } from '../records/shown-size.ts';
 import { combineReceipts, emptyReceipt } from '../../coordinator/receipt.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { freshPlan } from '../cache/bound.ts';
@@ -49,7 +49,7 @@ export async function get(
   checkKey(key);
   const { keyspace, resolved, session } = scope;
   const { entry, receipt } = await cachedReader.read({ keyspace, key }, { ...resolved, session });
-  if (!options.omitValues) options.responseSize?.add(valueBytes(entry.cell));
+  if (!options.omitValues) countEntries(options.responseSize, entry);
   const after = sessions.afterRead(session, entry, { ...resolved, receipt });
   const next = requests.fitSession(scope, after, entry);
   return requests.finish(scope, next instanceof Promise ? await next : next, {
@@ -174,7 +174,7 @@ async function getBatch(
 
 function countResponseBytes(found: EntryResult, options: ConsistencyOptions): EntryResult | Error {
   try {
-    if (!options.omitValues) options.responseSize?.add(valueBytes(found.entry.cell));
+    if (!options.omitValues) countEntries(options.responseSize, found.entry);
     return found;
   } catch (error) {
     return toError(error);

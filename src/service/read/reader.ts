@@ -1,6 +1,6 @@
 import { emptyCell, intentOf, type Cell, type UnlistedQuorum } from '../../causality/cell.ts';
 import type { Deps } from '../../coordinator/deps.ts';
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { countEntries } from '../records/shown-size.ts';
 import { writeBackPlan, type Plan } from '../../coordinator/plan.ts';
 import { readMany } from '../../coordinator/read/read-many.ts';
 import { read, readIf, type ReadResult } from '../../coordinator/read/read.ts';
@@ -110,7 +110,7 @@ export class Reader {
       for (const result of await this.#readBatch(keyspace, batch, readOptions)) {
         const { entry, receipt } = result;
         found.set(entry.key, omitValues ? { entry: withoutValues(entry), receipt } : result);
-        if (!omitValues) responseSize?.add(valueBytes(entry.cell));
+        if (!omitValues) countEntries(responseSize, entry);
       }
       if (omitValues) discardReads();
     }

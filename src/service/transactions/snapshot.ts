@@ -1,5 +1,5 @@
 import { visibleVersions, type Cell } from '../../causality/cell.ts';
-import { valueBytes } from '../../coordinator/range/page-fill.ts';
+import { countEntries } from '../records/shown-size.ts';
 import { combineReceipts, type Receipt } from '../../coordinator/receipt.ts';
 import { badInput } from '../../errors.ts';
 import { toEntry } from '../entry.ts';
@@ -65,7 +65,7 @@ export async function snapshot(
   const cells = args.keys.flatMap((ref) => {
     const found = pass.get(nameOf(ref, 'keys'));
     if (!found) return [];
-    meter?.add(valueBytes(found.cell));
+    countEntries(meter, { keyspace: scope.of(ref.keyspace).keyspace, cell: found.cell });
     return { ...found, ref };
   });
   const merging = mapWithPauses(deps.coordinator.clock, cells, ({ ref, cell, receipt }) => ({
@@ -85,15 +85,17 @@ export async function snapshot(
 /** Counts values as they arrive. The passes and the result have the same keys, so only the largest of them counts. */
 function passMeters({ responseSize, omitValues }: Call['options']): SnapshotScope['meterPass'] {
   if (!responseSize || omitValues) return () => undefined;
-  let paid = 0;
+  let [paid, hiddenPaid] = [0, 0];
   return () => {
-    let total = 0;
+    let [total, hiddenTotal] = [0, 0];
     return {
-      add(bytes) {
+      isForUser: responseSize.isForUser,
+      add(bytes, hiddenBytes = 0) {
         total += bytes;
-        if (total <= paid) return;
-        responseSize.add(total - paid);
-        paid = total;
+        hiddenTotal += hiddenBytes;
+        if (total <= paid && hiddenTotal <= hiddenPaid) return;
+        responseSize.add(Math.max(0, total - paid), Math.max(0, hiddenTotal - hiddenPaid));
+        [paid, hiddenPaid] = [Math.max(paid, total), Math.max(hiddenPaid, hiddenTotal)];
       },
     };
   };
