@@ -111,17 +111,29 @@ export function* parseOrdered(json: string): Steps<Ordered> {
     if (parent && (token === ']' || token === '}')) {
       open.pop();
       if (open.length === 0) return parent;
-    } else if (parent instanceof Map && name === undefined)
-      name = token.includes('\\') ? (JSON.parse(token) as string) : token.slice(1, -1);
+    } else if (parent instanceof Map && name === undefined) name = unquote(token);
     else {
-      const value = token === '[' ? [] : token === '{' ? new Map<string, Ordered>() : token;
-      if (parent instanceof Map) parent.set(name ?? '', value);
-      else parent?.push(value);
+      const value = startOf(token);
+      if (parent) addTo(parent, value, name);
       name = undefined;
       if (typeof value !== 'string') open.push(value);
       else if (!parent) return value;
     }
   }
+}
+
+function addTo(parent: Exclude<Ordered, string>, value: Ordered, name = ''): void {
+  if (parent instanceof Map) parent.set(name, value);
+  else parent.push(value);
+}
+
+function unquote(text: string): string {
+  return text.includes('\\') ? (JSON.parse(text) as string) : text.slice(1, -1);
+}
+
+function startOf(token: string): Ordered {
+  if (token === '[') return [];
+  return token === '{' ? new Map<string, Ordered>() : token;
 }
 
 function* toTree(value: Ordered): Steps<JsonTree> {

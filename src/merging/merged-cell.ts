@@ -66,8 +66,7 @@ export function mergedVersions(
   const lifetime = lifetimeOf(versions, cell.outcomes);
   if (!newest || isDeletedOrExpired(versions, lifetime, nowMs)) return [];
   const isMerged = !second && !(newest.parts?.hasLost && maxLosers > 0) && !hasInexactLists(newest);
-  // The first run describes the root, and is negative unless one leaf wrote it.
-  const mayLackRoot = isRecord && (second !== undefined || (newest.parts?.runs[0]?.[0] ?? 0) < 0);
+  const mayLackRoot = isRecord && (second !== undefined || !hasPlainRoot(newest));
   if (isMerged && !mayLackRoot) return versions;
   return resultOf({
     chars: documentChars(cell),
@@ -90,6 +89,11 @@ export function mergedVersions(
       return all;
     },
   });
+}
+
+/** The first run describes the root, and is negative unless one leaf wrote it. */
+function hasPlainRoot({ parts }: Sibling): boolean {
+  return (parts?.runs[0]?.[0] ?? 0) >= 0;
 }
 
 /** Returns no nodes, so that their memory is free before the next step. */

@@ -52,14 +52,18 @@ export function* viewOf(parts: readonly Part[], preferred?: Dot): Steps<View> {
       undefined,
     );
   const asLeaf = { members: noMembers, latestOf };
-  function* buildNode({ at, parts: partsHere, children }: Branch): Steps<Node | undefined> {
+  function* buildMembers(children: Branch[]): Steps<readonly Node[]> {
     const members: Node[] = [];
-    for (const child of children ? yield* sortInSteps(children, byName) : []) {
+    for (const child of yield* sortInSteps(children, byName)) {
       const leaf = child.children ? undefined : plainNode(child.at, child.parts, asLeaf);
       const member = leaf ?? (yield* buildNode(child));
       if (member) members.push(member);
       if (isStepOver(child.parts.length + 1)) yield;
     }
+    return members;
+  }
+  function* buildNode({ at, parts: partsHere, children }: Branch): Steps<Node | undefined> {
+    const members = children ? yield* buildMembers(children) : noMembers;
     const plain = plainNode(at, partsHere, { members, latestOf });
     if (plain) return plain;
     const claims = new Map<Kind, Dot>();

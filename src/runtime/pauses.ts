@@ -172,15 +172,15 @@ function runAs<Result>(attempt: Attempt | undefined, work: () => Result): Result
   }
 }
 
-const lanes = new WeakMap<SliceClock, Limiter[]>();
+const lanes = new WeakMap<SliceClock, { small?: Limiter; large?: Limiter }>();
 
 /**
  * A paused computation holds many times the memory of its input, so only one runs at a time. Small inputs have their
  * own lane, so that they do not wait for the largest. Admission limits the number of requests that can wait here.
  */
 function laneOf(clock: SliceClock, chars: number): Limiter {
-  const all = lanes.get(clock) ?? [];
+  const all = lanes.get(clock) ?? {};
   lanes.set(clock, all);
-  const lane = chars > 16 * maxCharsPerStep ? 1 : 0;
+  const lane = chars > 16 * maxCharsPerStep ? 'large' : 'small';
   return (all[lane] ??= new Limiter({ maxRunning: 1, maxQueued: Infinity }));
 }

@@ -52,8 +52,8 @@ test.each([
   expect(Object.keys(JSON.parse(entry.live[0].value))).toHaveLength(1 + 2 * 4);
 });
 
-/** Starts an update whose merge takes 2.5 times the time limit of a replica, and moves the clock by itself. */
-async function startLongMerge(timeoutMs) {
+/** Prepares an update whose merge takes 2.5 times the time limit of a replica, and moves the clock by itself. */
+async function prepareLongMerge(timeoutMs) {
   const bench = new Bench();
   const keyspace = await bench.keyspace('docs', { conflicts: 'MERGE' });
   const { place } = DocumentEditor.prototype;
@@ -65,20 +65,27 @@ async function startLongMerge(timeoutMs) {
   const value = JSON.stringify('x'.repeat(10_000));
   const changes = [...'abcde'].map((name) => ({ kind: 'set', path: `/${name}`, value }));
   const request = { keyspace: 'docs', key: 'k', changes };
-  const updating = bench.store.update(me, request, { level: 'ALL', timeoutMs });
+  const update = () => bench.store.update(me, request, { level: 'ALL', timeoutMs });
   const versions = () => bench.replicas.map((one) => bench.values(one, keyspace, 'k').length);
-  return { bench, updating, versions, edits: spy.mock.calls };
+  return { bench, update, versions, edits: spy.mock.calls };
 }
 
 test('a merge that outlasts the time limit of a replica runs once and is stored', async () => {
-  const { updating, versions, edits } = await startLongMerge(10_000);
-  await updating;
+  const { update, versions, edits } = await prepareLongMerge(10_000);
+  await update();
   expect([versions(), edits.length]).toEqual([[1, 1, 1], 5]);
 });
 
 test('a merge that outlasts the request writes nothing, and the error says so', async () => {
-  const { bench, updating, versions } = await startLongMerge(1.5 * mintMs);
-  expect(await rejectionOf(updating)).toMatchObject({ code: 'OVERLOADED', outcome: 'NONE' });
+  const { bench, update, versions } = await prepareLongMerge(1.5 * mintMs);
+  expect(await rejectionOf(update())).toMatchObject({ code: 'OVERLOADED', outcome: 'NONE' });
   await bench.quiet();
   expect(versions()).toEqual([0, 0, 0]);
+});
+
+test('writes that wait for long merges of their key are each merged once', async () => {
+  const { update, edits } = await prepareLongMerge(30_000);
+  const writers = 6;
+  await Promise.all(Array.from({ length: writers }, update));
+  expect(edits.length / 5).toBe(writers);
 });

@@ -6,7 +6,7 @@ import type { Deps } from '../deps.ts';
 import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
 import type { Change } from './change.ts';
 import { recoveredMint, type Minted } from './minted.ts';
-import type { MintDeadlines } from './minter.ts';
+import type { MintDeadlines } from './mint-deadlines.ts';
 
 interface MintAttempt {
   readonly target: Target;

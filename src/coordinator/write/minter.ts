@@ -15,16 +15,7 @@ import { SlotMap } from '../../runtime/slots.ts';
 import { smallCacheBytes } from '../../runtime/heap.ts';
 import { resultOf, withPauses } from '../../runtime/pauses.ts';
 import { finish, inSlice } from '../../runtime/time-slices.ts';
-
-/** The change may not take effect after `applyByMs`. The caller stops waiting at `deadlineMs`. */
-export interface MintDeadlines {
-  applyByMs: number;
-  readonly deadlineMs: number;
-  /** While the caller keeps this set, the minter postpones `applyByMs` by the time that it spends on a merge. */
-  mayPostpone?: boolean;
-  /** Set during such a merge. No swap is in flight, and none follows if the caller clears `mayPostpone`. */
-  isMerging?: boolean;
-}
+import { Postponement, type MintDeadlines } from './mint-deadlines.ts';
 
 interface PendingMint {
   readonly deadlines: MintDeadlines;
@@ -46,9 +37,12 @@ interface MintQueue {
   waiting: PendingMint[];
   /** The in-flight swap cannot take effect after this time. */
   busyUntilMs: number;
+  /** The latest wait for a merge. It ends before the next group starts. */
+  postponement?: Postponement;
 }
 
 const maxGroupSize = 100;
+const recheckMs = 50;
 const maxDocumentCharsPerSwap = 200_000;
 /** At most about 15,000 small cells, or a minute or two of writes. */
 const cacheBytes = smallCacheBytes();
@@ -95,8 +89,11 @@ export class Minter {
   /** Queues a change behind the in-flight swap, and rejects it if it is still queued at its `applyByMs`. */
   #enqueue(queue: MintQueue, pending: PendingMint): void {
     queue.waiting.push(pending);
-    if (pending.deadlines.applyByMs >= queue.busyUntilMs) return;
-    this.#clock.after(pending.deadlines.applyByMs - this.#clock.monotonicMs(), () => {
+    queue.postponement?.add(pending.deadlines);
+    const { applyByMs } = pending.deadlines;
+    if (applyByMs >= queue.busyUntilMs) return;
+    this.#clock.after(applyByMs - this.#clock.monotonicMs(), () => {
+      if (pending.deadlines.applyByMs > applyByMs) return;
       const isStillWaiting = queue.waiting.includes(pending);
       queue.waiting = queue.waiting.filter((other) => other !== pending);
       if (isStillWaiting) pending.reject(queueTimeout());
@@ -116,8 +113,18 @@ export class Minter {
       });
       // A swap that can no longer take effect must not hold up the next batch.
       await withDeadline(this.#clock, minting, queue.busyUntilMs);
+      if (earliestApplyBy(group) > queue.busyUntilMs) await this.#outlast(group, minting);
+      queue.postponement?.end();
     }
     this.#queues.delete(name);
+  }
+
+  /** Waits for a group whose time has been postponed, and can still move in either direction. */
+  async #outlast(group: readonly PendingMint[], minting: Promise<void>): Promise<void> {
+    const clock = this.#clock;
+    const ended = minting.then(() => true);
+    while (clock.monotonicMs() < earliestApplyBy(group))
+      if (await withDeadline(clock, ended, clock.monotonicMs() + recheckMs)) return;
   }
 
   /** Rejects expired changes, so that they do not shorten the batch's deadline, and returns the rest. */
@@ -148,26 +155,17 @@ export class Minter {
     return merges ? inSlice(clock, () => withPauses(clock, step)) : step();
   }
 
-  /** The replica's time limit excludes the gateway's own work, or a large document could never be written. */
+  /** Keeps the queue waiting too, because its changes would merge a state that this group is about to replace. */
   async #postponing<Result>(
+    queue: MintQueue,
     group: readonly PendingMint[],
     composing: Promise<Result>,
   ): Promise<Result | undefined> {
-    const startMs = this.#clock.monotonicMs();
-    const open = group
-      .filter(({ deadlines }) => deadlines.mayPostpone)
-      .map(({ deadlines }) => ({ deadlines, leftMs: deadlines.applyByMs - startMs }));
-    for (const { deadlines } of open)
-      Object.assign(deadlines, { applyByMs: deadlines.deadlineMs, isMerging: true });
-    const composed = await composing;
-    const nowMs = this.#clock.monotonicMs();
-    for (const { deadlines, leftMs } of open) {
-      const applyByMs = deadlines.mayPostpone
-        ? Math.min(nowMs + leftMs, deadlines.deadlineMs)
-        : nowMs;
-      Object.assign(deadlines, { applyByMs, isMerging: false });
-    }
-    return earliestApplyBy(group) > nowMs ? composed : undefined;
+    queue.postponement?.end();
+    const postponement = (queue.postponement = new Postponement(this.#clock));
+    for (const { deadlines } of [...group, ...queue.waiting]) postponement.add(deadlines);
+    const composed = await composing.finally(() => postponement.end());
+    return earliestApplyBy(group) > this.#clock.monotonicMs() ? composed : undefined;
   }
 
   async #mintGroup(name: string, queue: MintQueue, group: PendingMint[]): Promise<void> {
@@ -181,9 +179,9 @@ export class Minter {
       const { site } = queue;
       const composing = this.#composeInTurn(name, queue, group, current);
       const composed =
-        composing instanceof Promise ? await this.#postponing(group, composing) : composing;
+        composing instanceof Promise ? await this.#postponing(queue, group, composing) : composing;
       if (!composed) break;
-      if (composing instanceof Promise) applyByMs = earliestApplyBy(group);
+      applyByMs = earliestApplyBy(group);
       const { cell, applied, rejected } = composed;
       if (!verified && cell === current.cell && needsRead(group, rejected.length)) {
         // Never reject a write based on a cached cell. Another gateway may have resolved the conflict since.

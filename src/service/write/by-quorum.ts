@@ -95,8 +95,7 @@ async function readAndStore(
   route: Route,
 ): Promise<AppliedWrite | 'undecided'> {
   const { key } = write;
-  const isLookUp = route.readFirst !== undefined && route.readFirst !== 'level';
-  const found = isLookUp ? await lookUp(deps, write, route) : undefined;
+  const found = startsWithLookUp(route) ? await lookUp(deps, write, route) : undefined;
   if (found?.repeated) return { ...found.repeated, isRepeated: true };
   const checking = found && withPauses(deps.clock, () => findEarlierCreation(write, found.cell));
   const earlier = checking instanceof Promise ? await checking : checking;
@@ -110,6 +109,10 @@ async function readAndStore(
   const current = needsState(write) ? await readState(deps, write, majorityCell) : majorityCell;
   const states = { current, majorityCell, found: found?.cell, nowMs };
   return checkAndStore(deps, write, route, states);
+}
+
+function startsWithLookUp({ readFirst }: Route): boolean {
+  return readFirst !== undefined && readFirst !== 'level';
 }
 
 /**
@@ -455,9 +458,7 @@ async function writeDocument(
   },
 ): Promise<WriteResult> {
   const { key, plan, replaced, current } = request;
-  const rebasing = replaced
-    ? withPauses(deps.clock, () => rebaseOn(request.change, replaced))
-    : request.change;
+  const rebasing = withPauses(deps.clock, () => rebaseOn(request.change, replaced));
   let change = rebasing instanceof Promise ? await rebasing : rebasing;
   const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
   const verifiesExpiry = isOnAnyQuorum(key, plan);
@@ -498,8 +499,9 @@ function withKnownState(change: Change, cell: Cell): Change {
   return { ...change, ...extendMerging(change, { found }) };
 }
 
-/** Returns the change as if its writer had just read `cell`. */
-function rebaseOn(change: Change, cell: Cell): Change {
+/** Returns the change as if its writer had just read `cell`, if there is one. */
+function rebaseOn(change: Change, cell: Cell | undefined): Change {
+  if (!cell) return change;
   const seen = seenOf(ordinaryPart(cell));
   const isPut = change.merging?.edits === 'PUT';
   const basis = isPut ? { seen: seenOf(cell).context, ...documentFingerprints(cell) } : undefined;
