@@ -1,5 +1,7 @@
 import { afterEach, expect, test } from '@jest/globals';
+import { documentVersion } from '../../src/coordinator/write/compose-document.ts';
 import { entryResolvers } from '../../src/graphql/resolvers/entries.ts';
+import { finish } from '../../src/runtime/time-slices.ts';
 import { isolate, watch, withIndex } from '../feed/live/support.ts';
 import { caller, follow } from '../feed/simulated.ts';
 
@@ -146,3 +148,34 @@ test('subscribers get the merge of large versions, and only the queries that it 
     },
     { keyspace },
   ));
+
+test('a write may not store more tracked changes than one step can decode', () => {
+  const versionBy = (actor) => {
+    const removal = (_, n) => ({ by: 0, at: '/l', kind: 'gone', text: `${n}`, of: 'old' });
+    const parts = {
+      dots: [[actor, 1]],
+      runs: [[0, 2]],
+      more: Array.from({ length: 100_001 }, removal),
+    };
+    return { dot: { actor, counter: 1 }, writeId: actor, writtenAtUs: 1, value: '{"l":[]}', parts };
+  };
+  const cell = {
+    siblings: ['a', 'b'].map(versionBy),
+    context: new Map([
+      ['a', 1],
+      ['b', 1],
+    ]),
+  };
+  const apply = (one) => {
+    const change = {
+      value: '',
+      writeId: 'c',
+      merging: { keyspace: 'k', edits: [one], maxValueBytes: 100 },
+    };
+    return finish(
+      documentVersion(cell, change, { dot: { actor: 'c', counter: 2 }, nowUs: 2, nowMs: 0 }),
+    );
+  };
+  expect(() => apply(stamp)).toThrow('would track too many');
+  expect(apply(edit('set', '/l', [1])).value).toBe('{"l":[1]}');
+});
