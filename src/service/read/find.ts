@@ -166,15 +166,10 @@ async function readQuery(
   const page = await readPage(deps, read, selection, query);
   const { bareKeys } = page;
   options.onScanned?.(page.rows.length + (bareKeys?.length ?? 0));
-  const nowMs = coordinator.clock.nowMs();
   const omitValues = shouldOmitValues(keyspace, options);
   const reverse = query.last !== undefined;
   const edges: IndexEdge[] = [];
-  const merging = mapWithPauses(
-    coordinator.clock,
-    reverse ? page.rows.toReversed() : page.rows,
-    ({ key, cell, position }) => ({ entry: toEntry(keyspace, key, { cell, nowMs }), position }),
-  );
+  const merging = entriesOf(coordinator.clock, keyspace, { page, reverse });
   for (const { entry, position } of merging instanceof Promise ? await merging : merging) {
     if (!stillMatches(selection, entry, query)) continue;
     if (!omitValues) countEntries(options.responseSize, entry);
@@ -191,6 +186,19 @@ async function readQuery(
   if (!upTo) return result;
   const scanCursor = signPosition(signer, keyspace, upTo);
   return { ...result, [reverse ? 'startCursor' : 'endCursor']: scanCursor };
+}
+
+function entriesOf(
+  clock: Clock,
+  keyspace: Keyspace,
+  { page, reverse }: { page: FoundPage; reverse: boolean },
+) {
+  const nowMs = clock.nowMs();
+  const rows = reverse ? page.rows.toReversed() : page.rows;
+  return mapWithPauses(clock, rows, ({ key, cell, position }) => ({
+    entry: toEntry(keyspace, key, { cell, nowMs }),
+    position,
+  }));
 }
 
 /** If rows have expired, the page may have no edge to continue from. */
