@@ -86,16 +86,23 @@ function containsValueField({
   return fieldNodes.some(hasValue);
 }
 
-/** Returns true if the operation or a fragment of its document has a field named `session`, even a skipped one. */
+/** Returns true if the operation has a field named `session` at any depth, even one that it skips. */
 export function selectsSession({ operation, fragments }: GraphQLResolveInfo): boolean {
   const cached = selectsSessionCache.get(operation);
   if (cached !== undefined) return cached;
-  const hasSession = (
-    node: OperationDefinitionNode | FragmentDefinitionNode | SelectionNode,
-  ): boolean =>
-    (node.kind === Kind.FIELD && node.name.value === 'session') ||
-    (node.kind !== Kind.FRAGMENT_SPREAD && !!node.selectionSet?.selections.some(hasSession));
-  const result = [operation, ...Object.values(fragments)].some(hasSession);
+  const seen = new Set<SelectionSetNode>();
+  const hasSession = (set: SelectionSetNode | undefined): boolean => {
+    if (!set || seen.has(set)) return false;
+    seen.add(set);
+    return set.selections.some((node) => {
+      if (node.kind === Kind.FRAGMENT_SPREAD)
+        return hasSession(fragments[node.name.value]?.selectionSet);
+      return (
+        (node.kind === Kind.FIELD && node.name.value === 'session') || hasSession(node.selectionSet)
+      );
+    });
+  };
+  const result = hasSession(operation.selectionSet);
   selectsSessionCache.set(operation, result);
   return result;
 }
