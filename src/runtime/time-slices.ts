@@ -1,8 +1,10 @@
-import type { Clock } from './clock.ts';
-
 const sliceMs = 20;
 
-export type SliceClock = Pick<Clock, 'monotonicMs' | 'endOfTick'>;
+/** Part of `Clock`, whose module needs Node.js. The console bundles this one. */
+export interface SliceClock {
+  monotonicMs(): number;
+  endOfTick(task: () => void): void;
+}
 
 interface Waiter {
   readonly resume: () => void;
