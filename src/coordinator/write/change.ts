@@ -78,6 +78,8 @@ export interface Change {
   readonly renews?: Sibling['dot'];
   /** Set in MERGE keyspaces, where the value is computed when the dot is minted. */
   readonly merging?: MergingChange;
+  /** Returns an error if the change must not build on this state of the key. */
+  readonly checkCell?: (cell: Cell) => Error | undefined;
   /** The write is rejected if the cell would exceed this many versions. */
   readonly maxSiblings: number;
 }

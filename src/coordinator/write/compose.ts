@@ -82,9 +82,11 @@ export function* compose<T extends QueuedChange>(
     }
     const nowUs = hybridClock.tick();
     const mint = { start, actor, nowUs, nowMs: clock.nowMs() };
-    const next = mergesDocuments(change)
-      ? yield* documentOrError(cell, change, mint)
-      : versionOrLimit(cell, change, mint);
+    const next =
+      findRefusal(cell, change) ??
+      (mergesDocuments(change)
+        ? yield* documentOrError(cell, change, mint)
+        : versionOrLimit(cell, change, mint));
     if (next instanceof Error) rejected.push([queued, next]);
     else {
       applied.push(queued);
@@ -92,6 +94,10 @@ export function* compose<T extends QueuedChange>(
     }
   }
   return { cell, applied, rejected };
+}
+
+function findRefusal(cell: Cell, { checkCell, merging }: Change): Error | undefined {
+  return checkCell?.(cell) ?? (merging?.found && checkCell?.(merging.found));
 }
 
 /** A record with a ballot does not count, because joins also retain the records of proposals that lost. */

@@ -250,6 +250,8 @@ async function store(
     const known = withoutUnchosen(current, majorityCell);
     return writeDocument(deps, { key, plan, change, current: known, replaced });
   }
+  const refusal = replaced && change.checkCell?.(replaced);
+  if (refusal) throw refusal;
   if (replaced) change = extendToReplace(change, replaced);
   if (current && change.keepExpiry)
     change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));

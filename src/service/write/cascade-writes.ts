@@ -129,6 +129,13 @@ export function checkInheritance(write: PreparedWrite, before: Entry): StoreErro
     : checkSlowWrite(write, before.cell);
 }
 
+/** Checks a slow write without consensus too. A known parent is created only by consensus. */
+export function withInheritanceCheck(write: PreparedWrite): PreparedWrite {
+  if (isReusableParent(write)) return write;
+  const checkCell = (cell: Cell) => checkSlowWrite(write, cell);
+  return { ...write, change: { ...write.change, checkCell } };
+}
+
 function checkSlowWrite(write: PreparedWrite, cell: Cell): StoreError | undefined {
   return write.isSlow() && mayBeReusableParent(write) ? checkDeletions(write, cell) : undefined;
 }

@@ -4,7 +4,12 @@ import { mayHaveModel } from '../keyspaces/model-guards.ts';
 import { policies } from '../policies.ts';
 import { writeByConsensus, type WriterDeps } from './by-consensus.ts';
 import { writeByQuorum } from './by-quorum.ts';
-import { afterCascades, checkLateWrite, mayBeReusableParent } from './cascade-writes.ts';
+import {
+  afterCascades,
+  checkLateWrite,
+  mayBeReusableParent,
+  withInheritanceCheck,
+} from './cascade-writes.ts';
 import { agreeForIndexes } from './index-agreement.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { routeOf, type RaiseReason, type Route } from './route.ts';
@@ -14,7 +19,7 @@ import { isLocal, nearestMajority } from './write-quorums.ts';
 export function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
   if (!mayBeReusableParent(write)) return writeByRoute(deps, write);
   return afterCascades(deps, write.plan, (finishedDeletions) =>
-    writeByRoute(deps, { ...write, finishedDeletions }),
+    writeByRoute(deps, withInheritanceCheck({ ...write, finishedDeletions })),
   );
 }
 

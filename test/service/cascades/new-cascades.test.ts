@@ -82,7 +82,7 @@ describe('after a push that adds onDelete, a gateway that had the old settings',
     }),
   );
 
-  describe.each(['LINEARIZABLE'])('and a slow put at %s that meets a deletion', (level) => {
+  describe.each(['ONE', 'LINEARIZABLE'])('and a slow put at %s that meets a deletion', (level) => {
     /** The put reaches the replicas after `meanwhile` and the deletion. */
     const putLate = async (site, meanwhile) => {
       for (const loop of site.loops) loop.stop();
