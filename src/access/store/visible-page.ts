@@ -43,6 +43,7 @@ export async function fillPage(request: UserRequest, scan: PageScan): Promise<Vi
   // A key can move within an index between two batches.
   const keys = new Set<string>();
   let [scanned, bytes] = [0, 0];
+  const isFull = (): boolean => edges.length === limit || bytes >= pageBytes;
   for await (const batch of batches) {
     const rest = decideRest?.(batch);
     if (rest === 'DENY') break;
@@ -52,15 +53,14 @@ export async function fillPage(request: UserRequest, scan: PageScan): Promise<Vi
     for (const edge of (stop ?? batch).edges.filter((_, index) => verdicts[index])) {
       const { key } = edge.entry;
       if (keys.has(key)) continue;
-      if (edges.length === limit || bytes >= pageBytes) return { edges, hasMore: true };
+      if (isFull()) return { edges, hasMore: true };
       if (!request.holdHidden(edge.entry) && edges.length > 0) return { edges, hasMore: true };
       edges.push(edge);
       keys.add(key);
       bytes += shownBytesOf(edge.entry);
     }
     if (stop) return { edges, hasMore: true, stoppedAt: stop.cursor };
-    const isFull = edges.length === limit || bytes >= pageBytes;
-    if (isFull && rest === 'ALLOW' && batch.hasNextRow) return { edges, hasMore: true };
+    if (isFull() && rest === 'ALLOW' && batch.hasNextRow) return { edges, hasMore: true };
   }
   return { edges, hasMore: false };
 }

@@ -86,6 +86,12 @@ function isCutBySize(page: Page, args: PageRequest): boolean {
   return hasMore && !isStopped && page.edges.length > 0 && page.edges.length < limit;
 }
 
+function requestAfter({ edges }: Page, args: PageRequest, size: number): PageRequest {
+  return args.last === undefined
+    ? { ...args, first: size, after: edges.at(-1)?.cursor }
+    : { ...args, last: size, before: edges[0]?.cursor };
+}
+
 /** The result has the receipt of the first read, which does not show that there were others. */
 async function continuePage(
   request: UserRequest,
@@ -103,11 +109,7 @@ async function continuePage(
   const sessions = [session];
   let [page, rest, isFull] = [first, args, false];
   while (!isFull && isCutBySize(page, rest) && !reads.isLate) {
-    const [size, cursor] = [limit - edges.length, page.edges.at(reverse ? 0 : -1)?.cursor];
-    rest = {
-      ...args,
-      ...(reverse ? { last: size, before: cursor } : { first: size, after: cursor }),
-    };
+    rest = requestAfter(page, args, limit - edges.length);
     const next = await store.scan(request.call({ ...options, responseSize: undefined }), rest);
     page = reads.record(next);
     sessions.push(next.session);

@@ -135,10 +135,7 @@ export class ResultSet {
     else if (isNew && wasVisible === false) return undefined;
     if (expired) this.#expiredAtMs = Math.max(this.#expiredAtMs, deletedAtMs(cell) ?? 0);
     const reports = isNew ? [...this.#route.recentReports(change)] : [];
-    if (!this.#recordUnsent(change, [...reports, [replica, cell]])) {
-      this.#events.onGap('unread');
-      return undefined;
-    }
+    this.#recordUnsent(change, [...reports, [replica, cell]]);
     const { confirmedBy, needsRead } = this.#offer(key, [...reports, [replica, cell]]);
     this.#schedule(key, needsRead || (isNew && (isPast || this.#route.isLate(change))));
     const isUnconfirmed = confirmedBy === 0 && this.#seen.hasPending(key);
@@ -277,22 +274,22 @@ export class ResultSet {
     return Math.max(this.#options.clock.nowMs(), this.#expiredAtMs);
   }
 
-  /** Collects the matching states that the reports show, alone or joined. Returns false if that is not possible. */
-  #recordUnsent(change: Change, reports: readonly (readonly [string, Cell])[]): boolean {
+  /** Collects the matching states that the reports show, alone or joined. */
+  #recordUnsent(change: Change, reports: readonly (readonly [string, Cell])[]): void {
     const { keyspace, selector, limits } = this.#options;
     const { key } = change;
-    if (!this.#skipped) return true;
+    if (!this.#skipped) return;
     if (this.#route.matches(change)) this.#skipped.add(key, withoutIntent(change.cell));
     for (const [replica, reported] of reports) {
       const own = withoutIntent(reported);
       const added = this.#seen.statesAddedBy(replica, key, own);
-      if (!added) return false;
+      if (!added) return this.#events.onGap('unread');
       for (const cell of added.filter((state) => state !== own)) {
         const entry = toEntry(keyspace(), key, { cell, nowMs: this.#nowMs });
         if (entryPosition(selector.selection, entry) !== undefined) this.#skipped.add(key, cell);
       }
     }
-    return this.#skipped.size <= limits.queueChars;
+    if (this.#skipped.size > limits.queueChars) this.#events.onGap('unread');
   }
 
   #forgetKeys(): void {

@@ -145,9 +145,10 @@ export function prepareWrite(
   const startedUs = coordinator.hybridClock.tick();
   const seen = verifyContext(signer, { keyspace, key }, args.context);
   const placed = cluster.placeClientKey(keyspace, key);
-  const { checkLists, listsCheckedFor } = listCheckOf(scope, placed);
+  const { checkLists, ...checkedFor } = listCheckOf(scope, placed);
   const merging = mergingChangeOf(keyspace, { args, seen, edits, checkLists });
-  if (!merging && value !== null && (!protection || args.record)) checkLists?.(null, value);
+  const plainCheck = merging ? undefined : checkLists;
+  checkIfComplete(plainCheck, args, { value, protection });
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
@@ -159,7 +160,7 @@ export function prepareWrite(
       ? withSessionFloor(seen, session, { keyspace, key })
       : seen,
     ...(merging ? { merging } : {}),
-    ...(listsCheckedFor === undefined || isDeletion ? {} : { listsCheckedFor }),
+    ...checkedFor,
     expiresAtMs: isDeletion ? undefined : expiryOf(keyspace, args.ttlSeconds, nowMs),
     keepExpiry: keepExpiryOf(keyspace, args, isDeletion),
     maxSiblings: keyspace.maxSiblings,
@@ -182,11 +183,20 @@ export function prepareWrite(
     guard: args.guard,
     record: prepareRecord(keyspace, args, edits),
     protection,
-    checkLists: merging ? undefined : checkLists,
+    checkLists: plainCheck,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
+}
+
+/** Checks a plain value now, unless a round has yet to complete it. */
+function checkIfComplete(
+  check: ListCheck | undefined,
+  { record }: WriteOptions,
+  { value, protection }: { value: string | null; protection: Protection | undefined },
+): void {
+  if (value !== null && (!protection || record)) check?.(null, value);
 }
 
 function prepareRecord(
