@@ -12,12 +12,12 @@ import type { Part, PartOf } from './document.ts';
 import { isStepOver } from '../runtime/steps.ts';
 import type { Steps } from '../runtime/time-slices.ts';
 
-/** Adds to the running total of the minting replica. `foldedUpTo` is set if the amount is that of `once` parts. */
+/** Adds to the running total of the minting replica. If the amount is that of `once` parts, `range` has their counters. */
 export function addToTotal(
   editor: DocumentEditor,
   at: string,
   amount: string,
-  foldedUpTo?: number,
+  range?: { readonly first: number; readonly last: number },
 ): void {
   const { dot } = editor.by;
   const partsHere = editor.at(at);
@@ -25,10 +25,12 @@ export function addToTotal(
     (part): part is PartOf<'total'> => part.kind === 'total' && part.dot.actor === dot.actor,
   );
   const text = sumOf([own?.text ?? '0', amount]);
-  const [counter, sum] = own?.folded ?? [0, '0'];
+  const [last, sum, first] = own?.folded ?? [0, '0'];
   const next: Part = {
     ...(own ? { ...own, dot, text } : { at, dot, kind: 'total', text, from: dot.counter }),
-    ...(foldedUpTo && { folded: [Math.max(counter, foldedUpTo), sumOf([sum, amount])] }),
+    ...(range && {
+      folded: [Math.max(last, range.last), sumOf([sum, amount]), first ?? range.first],
+    }),
   };
   editor.set(at, [...partsHere.filter((part) => part !== own), next]);
 }
@@ -70,9 +72,17 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
   const { dot, hasRecord } = editor.by;
   const partsHere = editor.at(at);
   const first = new Set(distinctIncrements(partsHere));
-  const isDue = (part: Part): part is PartOf<'once'> =>
-    part.kind === 'once' && part.dot.actor === dot.actor && !hasRecord(part.id);
-  const due = partsHere.filter(isDue);
+  const own = partsHere
+    .filter((part) => part.kind === 'once')
+    .filter((part) => part.dot.actor === dot.actor);
+  // Resets rely on the parts being folded in the order in which they were minted.
+  const firstRecorded = own.reduce(
+    (min, part) => (hasRecord(part.id) ? Math.min(min, part.dot.counter) : min),
+    Infinity,
+  );
+  const isDue = (part: Part): boolean =>
+    part.kind === 'once' && part.dot.actor === dot.actor && part.dot.counter < firstRecorded;
+  const due = own.filter(isDue);
   if (due.length === 0) return;
   const counted = due.filter((part) => first.has(part));
   // Folding the attempt that counts also removes its duplicates.
@@ -84,8 +94,9 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
     remaining.filter((part) => !isDue(part)),
   );
   if (counted.length === 0) return;
-  const latest = Math.max(...counted.map((part) => part.dot.counter));
-  addToTotal(editor, at, sumOf(counted.map(({ text }) => text)), latest);
+  const counters = counted.map((part) => part.dot.counter);
+  const range = { first: Math.min(...counters), last: Math.max(...counters) };
+  addToTotal(editor, at, sumOf(counted.map(({ text }) => text)), range);
 }
 
 function foldResets(editor: DocumentEditor, at: string): void {

@@ -2,10 +2,10 @@
 import { covers, type VersionVector } from '../causality/version-vector.ts';
 import { recordIdOf } from '../causality/write-id.ts';
 import { StoreError } from '../errors.ts';
-import { counterValue, latestReset, sharesOf, type Share } from './counter.ts';
+import { counterValue, firstOnceOf, joinSeen, latestReset, sharesOf } from './counter.ts';
 import { differenceOf, sumOf } from './decimal.ts';
 import type { Part, PartOf, SeenTotal } from './document.ts';
-import type { DocumentEditor, EditContext } from './editor.ts';
+import type { DocumentEditor } from './editor.ts';
 import { sharesIn, type DocumentFingerprints } from './fingerprints.ts';
 import type { Node } from './view.ts';
 
@@ -34,17 +34,27 @@ export function removeReadCount(editor: DocumentEditor, node: Node, reader: Read
   const { at } = node;
   const { dot, hasRecord } = editor.by;
   const unread = findUnread(node, reader, hasRecord);
-  if (!unread || splitsDueParts(node, unread, editor.by)) {
+  if (!unread || leavesEarlierPart(node, unread)) {
     const message =
       'A counter has changed since the context was read, and the context does not show which increments it includes. Read the key again and write with the new context.';
     throw new StoreError('CONFLICT', message);
   }
   const kept = new Set(unread.once);
+  if (node.base && !reader.hasSeen(node.base)) kept.add(node.base);
   const totals: Record<string, SeenTotal> = {};
   let own: Part | undefined;
   for (const { total, less } of unread.totals.filter((one) => netOf(one) !== '0')) {
     const { actor } = total.dot;
-    if (actor === dot.actor) own = { ...total, dot, ...(less && { less }) };
+    if (actor === dot.actor)
+      own = {
+        ...total,
+        dot,
+        less: withRemovedParts(
+          total,
+          less,
+          node.parts.filter((part) => !kept.has(part)),
+        ),
+      };
     else kept.add(total);
     if (less) totals[actor] = less;
   }
@@ -53,13 +63,38 @@ export function removeReadCount(editor: DocumentEditor, node: Node, reader: Read
   if (own) editor.add(own);
 }
 
-/** Another replica may have folded parts without records already, and a reset holds only for all that it folded. */
-function splitsDueParts({ parts }: Node, unread: Unread, { dot, hasRecord }: EditContext): boolean {
+/** A reset must remove an actor's `once` parts in order. Only another attempt of a read increment can break that. */
+function leavesEarlierPart({ parts }: Node, unread: Unread): boolean {
   const kept = new Set(unread.once);
-  const once = parts.filter((part) => part.kind === 'once');
-  const actors = new Set(once.flatMap((part) => (kept.has(part) ? [] : part.dot.actor)));
-  actors.delete(dot.actor);
-  return once.some((part) => kept.has(part) && !hasRecord(part.id) && actors.has(part.dot.actor));
+  const firstKept = firstOnceOf(unread.once);
+  return parts.some(
+    (part) =>
+      part.kind === 'once' &&
+      !kept.has(part) &&
+      part.dot.counter > (firstKept.get(part.dot.actor) ?? Infinity),
+  );
+}
+
+/** Notes the `once` parts that their own replica removes, so that a concurrent reset does not find them in its total. */
+function withRemovedParts(
+  { dot, from }: PartOf<'total'>,
+  less: SeenTotal | undefined,
+  removed: readonly Part[],
+): SeenTotal {
+  const [counter, amount, folded = '0', upTo = 0] = less ?? [from - 1, '0'];
+  const own = removed.filter((part) => part.kind === 'once' && part.dot.actor === dot.actor);
+  return [
+    counter,
+    amount,
+    folded,
+    own.reduce((max, part) => Math.max(max, part.dot.counter), upTo),
+  ];
+}
+
+/** Reports whether a part is a total that has changed since the read, and includes increments that were read. */
+export function isPartlyRead(part: Part, { seen }: Pick<Reader['basis'], 'seen'>): boolean {
+  if (part.kind !== 'total' || covers(seen, part.dot)) return false;
+  return Math.min(part.from, part.folded?.[2] ?? Infinity) <= (seen.get(part.dot.actor) ?? 0);
 }
 
 const netOf = ({ total, less }: Grown): string => differenceOf(total.text, less?.[1] ?? '0');
@@ -70,7 +105,7 @@ function findUnread(
   reader: Reader,
   hasRecord: (id: string) => boolean,
 ): Unread | undefined {
-  const { at, parts, text } = node;
+  const { at, base, parts, text } = node;
   const { basis, hasSeen } = reader;
   const unseen = parts.filter((part) => !hasSeen(part));
   const seenIds = new Set(
@@ -83,50 +118,86 @@ function findUnread(
   // Without its record, a part may be another attempt of an increment that the writer saw.
   const recorded = once.filter(({ id }) => hasRecord(id));
   if (totals.length === 0 && recorded.length === once.length) return { once, totals: [] };
+  // After a concurrent reset, neither a missing part nor the change of the value says anything.
+  if ((base && !hasSeen(base)) || sharesAreComplete(node, reader)) {
+    const grown = totals.map((total) => byShare(total, node, reader));
+    return grown.every((one) => one !== undefined) ? { once, totals: grown } : undefined;
+  }
+  if (mayHaveBeenReset(node, reader)) return undefined;
   const change = differenceOf(text, basis.counts[at] ?? text);
   const changeBeside = (some: readonly Part[]) => differenceOf(change, counterValue(some) ?? '0');
-  const shared = byShares(node, reader, totals);
-  if (shared) return { once, totals: shared };
-  if (mayHaveBeenReset(node, reader)) return undefined;
   if (changeBeside(once) === '0') return { once, totals: [] };
   if (changeBeside(recorded) === '0') return { once: recorded, totals: [] };
   const [total, other] = totals;
   if (!total || other || recorded.length < once.length) return undefined;
-  const read = differenceOf(total.text, changeBeside(once));
-  const seenCounter = basis.seen.get(total.dot.actor) ?? 0;
-  const share: Share = total.from <= seenCounter && !total.folded ? [read, '0'] : ['0', read];
-  return {
-    once,
-    totals: [grownOf(total, parts, readAmountOf(total, share, { seenCounter, unfolded: '0' }))],
-  };
+  const read = byAmount(total, differenceOf(total.text, changeBeside(once)), { at, basis });
+  return read && { once, totals: [grownOf(total, parts, read)] };
 }
 
 /**
- * Returns undefined for an older gateway's context, and if a `once` part that the writer saw is missing from its own
+ * Returns false for an older gateway's context, and if a `once` part that the writer saw is missing from its own
  * replica's share. It may then be in that of any replica that has minted another attempt.
  */
-function byShares(
+function sharesAreComplete({ at, parts }: Node, { basis }: Reader): boolean {
+  const shareOf = sharesIn(basis);
+  if (!shareOf) return false;
+  const present = sharesOf(parts.filter(({ dot }) => covers(basis.seen, dot)));
+  const totals = parts.filter((part) => part.kind === 'total');
+  return basis.seen.entries().every(([actor, seenCounter]) => {
+    const [, separate, foldedBefore = '0'] = shareOf(at, actor);
+    const unfolded = present.get(actor)?.[1] ?? '0';
+    const [last, folded] = totals.find(({ dot }) => dot.actor === actor)?.folded ?? [Infinity, '0'];
+    const isFolded =
+      last <= seenCounter && sumOf([folded, unfolded]) === sumOf([foldedBefore, separate]);
+    return separate === unfolded || isFolded;
+  });
+}
+
+/** Returns undefined if the total has absorbed `once` parts from both before and after the read, or there is no share. */
+function byShare(
+  total: PartOf<'total'>,
   { at, parts }: Node,
   { basis }: Reader,
-  totals: readonly PartOf<'total'>[],
-): readonly Grown[] | undefined {
-  const shareOf = sharesIn(basis);
-  if (!shareOf) return undefined;
-  const present = sharesOf(parts.filter(({ dot }) => covers(basis.seen, dot)));
-  const grown: Grown[] = [];
-  for (const actor of new Set([...basis.seen.keys(), ...totals.map(({ dot }) => dot.actor)])) {
-    const [share, seenCounter] = [shareOf(at, actor), basis.seen.get(actor) ?? 0];
-    const unfolded = present.get(actor)?.[1] ?? '0';
-    const total = totals.find(({ dot }) => dot.actor === actor);
-    const [, separate, foldedBefore = '0'] = share;
-    const [foldedUpTo, folded] = total?.folded ?? [Infinity, '0'];
-    const isFolded =
-      foldedUpTo <= seenCounter && sumOf([folded, unfolded]) === sumOf([foldedBefore, separate]);
-    if (separate !== unfolded && !isFolded) return undefined;
-    if (total)
-      grown.push(grownOf(total, parts, readAmountOf(total, share, { seenCounter, unfolded })));
-  }
-  return grown;
+): Grown | undefined {
+  const unread = grownOf(total, parts, undefined);
+  if (!isPartlyRead(total, basis)) return unread;
+  const { dot, from, folded: [last, sum] = [0, '0'] } = total;
+  const seenCounter = basis.seen.get(dot.actor) ?? 0;
+  const share = sharesIn(basis)?.(at, dot.actor);
+  if (isPartlyFolded(total, seenCounter) && share?.[1] !== '0') return undefined;
+  if (!share && from <= seenCounter) return netOf(unread) === '0' ? unread : undefined;
+  const [read = '0', , foldedBefore = '0', upToBefore = 0] = (from <= seenCounter && share) || [];
+  const [folded, upTo] = last <= seenCounter ? [sum, last] : [foldedBefore, upToBefore];
+  return grownOf(total, parts, [
+    seenCounter,
+    sumOf([differenceOf(read, foldedBefore), folded]),
+    folded,
+    upTo,
+  ]);
+}
+
+function isPartlyFolded({ folded }: PartOf<'total'>, seenCounter: number): boolean {
+  return folded !== undefined && folded[2] <= seenCounter && seenCounter < folded[0];
+}
+
+/** Describes a total of which `amount` was read. Returns undefined if it is unclear which `once` parts that includes. */
+function byAmount(
+  total: PartOf<'total'>,
+  amount: string,
+  { at, basis }: { at: string; basis: Reader['basis'] },
+): SeenTotal | undefined {
+  const { dot, from, folded: [last, sum, first = Infinity] = [0, '0'] } = total;
+  const seenCounter = basis.seen.get(dot.actor) ?? 0;
+  const share = sharesIn(basis)?.(at, dot.actor);
+  // This must win over an attempt from before a move into the total, but not over a reset that has seen all of it.
+  const counter =
+    from <= seenCounter && !total.folded ? seenCounter : Math.max(dot.counter - 1, from);
+  if (!share && last > seenCounter) return undefined;
+  if (!share || !total.folded) return [counter, amount, sum, last];
+  const [read = '0', , foldedBefore = '0'] = from <= seenCounter ? share : [];
+  const folded = differenceOf(amount, differenceOf(read, foldedBefore));
+  if (folded === sum) return [seenCounter, amount, sum, last];
+  return first <= seenCounter ? [seenCounter, amount, folded, seenCounter] : undefined;
 }
 
 /** Reports whether another write may have removed what the writer read, in which case the two values say nothing. */
@@ -148,19 +219,5 @@ function grownOf(
   read: SeenTotal | undefined,
 ): Grown {
   const reset = latestReset(total, parts);
-  return { total, less: read && read[0] > (reset?.[0] ?? 0) ? read : reset };
-}
-
-/** Returns the part of a total that the writer has read, which includes the `once` parts that were folded into it since. */
-function readAmountOf(
-  { dot, from, folded = [0, '0'] }: PartOf<'total'>,
-  [total, separate]: Share,
-  { seenCounter, unfolded }: { seenCounter: number; unfolded: string },
-): SeenTotal | undefined {
-  const moved = differenceOf(separate, unfolded);
-  if (from > seenCounter && moved === '0') return undefined;
-  const amount = sumOf([from <= seenCounter ? total : '0', moved]);
-  // It must win over an attempt from before the folding, but not over a reset that has seen the whole total.
-  const counter = moved === '0' ? seenCounter : Math.max(dot.counter - 1, from);
-  return folded[0] <= seenCounter ? [counter, amount, folded[1]] : [counter, amount];
+  return { total, less: read ? joinSeen(reset, read) : reset };
 }

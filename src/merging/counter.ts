@@ -1,7 +1,7 @@
 import { compareDots } from '../causality/dot.ts';
 import { recordIdOf } from '../causality/write-id.ts';
 import { sumOf, differenceOf } from './decimal.ts';
-import type { Part, PartOf, SeenTotal } from './document.ts';
+import type { Part, PartOf, SeenIncrement, SeenTotal } from './document.ts';
 
 /**
  * Returns the sum of the increments at one path, excluding the base value, or undefined if there are none.
@@ -17,21 +17,28 @@ export function counterValue(parts: readonly Part[]): string | undefined {
   return sumOf([...totals.map((total) => netTotal(total, parts)), ...once.map(({ text }) => text)]);
 }
 
-/**
- * What one actor has added to a counter: its running total, and the sum of its `once` parts. If that sum is not zero,
- * `folded` is the sum of the earlier ones, which the total includes.
- */
-export type Share = readonly [total: string, separate: string, folded?: string];
+/** One actor's contribution to a counter: the sum of its `once` parts, and its total as in `SeenTotal`. */
+export type Share = readonly [
+  total: string,
+  separate: string,
+  folded?: string,
+  foldedUpTo?: number,
+];
 
+/** A total that a reset has removed is included, because it returns if its replica has changed it meanwhile. */
 export function sharesOf(parts: readonly Part[]): ReadonlyMap<string, Share> {
-  const counted = [...parts.filter((part) => part.kind === 'total'), ...distinctIncrements(parts)];
+  const totals = new Map<string, SeenTotal>();
+  for (const part of parts)
+    for (const [actor, seen] of part.kind === 'taken' ? Object.entries(part.totals) : [])
+      totals.set(actor, joinSeen(totals.get(actor), seen));
+  for (const part of parts)
+    if (part.kind === 'total') totals.set(part.dot.actor, observedTotal(part));
+  const once = Map.groupBy(distinctIncrements(parts), ({ dot }) => dot.actor);
   const shares = new Map<string, Share>();
-  for (const [actor, own] of Map.groupBy(counted, ({ dot }) => dot.actor)) {
-    const sum = (kind: Part['kind']): string =>
-      sumOf(['0', ...own.flatMap((part) => (part.kind === kind ? part.text : []))]);
-    const separate = sum('once');
-    const folded = separate === '0' ? undefined : own.find((part) => part.kind === 'total')?.folded;
-    shares.set(actor, folded ? [sum('total'), separate, folded[1]] : [sum('total'), separate]);
+  for (const actor of new Set([...totals.keys(), ...once.keys()])) {
+    const [, total = '0', folded = '0', upTo = 0] = totals.get(actor) ?? [];
+    const separate = sumOf(['0', ...(once.get(actor) ?? []).map(({ text }) => text)]);
+    shares.set(actor, upTo > 0 ? [total, separate, folded, upTo] : [total, separate]);
   }
   return shares;
 }
@@ -66,29 +73,45 @@ function netTotal(total: PartOf<'total'>, parts: readonly Part[]): string {
   return seen ? differenceOf(total.text, seen[1]) : total.text;
 }
 
-/** Returns the latest observation of this total by any reset, ignoring those from before the total started. */
-export function latestReset(
-  { dot, from, less, folded }: PartOf<'total'>,
-  parts: readonly Part[],
-): SeenTotal | undefined {
+/** Returns what all resets together have observed of this total, ignoring those from before it started. */
+export function latestReset(total: PartOf<'total'>, parts: readonly Part[]): SeenTotal | undefined {
+  const { dot, from, less, folded } = total;
+  const resets = parts.filter((part) => part.kind === 'taken');
   let latest = less;
-  for (const part of parts) {
-    const seen = part.kind === 'taken' ? resetTotalOf(part, dot.actor) : undefined;
-    if (seen && seen[0] >= from && seen[0] > (latest?.[0] ?? 0)) latest = seen;
+  for (const reset of resets) {
+    const seen = resetTotalOf(reset, dot.actor);
+    if (seen && (seen[0] >= from || (seen[3] ?? 0) >= (folded?.[2] ?? Infinity)))
+      latest = joinSeen(latest, seen);
   }
-  if (!folded) return latest;
-  const [counter, sum] = folded;
-  const [at, amount, observed = sum] = latest ?? [from - 1, '0', '0'];
-  // A reset that was concurrent with the folding has removed the same increments as separate parts.
-  const isRemoved = parts.some(
-    (part) => part.kind === 'taken' && (part.once?.[dot.actor] ?? 0) >= counter,
+  const [counter, amount, observed, observedUpTo = 0] = latest ?? [from - 1, '0', '0'];
+  if (!folded || observed === undefined) return latest;
+  // A reset that was concurrent with the folding has removed some of the same increments as separate parts.
+  const [last, , first] = folded;
+  const removed = [...new Map(resets.flatMap((reset) => removedOnceOf(reset, dot.actor)))].filter(
+    ([at]) => at > observedUpTo && at >= first,
   );
-  if (!isRemoved || observed === sum) return latest;
-  return [at, sumOf([amount, differenceOf(sum, observed)]), sum];
+  if (removed.length === 0) return latest;
+  const more = sumOf(['0', ...removed.flatMap(([at, text]) => (at <= last ? text : []))]);
+  const upTo = removed.reduce((max, [at]) => Math.max(max, at), 0);
+  return [counter, sumOf([amount, more]), sumOf([observed, more]), upTo];
 }
 
-function observedTotal({ dot, text, folded }: PartOf<'total'>): SeenTotal {
-  return [dot.counter, text, folded?.[1] ?? '0'];
+/** Increments with and without an idempotency key enter a total at different times, so each kind has its own latest. */
+export function joinSeen(a: SeenTotal | undefined, b: SeenTotal): SeenTotal {
+  if (!a) return b;
+  const [later, earlier] = b[0] > a[0] ? [b, a] : [a, b];
+  const [[counter, amount, own, ownUpTo = 0], [, , folded = '0', upTo = 0]] = [later, earlier];
+  if (own === undefined || upTo <= ownUpTo) return later;
+  return [counter, sumOf([differenceOf(amount, own), folded]), folded, upTo];
+}
+
+function observedTotal({ dot, text, folded, less }: PartOf<'total'>): SeenTotal {
+  const [last, sum] = folded ?? [0, '0'];
+  return [dot.counter, text, sum, Math.max(last, less?.[3] ?? 0)];
+}
+
+function removedOnceOf({ once = {} }: PartOf<'taken'>, actor: string): readonly SeenIncrement[] {
+  return (Object.hasOwn(once, actor) && once[actor]) || [];
 }
 
 export function resetTotalOf({ totals }: PartOf<'taken'>, actor: string): SeenTotal | undefined {
@@ -108,6 +131,15 @@ export function resetParts(
   return [{ at, dot, kind: 'taken', totals, ...(hasOnce && { once }) }];
 }
 
+/** Returns the dot counter of each actor's earliest `once` part. */
+export function firstOnceOf(parts: readonly Part[]): ReadonlyMap<string, number> {
+  const first = new Map<string, number>();
+  for (const { kind, dot } of parts)
+    if (kind === 'once')
+      first.set(dot.actor, Math.min(dot.counter, first.get(dot.actor) ?? Infinity));
+  return first;
+}
+
 /** Returns the `taken` part that replaces the `removed` parts of a path, where `remaining` stay. */
 export function resetOf(
   write: Pick<Part, 'at' | 'dot'>,
@@ -115,27 +147,26 @@ export function resetOf(
   remaining: readonly Part[],
 ): Part[] {
   const totals: Record<string, SeenTotal> = {};
-  const once: Record<string, number> = {};
+  const once = new Map<string, Map<number, string>>();
   const addTotal = (actor: string, seen: SeenTotal): void => {
-    if (seen[0] > (totals[actor]?.[0] ?? 0)) totals[actor] = seen;
+    totals[actor] = joinSeen(totals[actor], seen);
   };
-  const addOnce = (actor: string, counter: number): void => {
-    once[actor] = Math.max(counter, once[actor] ?? 0);
+  const addOnce = (actor: string, [counter, amount]: SeenIncrement): void => {
+    once.set(actor, (once.get(actor) ?? new Map<number, string>()).set(counter, amount));
   };
   // A total goes first, because it is worth more than a put's partial observation with the same counter.
   for (const part of removed)
     if (part.kind === 'total') addTotal(part.dot.actor, observedTotal(part));
-  const firstKept = new Map<string, number>();
-  for (const { kind, dot } of remaining)
-    if (kind === 'once')
-      firstKept.set(dot.actor, Math.min(dot.counter, firstKept.get(dot.actor) ?? Infinity));
+  const firstKept = firstOnceOf(remaining);
+  for (const { dot, text } of distinctIncrements(removed))
+    if (dot.counter < (firstKept.get(dot.actor) ?? Infinity))
+      addOnce(dot.actor, [dot.counter, text]);
   for (const part of removed) {
-    const { actor, counter } = part.dot;
-    if (part.kind === 'once' && counter < (firstKept.get(actor) ?? Infinity))
-      addOnce(actor, counter);
     if (part.kind !== 'taken') continue;
     for (const entry of Object.entries(part.totals)) addTotal(...entry);
-    for (const entry of Object.entries(part.once ?? {})) addOnce(...entry);
+    for (const [actor, increments] of Object.entries(part.once ?? {}))
+      for (const increment of increments) addOnce(actor, increment);
   }
-  return resetParts(write, totals, once);
+  const lists = once.entries().map(([actor, amounts]) => [actor, [...amounts]] as const);
+  return resetParts(write, totals, Object.fromEntries(lists));
 }

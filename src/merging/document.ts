@@ -3,8 +3,19 @@ import { covers, merge, type VersionVector } from '../causality/version-vector.t
 import { forEachInSteps, groupInSteps } from '../runtime/steps.ts';
 import type { Steps } from '../runtime/time-slices.ts';
 
-/** A replica's running total as a reset observed it, and how much of it came from `once` parts, if that is known. */
-export type SeenTotal = readonly [counter: number, total: string, folded?: string];
+/**
+ * A replica's running total as a reset observed it. `folded` is the amount that came from `once` parts, and accounts for
+ * all of them up to the dot counter `foldedUpTo`. An older gateway leaves both out.
+ */
+export type SeenTotal = readonly [
+  counter: number,
+  total: string,
+  folded?: string,
+  foldedUpTo?: number,
+];
+
+/** A `once` part that a reset removed. */
+export type SeenIncrement = readonly [counter: number, amount: string];
 
 /**
  * An immutable piece of a document, identified by the dot of the write that created it. Its keys and `kind` values are
@@ -33,25 +44,25 @@ type Content =
   | { readonly kind: 'gone'; readonly text: string; readonly of: string }
   /**
    * The running total of the minting replica, which started at dot counter `from`. `less` is the amount observed by the
-   * latest reset that the replica knows of. `folded` has the latest dot counter and the sum of the `once` parts in it.
+   * latest reset that the replica knows of. `folded` has the sum of the `once` parts in it, and their dot counters' range.
    */
   | {
       readonly kind: 'total';
       readonly text: string;
       readonly from: number;
       readonly less?: SeenTotal;
-      readonly folded?: readonly [counter: number, sum: string];
+      readonly folded?: readonly [last: number, sum: string, first: number];
     }
   /** An increment with an idempotency key. It counts once, however many replicas minted it. */
   | { readonly kind: 'once'; readonly text: string; readonly id: string }
   /**
    * The totals that a reset observed, by actor. Newer values of those totals may still arrive. The reset also removed
-   * each actor's `once` parts up to the dot counter in `once`, which that actor may be folding into its total.
+   * each actor's parts in `once`, which that actor may be folding into its total.
    */
   | {
       readonly kind: 'taken';
       readonly totals: Readonly<Record<string, SeenTotal>>;
-      readonly once?: Readonly<Record<string, number>>;
+      readonly once?: Readonly<Record<string, readonly SeenIncrement[]>>;
     };
 
 export type PartOf<Kind extends Part['kind']> = Extract<Part, { readonly kind: Kind }>;

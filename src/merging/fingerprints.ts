@@ -64,8 +64,8 @@ export const sharesIn = memoize(({ counts, shares }: DocumentFingerprints) => {
   const columns = new Map(Object.entries(shares).map(([actor, text]) => [actor, text.split(',')]));
   return (at: string, actor: string): Share => {
     const text = columns.get(actor)?.[positions.get(at) ?? -1];
-    const [total = '0', separate = '0', folded = '0'] = text ? text.split(' ') : [];
-    return [total, separate, folded];
+    const [total = '0', separate = '0', folded = '0', upTo = '0'] = text ? text.split(' ') : [];
+    return [total, separate, folded, Number(upTo)];
   };
 });
 

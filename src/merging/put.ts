@@ -1,6 +1,6 @@
 import { covers, withDot, type VersionVector } from '../causality/version-vector.ts';
 import { compactCounters } from './counter-changes.ts';
-import { removeReadCount } from './counter-reset.ts';
+import { isPartlyRead, removeReadCount } from './counter-reset.ts';
 import { isCountable } from './decimal.ts';
 import { DocumentEditor, type EditContext } from './editor.ts';
 import type { MergingDocument, Part } from './document.ts';
@@ -117,7 +117,8 @@ function* putLeaf(
 /** Reports whether the basis records the counter value that the writer read. If so, later increments stay. */
 function isReadCounter(node: Node, { basis, hasSeen }: PutContext): boolean {
   const wasRead = basis !== undefined && Object.hasOwn(basis.counts, node.at);
-  return wasRead && isCounter(node) && (!node.base || hasSeen(node.base));
+  if (!wasRead || !isCounter(node)) return false;
+  return !node.base || hasSeen(node.base) || node.parts.some((part) => isPartlyRead(part, basis));
 }
 
 /** Reports whether the path already has this value, unless a counter reached it through concurrent increments. */

@@ -349,3 +349,67 @@ test('overwrites of a key with siblings leave a version unless a surviving one r
   };
   fc.assert(fc.property(steps, property), { numRuns });
 });
+
+describe('resets beside increments whose idempotency records expire', () => {
+  const history = fc.array(
+    fc.record({
+      kind: fc.constantFrom('keyed', 'keyed', 'keyed', 'plain', 'set', 'put', 'other', 'other'),
+      replica: fc.nat(2),
+      hears: fc.option(fc.nat(2), { freq: 2 }),
+      /** For a put, the step whose result it has read. */
+      reads: fc.nat(20),
+      /** The records of all steps but this many expire first. */
+      keeps: fc.option(fc.nat(3), { freq: 2 }),
+    }),
+    { maxLength: 16, size: 'max' },
+  );
+
+  /** A state has its cell, the increments that it includes, and those of them that a reset has seen, as bits. */
+  const joined = (a, b) => ({
+    cell: join(a.cell, b.cell),
+    added: a.added | b.added,
+    removed: a.removed | b.removed,
+  });
+  const check = ({ cell, added, removed }) =>
+    expect(JSON.parse(mergedRecord(cell, 0)[0].value).likes).toBe(added & ~removed);
+
+  function withoutRecords(state, belowStep) {
+    const records = [...(state.cell.outcomes ?? [])];
+    const outcomes = new Map(records.filter(([, { atUs }]) => atUs >= belowStep * 10));
+    return { ...state, cell: { ...state.cell, outcomes } };
+  }
+
+  function play(steps) {
+    const first = { cell: created, added: 0, removed: 0 };
+    const [replicas, past] = [[first, first, first], [first]];
+    let expired = 0;
+    for (const [at, { kind, replica, hears, reads, keeps }] of steps.entries()) {
+      const n = at + 1;
+      if (keeps !== null) expired = Math.max(expired, n - keeps);
+      const read = past[reads % past.length];
+      const heard = [replicas[hears ?? replica], kind === 'put' ? read : first];
+      const state = withoutRecords(heard.reduce(joined, replicas[replica]), expired);
+      const increment = { edits: [{ kind: 'increment', path: '/likes', value: `${2 ** at}` }] };
+      const [change, added, removed] = {
+        keyed: [{ ...documentChange(increment), ...keyed(n) }, 2 ** at, 0],
+        plain: [documentChange(increment), 2 ** at, 0],
+        set: [documentChange({ edits: [set('/likes', 0)] }), 0, state.added],
+        put: [documentChange({ value: start, read: read.cell }), 0, read.added],
+        other: [documentChange({ edits: [set('/title', n)] }), 0, 0],
+      }[kind];
+      try {
+        const cell = mint(state.cell, `r${replica}`, n * 10, { writeId: `w${n}`, ...change });
+        replicas[replica] = joined(state, { cell, added, removed });
+      } catch (error) {
+        expect([kind, error.code]).toEqual(['put', 'CONFLICT']);
+      }
+      past.push(replicas[replica]);
+      check(replicas[replica]);
+      check(replicas.reduce(joined));
+    }
+  }
+
+  test('remove exactly the increments that they have seen', () => {
+    fc.assert(fc.property(history, play), { numRuns: 5 * numRuns });
+  });
+});
