@@ -39,7 +39,11 @@ export function* documentOf(
 }
 
 /** Estimates the size of the input of a merge. */
-export function documentChars({ siblings }: Pick<Cell, 'siblings'>): number {
+export function documentChars({
+  siblings,
+}: {
+  readonly siblings: readonly Pick<Sibling, 'value' | 'parts'>[];
+}): number {
   let chars = 0;
   for (const { value, parts } of siblings)
     chars += (value?.length ?? 0) + charsPerPart * (parts?.more?.length ?? 0);

@@ -38,7 +38,7 @@ test.each([
   const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
   await withReadMeter(admission, { caller: { tenant: 't' }, options: {} }, async () => {
     const meter = readMeterOf('t');
-    for (const _round of [1, 2])
+    for (let round = 0; round < 2; round++)
       for (let key = 0; key < keys; key++)
         if (meter.takeForRewrite(`k${key}`, bytes)) meter.free(meter.take(`k${key}`, bytes) ?? 0);
     expect(meter.refusal?.code).toBe(code);

@@ -16,7 +16,7 @@ test('queries whose pages together exceed the limit on calls in flight take turn
   }
   const queries = owners.map((owner) => ({ equal: [String(owner)], first: 200 }));
   // The second round knows how large the rows are, and expects 40 MB for each page.
-  for (const _round of [1, 2]) {
+  for (let round = 0; round < 2; round++) {
     const args = { keyspace, index: 'byOwner', queries };
     const { pages } = await bench.run(store.findEach(me, args, { bypassesCache: true }));
     expect(pages.map(({ edges }) => edges.map(({ entry }) => entry.key))).toEqual(

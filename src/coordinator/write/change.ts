@@ -50,6 +50,8 @@ export interface MergingChange {
   /** Like `DocumentSchema.checkResult`, for a limit of the writer's role. */
   readonly checkLists?: DocumentSchema['checkResult'] | undefined;
   readonly maxValueBytes: number;
+  /** The number of replicas, each of which can have a version for one merge. */
+  readonly copies?: number;
   readonly keyspace: string;
 }
 

@@ -33,6 +33,7 @@ import {
   memberOrderOf,
   versionsOf,
 } from '../../merging/merged-cell.ts';
+import { checkMergeable } from '../../merging/merge-limits.ts';
 import { checkPathChars } from '../../merging/path-checks.ts';
 import { applyPut } from '../../merging/put.ts';
 import { nextRemovals } from '../../merging/removals.ts';
@@ -212,7 +213,7 @@ export function* documentVersion(
     ...(yield* nextRemovals(versions, cell.outcomes, { before, after, dot: by.dot })),
     ...(yield* counterTypesOf(after, schema?.typeAt)),
   });
-  checkStoredParts(next, versions, merging);
+  checkMergeable(next, versions, merging);
   yield* checkDocument(merging, { ...after, previous, value: next.value });
   const text = next.value && (yield* inWrittenOrder(next.value, { previous, edits, value }));
   const version = {
@@ -313,22 +314,6 @@ function* checkDocument(
   merging.schema?.checkResult(previous, value);
   yield;
   merging.checkLists?.(previous, value);
-}
-
-/** A cell is decoded in one step, which takes about 150 ms for this many. */
-const maxStoredParts = 200_000;
-
-/** The parts that the value does not show have no other limit. A version that is over it may keep its size. */
-function checkStoredParts(
-  next: Pick<Sibling, 'value' | 'parts'>,
-  versions: readonly Sibling[],
-  { keyspace }: MergingChange,
-): void {
-  const countOf = ({ parts }: typeof next): number => parts?.more?.length ?? 0;
-  const count = countOf(next);
-  if (next.value === null || count <= Math.max(maxStoredParts, ...versions.map(countOf))) return;
-  const message = `Cannot write to keyspace "${keyspace}": the document would track too many conflicting values, increments and set changes (limit ${maxStoredParts}). Use "set" to replace the objects or lists that have them, or delete the key.`;
-  throw badInput(message, 'value', { limit: maxStoredParts });
 }
 
 function checkSize(value: string, { keyspace, maxValueBytes: limit, schema }: MergingChange): void {

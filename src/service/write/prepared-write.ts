@@ -300,6 +300,7 @@ function mergingChangeOf(
     mayBeUsed: shape !== undefined && !createsGenerated(args.record) && hasGeneratedForm(args.key),
     basis: fingerprints && { seen: context, ...fingerprints },
     maxValueBytes: sizeLimitOf(keyspace, args),
+    copies: keyspace.replicationFactor,
     keyspace: keyspace.name,
   };
 }
