@@ -80,20 +80,23 @@ export async function readChildren(
 ): Promise<readonly Page[]> {
   const hasMajority = isPrepared(child, field);
   const queries = parents.map(({ key, after }) => ({ equal: [JSON.stringify(key)], first, after }));
-  const { pages } = await deps.store.findEach(
-    { tenant },
-    { keyspace: child.name, index, queries },
-    readOptions(child, hasMajority ? 'QUORUM' : 'ALL'),
-  );
-  const entries = pages.flatMap(({ edges }) => edges.map(({ entry }) => entry));
-  checkGeneration(child, entries);
-  if (!hasMajority)
-    await checkFallbacks(
-      deps,
-      child,
-      entries.map(({ key }) => key),
+  const checked = new Set<string>();
+  // A sloppy move can be delivered between a read and its check, so the pages must be read after their keys' checks.
+  for (;;) {
+    const { pages } = await deps.store.findEach(
+      { tenant },
+      { keyspace: child.name, index, queries },
+      readOptions(child, hasMajority ? 'QUORUM' : 'ALL'),
     );
-  return pages;
+    const entries = pages.flatMap(({ edges }) => edges.map(({ entry }) => entry));
+    checkGeneration(child, entries);
+    const unchecked = (hasMajority ? [] : entries.map(({ key }) => key)).filter(
+      (key) => !checked.has(key) && deps.cluster.placeKey(child, key).fallbacks.length > 0,
+    );
+    if (unchecked.length === 0) return pages;
+    await checkFallbacks(deps, child, unchecked);
+    for (const key of unchecked) checked.add(key);
+  }
 }
 
 /** Throws QUORUM_UNAVAILABLE if a sloppy write to one of the keys may not have reached a primary yet. */
