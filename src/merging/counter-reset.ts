@@ -97,6 +97,8 @@ export function isPartlyRead(part: Part, { seen }: Pick<Reader['basis'], 'seen'>
   return Math.min(part.from, part.folded?.[2] ?? Infinity) <= (seen.get(part.dot.actor) ?? 0);
 }
 
+const noneFolded = [0, '0', Infinity] as const;
+
 const netOf = ({ total, less }: Grown): string => differenceOf(total.text, less?.[1] ?? '0');
 
 /** Uses the context's shares where they account for the counter, and otherwise the change of its value. */
@@ -105,7 +107,7 @@ function findUnread(
   reader: Reader,
   hasRecord: (id: string) => boolean,
 ): Unread | undefined {
-  const { at, base, parts, text } = node;
+  const { at, parts, text } = node;
   const { basis, hasSeen } = reader;
   const unseen = parts.filter((part) => !hasSeen(part));
   const seenIds = new Set(
@@ -119,7 +121,8 @@ function findUnread(
   const recorded = once.filter(({ id }) => hasRecord(id));
   if (totals.length === 0 && recorded.length === once.length) return { once, totals: [] };
   // After a concurrent reset, neither a missing part nor the change of the value says anything.
-  if ((base && !hasSeen(base)) || sharesAreComplete(node, reader)) {
+  const wasReset = unseen.some((part) => part.kind === 'leaf');
+  if (wasReset || sharesAreComplete(node, reader)) {
     const grown = totals.map((total) => byShare(total, node, reader));
     return grown.every((one) => one !== undefined) ? { once, totals: grown } : undefined;
   }
@@ -130,7 +133,7 @@ function findUnread(
   if (changeBeside(recorded) === '0') return { once: recorded, totals: [] };
   const [total, other] = totals;
   if (!total || other || recorded.length < once.length) return undefined;
-  const read = byAmount(total, differenceOf(total.text, changeBeside(once)), { at, basis });
+  const read = byAmount(total, differenceOf(total.text, changeBeside(once)), basis);
   return read && { once, totals: [grownOf(total, parts, read)] };
 }
 
@@ -153,6 +156,15 @@ function sharesAreComplete({ at, parts }: Node, { basis }: Reader): boolean {
   });
 }
 
+/** Returns how much the writer read of a total, by kind of increment. Returns undefined if the context does not say. */
+function readOf({ at, dot, from }: PartOf<'total'>, basis: Reader['basis']) {
+  if (from > (basis.seen.get(dot.actor) ?? 0)) return { plain: '0', folded: '0', foldedUpTo: 0 };
+  const [total, , folded = '0', foldedUpTo = 0] = sharesIn(basis)?.(at, dot.actor) ?? [];
+  return total === undefined
+    ? undefined
+    : { plain: differenceOf(total, folded), folded, foldedUpTo };
+}
+
 /** Returns undefined if the total has absorbed `once` parts from both before and after the read, or there is no share. */
 function byShare(
   total: PartOf<'total'>,
@@ -161,43 +173,37 @@ function byShare(
 ): Grown | undefined {
   const unread = grownOf(total, parts, undefined);
   if (!isPartlyRead(total, basis)) return unread;
-  const { dot, from, folded: [last, sum] = [0, '0'] } = total;
-  const seenCounter = basis.seen.get(dot.actor) ?? 0;
-  const share = sharesIn(basis)?.(at, dot.actor);
-  if (isPartlyFolded(total, seenCounter) && share?.[1] !== '0') return undefined;
-  if (!share && from <= seenCounter) return netOf(unread) === '0' ? unread : undefined;
-  const [read = '0', , foldedBefore = '0', upToBefore = 0] = (from <= seenCounter && share) || [];
-  const [folded, upTo] = last <= seenCounter ? [sum, last] : [foldedBefore, upToBefore];
-  return grownOf(total, parts, [
-    seenCounter,
-    sumOf([differenceOf(read, foldedBefore), folded]),
-    folded,
-    upTo,
-  ]);
-}
-
-function isPartlyFolded({ folded }: PartOf<'total'>, seenCounter: number): boolean {
-  return folded !== undefined && folded[2] <= seenCounter && seenCounter < folded[0];
+  const [last, sum, first] = total.folded ?? noneFolded;
+  const seenCounter = basis.seen.get(total.dot.actor) ?? 0;
+  const hadSeparate = sharesIn(basis)?.(at, total.dot.actor)[1] !== '0';
+  if (hadSeparate && first <= seenCounter && seenCounter < last) return undefined;
+  const read = readOf(total, basis);
+  if (!read) return netOf(unread) === '0' ? unread : undefined;
+  const [folded, upTo] = last <= seenCounter ? [sum, last] : [read.folded, read.foldedUpTo];
+  return grownOf(total, parts, [seenCounter, sumOf([read.plain, folded]), folded, upTo]);
 }
 
 /** Describes a total of which `amount` was read. Returns undefined if it is unclear which `once` parts that includes. */
 function byAmount(
   total: PartOf<'total'>,
   amount: string,
-  { at, basis }: { at: string; basis: Reader['basis'] },
+  basis: Reader['basis'],
 ): SeenTotal | undefined {
-  const { dot, from, folded: [last, sum, first = Infinity] = [0, '0'] } = total;
+  const { dot, from } = total;
+  const [last, sum, first] = total.folded ?? noneFolded;
   const seenCounter = basis.seen.get(dot.actor) ?? 0;
-  const share = sharesIn(basis)?.(at, dot.actor);
-  // This must win over an attempt from before a move into the total, but not over a reset that has seen all of it.
-  const counter =
-    from <= seenCounter && !total.folded ? seenCounter : Math.max(dot.counter - 1, from);
-  if (!share && last > seenCounter) return undefined;
-  if (!share || !total.folded) return [counter, amount, sum, last];
-  const [read = '0', , foldedBefore = '0'] = from <= seenCounter ? share : [];
-  const folded = differenceOf(amount, differenceOf(read, foldedBefore));
+  const read = basis.shares && total.folded && readOf(total, basis);
+  if (!read) {
+    // This must win over an attempt from before a move into the total, but not over a reset that has seen all of it.
+    const counter =
+      from <= seenCounter && !total.folded ? seenCounter : Math.max(dot.counter - 1, from);
+    return last <= seenCounter ? [counter, amount, sum, last] : undefined;
+  }
+  const folded = differenceOf(amount, read.plain);
   if (folded === sum) return [seenCounter, amount, sum, last];
-  return first <= seenCounter ? [seenCounter, amount, folded, seenCounter] : undefined;
+  const separate = sharesIn(basis)?.(total.at, dot.actor)[1] ?? '0';
+  const isOwnShare = first <= seenCounter && folded === sumOf([read.folded, separate]);
+  return isOwnShare ? [seenCounter, amount, folded, seenCounter] : undefined;
 }
 
 /** Reports whether another write may have removed what the writer read, in which case the two values say nothing. */

@@ -409,7 +409,25 @@ describe('resets beside increments whose idempotency records expire', () => {
     }
   }
 
+  const step = (kind, replica, more) => ({
+    kind,
+    replica,
+    hears: null,
+    reads: 0,
+    keeps: null,
+    ...more,
+  });
+  /** The last put has seen the base that wins, but not the reset that has lost to it. */
+  const losingReset = [
+    step('keyed', 0),
+    step('keyed', 2, { hears: 0 }),
+    step('set', 0),
+    step('plain', 1),
+    step('put', 2, { reads: 4 }),
+    step('put', 2, { hears: 0, reads: 5, keeps: 0 }),
+  ];
+
   test('remove exactly the increments that they have seen', () => {
-    fc.assert(fc.property(history, play), { numRuns: 5 * numRuns });
+    fc.assert(fc.property(history, play), { numRuns: 5 * numRuns, examples: [[losingReset]] });
   });
 });
