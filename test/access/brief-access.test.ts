@@ -99,7 +99,7 @@ describe('access that only a merge of concurrent writes grants', () => {
    */
   async function afterMerge(
     { when, keyspace, key },
-    { args = {}, isOld = false, last = { shared: 1 } },
+    { args = {}, isOld = false, last = { shared: 1 }, caller = ada, resumes = false },
   ) {
     let heard;
     const body = async ({ world, here }) => {
@@ -131,9 +131,15 @@ describe('access that only a merge of concurrent writes grants', () => {
       const created = written('one', {});
       await store([0, 1, 2], created);
       let first = written('one', { open: 1 }, created.context);
+      const earlier = resumes && (await follow(here, caller, args));
+      if (resumes) await world.sleep(70_000);
+      if (resumes) first = written('one', { open: 1 }, created.context);
       if (isOld) await store([0, 1], first);
       await world.sleep(70_000);
-      const take = await follow(here, ada, args);
+      const take = await follow(here, caller, {
+        ...args,
+        after: earlier ? earlier.cursor : undefined,
+      });
       await world.sleep(5_000);
       if (!isOld) await store([0, 1], (first = written('one', { open: 1 }, created.context)));
       const successor = written('one', {}, first.context);
@@ -158,5 +164,17 @@ describe('access that only a merge of concurrent writes grants', () => {
     expect(await afterMerge(rule, { args })).toBe(event);
     expect(await afterMerge(rule, { args, isOld: true })).toMatch(/gap|left t/);
     expect(await afterMerge(rule, { args, last: {} })).toBe('');
+  });
+
+  test('causes a gap if the merge is too long for one step', async () => {
+    const last = { shared: 'x'.repeat(10_000) };
+    expect(await afterMerge(onRow, { args: query, last })).toMatch(/gap/);
+  });
+
+  test('causes a gap if one of the writes is from before a resume', async () => {
+    const args = { reportsSkipped: true };
+    expect(await afterMerge(onRow, { args, caller: admin, isOld: true, resumes: true })).toMatch(
+      /gap/,
+    );
   });
 });

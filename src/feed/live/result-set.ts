@@ -276,7 +276,7 @@ export class ResultSet {
 
   /** Collects the matching states that the reports show, alone or joined. */
   #recordUnsent(change: Change, reports: readonly (readonly [string, Cell])[]): void {
-    const { keyspace, selector, limits } = this.#options;
+    const { selector, limits } = this.#options;
     const { key } = change;
     if (!this.#skipped) return;
     if (this.#route.matches(change)) this.#skipped.add(key, withoutIntent(change.cell));
@@ -285,7 +285,9 @@ export class ResultSet {
       const added = this.#seen.statesAddedBy(replica, key, own);
       if (!added) return this.#events.onGap('unread');
       for (const cell of added.filter((state) => state !== own)) {
-        const entry = toEntry(keyspace(), key, { cell, nowMs: this.#nowMs });
+        // A pause would repeat the report, and the history would not add this state again.
+        const entry = unlessLong(() => this.#entryOf(key, cell, this.#nowMs));
+        if (!entry) return this.#events.onGap('unread');
         if (entryPosition(selector.selection, entry) !== undefined) this.#skipped.add(key, cell);
       }
     }

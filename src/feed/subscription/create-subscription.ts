@@ -28,9 +28,8 @@ import { QueryReader } from '../live/query-reader.ts';
 import { createLookup } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
 import { readSnapshot } from './snapshot.ts';
-import { newestTimeUs } from '../dedup/newest.ts';
 import { MergeHistory } from '../dedup/merge-history.ts';
-import { clockSlackUs } from '../dedup/newest.ts';
+import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import { SeenKeys } from '../dedup/seen-keys.ts';
 import {
   cursorBinding,
@@ -114,12 +113,13 @@ export function createSubscription(
 
 function createSeen(
   { deps, settings, memory }: SharedFeedState,
-  { keyspace, level, latest, args, common }: Parts,
+  { keyspace, level, latest, args }: Parts,
   ignoreBeforeUs: number,
 ): SeenKeys {
   const { join, isLww } = policies[keyspace.conflicts];
   const holders = (key: string) => deps.replicasOf(latest(), key);
-  const sinceUs = 1000 * (common.after ? common.subscribedAtMs : deps.clock.nowMs()) + clockSlackUs;
+  // A resumed subscription has no history either, so it knows earlier writes only if they are reported again.
+  const sinceUs = 1000 * deps.clock.nowMs() + clockSlackUs;
   return new SeenKeys({
     join,
     history: args.reportsSkipped
