@@ -94,8 +94,12 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
     remaining.filter((part) => !isDue(part)),
   );
   if (counted.length === 0) return;
-  const counters = counted.map((part) => part.dot.counter);
-  const range = { first: Math.min(...counters), last: Math.max(...counters) };
+  // A document can have more parts than a call can have arguments, so `Math.min` cannot take them all.
+  const range = { first: Infinity, last: 0 };
+  for (const part of counted) {
+    range.first = Math.min(range.first, part.dot.counter);
+    range.last = Math.max(range.last, part.dot.counter);
+  }
   addToTotal(editor, at, sumOf(counted.map(({ text }) => text)), range);
 }
 
