@@ -28,7 +28,7 @@ interface Unread {
 
 /**
  * Leaves only the later increments, in their own parts. If they were removed and added again, each attempt of the put
- * would add them, and so would every concurrent put. Throws CONFLICT if the context cannot tell which they are.
+ * would add them, and so would every concurrent put. Throws CONFLICT if the context does not identify them.
  */
 export function removeReadCount(editor: DocumentEditor, node: Node, reader: Reader): void {
   const { at } = node;

@@ -31,7 +31,7 @@ import type { Steps } from '../runtime/time-slices.ts';
 /** Maps the dot of each duplicated attempt to all attempts of its write, earliest first. */
 type AttemptsByDot = ReadonlyMap<string, readonly Dot[]>;
 
-/** What the cell knows about earlier writes. */
+/** The cell's record of earlier writes. */
 interface History {
   readonly attempts: AttemptsByDot;
   /** Reports whether a write that had seen the part left its path without a value. */

@@ -34,7 +34,7 @@ export function discardReads(): void {
  * Charges the cells that replicas send for one request, as they arrive.
  *
  * Copies from other replicas and late responses use the gateway's budget, but do not count toward the request's own
- * limit. Their number depends on timing, and LIMIT_EXCEEDED tells a client that no retry can help.
+ * limit. Their number depends on timing, and LIMIT_EXCEEDED means that no retry can help.
  */
 export class ReadMeter {
   readonly tenant: string;

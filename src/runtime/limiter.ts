@@ -67,7 +67,7 @@ export async function forEachLimited<T>(
 
 /**
  * Like `forEachLimited`, for tasks that compete for room. One that fails with an error for which `lacksRoom` holds runs
- * again alone after the others, so that a request cannot fail because of its own concurrency.
+ * again alone after the others, so that concurrency within a request cannot make it fail.
  */
 export async function forEachWithRoom<T>(
   items: Iterable<T>,

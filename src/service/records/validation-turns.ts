@@ -8,7 +8,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 
 /**
  * Validates one write in the event loop's shared time slice. Compiling or matching a pattern can take tens of
- * milliseconds, so many writes would otherwise block the loop for seconds. Returns a promise only if it has to wait.
+ * milliseconds, so a large batch would otherwise block the loop for seconds. Returns a promise only if it has to wait.
  */
 export function inTurn<Result>(
   clock: Clock,

@@ -58,7 +58,7 @@ const singleQuoted: Syntax = {
   nullWord: /^(?:null|none)$/i,
 };
 
-/** What other programs put between a key and its value. Either may contain any other text. */
+/** The separators of a key and its value in other programs' maps. Both sides may contain any other text. */
 const pairMark = /[:=]|->/;
 
 /** The items in which such a mark is known to have another meaning: URLs, times, IPv6 addresses and Base64. */

@@ -29,7 +29,7 @@ export interface Target {
   /** May batch the reads of several calls. */
   readonly get: Store['get'];
   readonly caller: Principal;
-  /** Whose quotas the call uses. */
+  /** The principal that pays for the call. */
   readonly payer: Principal;
   readonly consistency: ConsistencyOptions;
 }
