@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import type * as graphql from 'graphql';
 import pg from 'pg';
+import { noSizeLimit } from '../../src/replica/postgres/batching/result-size.ts';
 import { readCells, type Statement } from '../../src/replica/postgres/statements/statements.ts';
 import {
   rowSeparator,
@@ -56,7 +57,7 @@ const lane = async (url: string, statement: Statement, ...shared: unknown[]): Pr
     statement,
     shared,
   );
-const reads = await Promise.all(urls.map((url) => lane(url, readCells)));
+const reads = await Promise.all(urls.map((url) => lane(url, readCells, noSizeLimit)));
 const upwards = { reverse: false, bounded: false };
 const pages = await Promise.all(urls.map((url) => lane(url, scanCells(upwards))));
 const sums = await Promise.all(urls.map((url) => lane(url, digestCells(upwards))));

@@ -15,7 +15,7 @@ import { UsageReport } from '../quotas/usage.ts';
 import { WorkQueue } from '../quotas/work-queue.ts';
 import type { GossipTable } from '../replica/gossip-table.ts';
 import { meterReads } from '../quotas/metered-reads.ts';
-import { heapLimitBytes } from '../runtime/heap.ts';
+import { heapLimitBytes, watchHeap } from '../runtime/heap.ts';
 import type { IdleScheduler } from '../runtime/idle-scheduler.ts';
 import type { TenantAdministration } from '../tenancy/administration.ts';
 
@@ -58,7 +58,8 @@ export function openQuotas(deps: {
     targetDelayMs: queueDelayMs,
     replicaDelayMs: (nowMs) => metrics.replicaBacklog.delayMs(nowMs),
   });
-  const budget = new GatewayBudget({ operations, bytes: heldBytes, answerBytes }, queue);
+  const limits = { operations, bytes: heldBytes, answerBytes };
+  const budget = new GatewayBudget(limits, queue, watchHeap(clock));
   registerBudgetMetrics(budget, metrics);
   const admission = new Admission({
     clock,

@@ -61,6 +61,10 @@ const operatorReserve = { share: 1 / 8, minBytes: 65_536 } as const;
 const maxShareRatio = 7;
 /** The part of the budget that one `Workspace` may use. It is less than a user's half, to leave room for the request. */
 const workspaceShare = 3 / 8;
+/** A request that holds less is served even while the heap is nearly full. */
+const smallRequestBytes = 8_192;
+/** The heap is measured whenever large requests have grown by this part of the budget. */
+const heapCheckShare = 1 / 256;
 const retryAfterMs = 1_000;
 
 /** The tenant, user or pool of anonymous callers that bytes are charged to. */
@@ -89,8 +93,15 @@ export class GatewayBudget {
   readonly shed = { operations: 0, bytes: 0 };
   readonly #anonymous: ByteHolder = { heldBytes: 0 };
   readonly queue: WorkQueue;
+  readonly #isHeapFull: () => boolean;
+  #bytesSinceHeapCheck = 0;
 
-  constructor(limits = defaultBudgetLimits, queue = new WorkQueue({ clock: systemClock })) {
+  constructor(
+    limits = defaultBudgetLimits,
+    queue = new WorkQueue({ clock: systemClock }),
+    isHeapFull = (): boolean => false,
+  ) {
+    this.#isHeapFull = isHeapFull;
     this.#limits = limits;
     this.#capacity = limits.bytes;
     this.queue = queue;
@@ -165,6 +176,18 @@ export class GatewayBudget {
     throw overloadedError();
   }
 
+  /**
+   * Throws OVERLOADED if the heap has no room for a large request. Charges are estimates, and end with their request,
+   * whereas a slow replica's call or a transaction's cleanup holds values for longer.
+   */
+  checkHeap(adding: number): void {
+    this.#bytesSinceHeapCheck += adding;
+    if (this.#bytesSinceHeapCheck < this.#limits.bytes * heapCheckShare) return;
+    if (!this.#isHeapFull()) return void (this.#bytesSinceHeapCheck = 0);
+    this.shed.bytes += 1;
+    throw overloadedError();
+  }
+
   /** Returns the size from which `checkBytes` refuses the holder even on an idle gateway. */
   shareOf({ parent }: ByteHolder, isOperator: boolean): number {
     const bytes = this.#capacity;
@@ -220,6 +243,7 @@ export class Reservation {
   grow(bytes: number): void {
     if (this.#isReleased && this.#retainers === 0) throw overloadedError();
     this.#budget.checkBytes(this.#holder, this.#isOperator);
+    if (this.#bytes + bytes > smallRequestBytes) this.#budget.checkHeap(bytes);
     this.force(bytes);
   }
 

@@ -16,13 +16,21 @@ const freeBytes = 32_768;
 /** To change a stored value, a request also holds the new value, the encoded cell and the statement for each replica. */
 const rewriteFactor = 6;
 
+/** The ways in which a request fails once a replica's response has been dropped. */
+const starvedCodes = new Set(['OVERLOADED', 'READ_TIMEOUT', 'CONTENDED']);
+
 /** Every protocol reads through the same replica calls, so the meter follows the request instead of being passed on. */
-const current = new AsyncLocalStorage<ReadMeter>();
+const current = new AsyncLocalStorage<ReadMeter | undefined>();
 
 /** Returns the meter of the running request, unless the call is for the system's records or for another tenant. */
 export function readMeterOf(tenant: string): ReadMeter | undefined {
   const meter = current.getStore();
   return meter?.tenant === tenant ? meter : undefined;
+}
+
+/** Runs work that a queue does for a request, so that the request that started the queue does not pay for it. */
+export function chargingTo<Result>(meter: ReadMeter | undefined, work: () => Result): Result {
+  return current.run(meter, work);
 }
 
 /** Call it between the batches of a request that does not keep the cells that it has read. */
@@ -42,12 +50,15 @@ export class ReadMeter {
   #memory: ReadMemory | undefined;
   /** The size of the largest response under each name. */
   #kept: Map<string, number> | undefined;
+  /** The names whose next response `prepay` has charged. */
+  #prepaid: Set<string> | undefined;
   #bytes = 0;
   /** The part of `#bytes` that the current batch needs. */
   #neededBytes = 0;
   #batch = 0;
   #refusal: StoreError | undefined;
   #hasEnded = false;
+  #retainers = 0;
 
   constructor(tenant: string, open: () => ReadMemory) {
     this.tenant = tenant;
@@ -70,12 +81,22 @@ export class ReadMeter {
       return await current.run(this, request);
     } catch (error) {
       const isRefused =
-        error instanceof StoreError && error.code === 'OVERLOADED' && error.outcome !== 'UNKNOWN';
+        error instanceof StoreError && starvedCodes.has(error.code) && error.outcome !== 'UNKNOWN';
       throw (isRefused && this.#refusal) || error;
     } finally {
       this.#hasEnded = true;
-      this.discard();
+      if (this.#retainers === 0) this.discard();
     }
+  }
+
+  /** Keeps the charges until `endRetention`, for a consensus round that can outlive the request. */
+  retain(): void {
+    this.#retainers += 1;
+  }
+
+  endRetention(): void {
+    this.#retainers -= 1;
+    if (this.#hasEnded && this.#retainers === 0) this.discard();
   }
 
   /**
@@ -85,9 +106,18 @@ export class ReadMeter {
    */
   take(name: string, bytes: number, batch = this.#batch): number | undefined {
     const added = this.#growthOf(name, bytes);
-    if (!this.#grow(bytes, batch === this.#batch ? added : 0)) return undefined;
+    const unpaid = this.#prepaid?.delete(name) ? added : bytes;
+    if (!this.#grow(unpaid, batch === this.#batch ? added : 0)) return undefined;
     if (added > 0) (this.#kept ??= new Map()).set(name, bytes);
-    return bytes - added;
+    return unpaid - added;
+  }
+
+  /** Charges a response whose size is known before it is sent. Returns false if the request must not ask for it. */
+  prepay(name: string, bytes: number): boolean {
+    if (this.#growthOf(name, bytes) === 0) return true;
+    if (!this.#keep(name, bytes, this.#batch)) return false;
+    (this.#prepaid ??= new Set()).add(name);
+    return true;
   }
 
   /**
@@ -95,10 +125,13 @@ export class ReadMeter {
    * One key takes at most half of the limit, so that a key with many large versions can still be resolved or deleted.
    */
   takeForRewrite(key: string, cellBytes: number, batch = this.#batch): boolean {
-    const name = `${key}\0\0`;
     let bytes = rewriteFactor * cellBytes;
     if (bytes > freeBytes)
       bytes = Math.min(bytes, Math.floor((this.#memory ??= this.#open()).maxBytes / 2));
+    return this.#keep(`${key}\0\0`, bytes, batch);
+  }
+
+  #keep(name: string, bytes: number, batch: number): boolean {
     const added = this.#growthOf(name, bytes);
     if (added === 0) return true;
     if (!this.#grow(added, batch === this.#batch ? added : 0)) return false;
@@ -106,9 +139,14 @@ export class ReadMeter {
     return true;
   }
 
-  /** Responses after the end, and the work that follows a request, keep nothing. */
+  /**
+   * After the request's end, only a retained round keeps anything. Finishing an intent needs about as much memory as
+   * placing it did, so a key that is already paid for is never refused.
+   */
   #growthOf(name: string, bytes: number): number {
-    return this.#hasEnded ? 0 : Math.max(0, bytes - (this.#kept?.get(name) ?? 0));
+    const kept = this.#kept?.get(name);
+    if (this.#hasEnded && (this.#retainers === 0 || kept !== undefined)) return 0;
+    return Math.max(0, bytes - (kept ?? 0));
   }
 
   free(bytes: number): void {
@@ -120,6 +158,7 @@ export class ReadMeter {
   discard(): void {
     for (const bytes of this.#kept?.values() ?? []) this.free(bytes);
     this.#kept = undefined;
+    this.#prepaid = undefined;
     this.#neededBytes = 0;
     this.#batch += 1;
   }
@@ -129,7 +168,7 @@ export class ReadMeter {
     try {
       if (unpaid > 0) {
         this.#memory ??= this.#open();
-        if (needed > 0)
+        if (needed > 0 && !this.#hasEnded)
           this.#memory.checkLimit(Math.max(0, this.#neededBytes + needed - freeBytes));
         this.#memory.resize(unpaid);
       }

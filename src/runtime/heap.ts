@@ -1,6 +1,6 @@
 import { executionAsyncResource } from 'node:async_hooks';
 import { performance } from 'node:perf_hooks';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Clock } from './clock.ts';
 
@@ -59,6 +59,49 @@ export function tuneGcForRequests(): void {
   setFlagsFromString('--heap-growing-percent=50');
 }
 
+/** The part of the heap in which objects stay. A process dies when it is full. */
+export interface OldGeneration {
+  readonly limitBytes: number;
+  /** Includes garbage. */
+  usedBytes(): number;
+  collect(): void;
+}
+
+/** The rest is for the requests that are already running, and for small ones. */
+const fullShare = 0.75;
+/** The time between two collections, as a multiple of the time that one takes. */
+const collectionSpacing = 4;
+
+/** Returns a function that reports whether live objects nearly fill the heap. It collects garbage if that is unclear. */
+export function watchHeap(
+  clock: Pick<Clock, 'monotonicMs'>,
+  heap = processOldGeneration(),
+): () => boolean {
+  const isOver = (): boolean => heap.usedBytes() > fullShare * heap.limitBytes;
+  let collectFromMs = -Infinity;
+  return () => {
+    if (!isOver()) return false;
+    const startMs = clock.monotonicMs();
+    if (startMs < collectFromMs) return true;
+    heap.collect();
+    const endMs = clock.monotonicMs();
+    collectFromMs = endMs + collectionSpacing * (endMs - startMs);
+    return isOver();
+  };
+}
+
+function processOldGeneration(): OldGeneration {
+  let gc: NodeJS.GCFunction | undefined;
+  return {
+    limitBytes: heapLimitBytes() - youngBytes,
+    usedBytes: () =>
+      getHeapSpaceStatistics()
+        .filter((space) => !space.space_name.startsWith('new_'))
+        .reduce((sum, space) => sum + space.space_used_size, 0),
+    collect: () => (gc ??= garbageCollector())({ type: 'major', execution: 'sync' }),
+  };
+}
+
 const checkIntervalMs = 5_000;
 /**
  * Collecting while no request is in flight discards hidden classes and optimized code, which makes requests up to three
@@ -95,14 +138,19 @@ export function releaseMemoryWhenIdle(clock: Clock, heap = processHeap()): void 
  */
 const retainedTicks: object[] = [];
 
-/** Returns this process's heap, without exposing a global `gc` function. */
+/** Returns V8's `gc` function without making it global. */
+function garbageCollector(): NodeJS.GCFunction {
+  setFlagsFromString('--expose-gc');
+  const gc = runInNewContext('gc') as NodeJS.GCFunction;
+  setFlagsFromString('--no-expose-gc');
+  return gc;
+}
+
 export function processHeap(): Heap {
   // V8's own collection after 8 idle seconds would discard optimized code. The flag exists only in some versions.
   if (process.versions.v8.startsWith('13.6.'))
     setFlagsFromString('--no-memory-reducer-favors-memory');
-  setFlagsFromString('--expose-gc');
-  const gc = runInNewContext('gc') as NodeJS.GCFunction;
-  setFlagsFromString('--no-expose-gc');
+  const gc = garbageCollector();
   process.nextTick(() => retainedTicks.push(executionAsyncResource()));
   let last = sampleCpuTime();
   return {

@@ -61,12 +61,12 @@ const accepted = [
   ...['text[]', 'bool[]', 'int8', 'text', 'float8'],
 ];
 const statements = [
-  [readCells, [...address, 'bool[]']],
+  [readCells, [...address, 'bool[]', 'int4']],
   [swapCells, swapped],
   [acceptCells, accepted],
   [acceptOneCell, accepted.map((type) => type.replace('[]', ''))],
   [keepNewestCells, [...written, 'int8']],
-  [prepareBallots, [...address, 'int8[]', 'float8[]', 'int8[]', 'int8']],
+  [prepareBallots, [...address, 'int8[]', 'float8[]', 'int8[]', 'int8', 'int4']],
 ] as const;
 
 test.each(statements)('$name looks single keys up by the primary key', async (statement, types) => {

@@ -1,6 +1,7 @@
 import { joinOutcomes, type Cell } from '../../causality/cell.ts';
 import { StoreError } from '../../errors.ts';
 import type { ProposedOperation, PlannedRound } from '../../paxos/proposal.ts';
+import type { ReadMeter } from '../../replica/read-meter.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { ConsensusResult } from '../agreement.ts';
 import { writeUncertain } from '../errors.ts';
@@ -13,6 +14,8 @@ export interface PendingOperation extends ProposedOperation {
   plan: Plan;
   readonly writeId: string | undefined;
   readonly above: number;
+  /** The meter of the operation's request. The first operation of a round pays for it. */
+  readonly meter: ReadMeter | undefined;
   readonly precedesWrite: (result: unknown) => boolean;
   readonly resolve: (result: ConsensusResult<unknown>) => void;
   readonly reject: (error: StoreError) => void;

@@ -3,6 +3,7 @@ import { StoreError } from '../../errors.ts';
 import { promiseGraceMs } from '../../paxos/acceptor.ts';
 import type { Operation } from '../../paxos/proposer.ts';
 import { refName } from '../../replica/cell-ref.ts';
+import { chargingTo, readMeterOf } from '../../replica/read-meter.ts';
 import type { ConsensusResult, Consensus, ConsensusRequest } from '../agreement.ts';
 import { rejectOperation, type PendingOperation } from './consensus-call.ts';
 import { PromiseCache } from './promise-cache.ts';
@@ -99,6 +100,8 @@ export class ConsensusCoordinator implements Consensus {
       scheduler: undefined,
     };
     if (key.epoch >= queue.key.epoch) queue.key = key;
+    const meter = readMeterOf(key.ref.tenant);
+    meter?.retain();
     return new Promise((resolve, reject) => {
       const pending: PendingOperation = {
         operation: catchingStoreErrors(request.operation as Operation<unknown>),
@@ -106,14 +109,19 @@ export class ConsensusCoordinator implements Consensus {
         writeId: request.writeId,
         alwaysAccepts: request.alwaysAccepts === true,
         above: request.above ?? 0,
+        meter,
         precedesWrite: (result) =>
           !(result instanceof StoreError) && request.precedesWrite?.(result as Result) === true,
         resolve: (outcome) => {
+          meter?.endRetention();
           queue.latest = outcome.cell;
           if (outcome.result instanceof StoreError) reject(outcome.result);
           else resolve(outcome as ConsensusResult<Result>);
         },
-        reject,
+        reject: (error) => {
+          meter?.endRetention();
+          reject(error);
+        },
         settled: false,
         wrote: false,
         willWrite: false,
@@ -139,11 +147,8 @@ export class ConsensusCoordinator implements Consensus {
       if (group.length === 0) continue;
       for (const pending of group) pending.plan = majorityPlan(queue.key, pending.plan);
       const startMs = clock.monotonicMs();
-      const metRival = await runProposal(
-        this.#deps,
-        queue.key,
-        group,
-        queue.scheduler !== undefined,
+      const metRival = await chargingTo(group[0]?.meter, () =>
+        runProposal(this.#deps, queue.key, group, queue.scheduler !== undefined),
       );
       const delay = this.#delayAfter(queue, group, startMs);
       if (delay) await this.#waitForClients(queue, delay);

@@ -9,8 +9,9 @@ import {
 } from '../barrier.ts';
 import { ReplicaError, type CallOptions, type StoredCell } from '../replica.ts';
 import type { CallKind } from './batching/call-kind.ts';
-import { missingIdentityError, readKind } from './calls/cell-calls.ts';
+import { missingIdentityError } from './calls/cell-calls.ts';
 import { keysKind } from './calls/digest-calls.ts';
+import { wholeRead } from './calls/read-calls.ts';
 import { positionOfHead } from './changes/log-position.ts';
 import type { Connection } from './connection/connection.ts';
 import { toReplicaError } from './connection/errors.ts';
@@ -97,9 +98,9 @@ export class PostgresBarrier implements Barrier, CellSource {
   keyDigests: CellSource['keyDigests'] = (request, options) =>
     this.#call(keysKind(request), undefined, options);
 
-  /** The cast is safe because a read that is not brief always returns full cells. */
+  /** The cast is safe because the read omits no cell. */
   readMany: CellSource['readMany'] = (refs, options) =>
-    this.#call(readKind, { refs, shared: undefined, digestOnly: false }, options) as Promise<
+    this.#call(wholeRead, { refs, shared: undefined, digestOnly: false }, options) as Promise<
       readonly StoredCell[]
     >;
 

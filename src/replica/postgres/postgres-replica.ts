@@ -31,7 +31,9 @@ import type { ReplicaIdentity } from '../identity.ts';
 import { acceptKind, isPlainAccept } from './calls/accept-calls.ts';
 import { Batcher } from './batching/batcher.ts';
 import { alone } from './batching/call-kind.ts';
-import { callKinds, onlyCell, pingKind, readKind } from './calls/cell-calls.ts';
+import { callKinds, pingKind } from './calls/cell-calls.ts';
+import { createPreparer } from './calls/prepare-calls.ts';
+import { onlyCell, readDigests, readInFull } from './calls/read-calls.ts';
 import type { Hint, HintClaim, HintRemoval, NewHint } from '../hint-store.ts';
 import { deleteKeyspace } from './delete-keyspace.ts';
 import { raiseFence, waitForEarlierWriters } from './fence.ts';
@@ -83,6 +85,7 @@ export class PostgresReplica implements Replica {
   readonly identityStore: PostgresIdentity;
   readonly #reads: Batcher;
   readonly #writes: Batcher;
+  readonly #prepare: ReturnType<typeof createPreparer>;
   readonly #migration: MigrationGate;
   /** The incarnation seen by the most recent data path connection. */
   #incarnation: string | undefined;
@@ -113,6 +116,7 @@ export class PostgresReplica implements Replica {
     );
     this.#reads = this.#createBatcher('read', options.readConnections);
     this.#writes = this.#createBatcher('write', options.writeConnections);
+    this.#prepare = createPreparer(this.#writes, options.id, options.clock);
   }
 
   get incarnation(): string | undefined {
@@ -129,11 +133,9 @@ export class PostgresReplica implements Replica {
     return this.readMany([ref], options).then(onlyCell);
   }
 
-  /** The cast is safe because a read that is not brief always returns full cells. */
-  readMany: Replica['readMany'] = (refs, options) =>
-    this.#read(refs, options, false) as Promise<readonly StoredCell[]>;
+  readMany: Replica['readMany'] = (refs, options) => readInFull(this.#reads, refs, options);
 
-  readDigests: Replica['readDigests'] = (refs, options) => this.#read(refs, options, true);
+  readDigests: Replica['readDigests'] = (refs, options) => readDigests(this.#reads, refs, options);
 
   swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {
     const { deadlineMs, applyByMs } = options;
@@ -170,7 +172,7 @@ export class PostgresReplica implements Replica {
   };
 
   prepare(ref: CellRef, ballot: number, { deadlineMs }: CallOptions): Promise<PrepareResult> {
-    return this.#writes.call(this.#kinds.prepare, { ref, ballot, deadlineMs }, deadlineMs);
+    return this.#prepare({ ref, ballot, deadlineMs });
   }
 
   claimNumber(number: number, owner: string, { deadlineMs }: CallOptions): Promise<string> {
@@ -342,10 +344,6 @@ export class PostgresReplica implements Replica {
       onCommitted: (xid, connection) => this.identityStore.recordCommit(xid, connection),
       onWritten: () => this.#notifier.schedule(),
     });
-  }
-
-  #read(refs: readonly CellRef[], { deadlineMs, shared }: ReadOptions, digestOnly: boolean) {
-    return this.#reads.call(readKind, { refs, shared, digestOnly }, deadlineMs);
   }
 
   /** Opens a connection outside the pools, and verifies its database as they do. */

@@ -14,32 +14,22 @@ import { isLockChange } from '../../../transactions/lock-changes.ts';
 import { refName } from '../../cell-ref.ts';
 import type { CellTerms } from '../../index-store.ts';
 import {
-  absentCell,
   ReplicaError,
   DeadlinePassedError,
   StaleIndexesError,
-  type BriefCell,
   type CellRef,
   type KeepResult,
-  type PrepareResult,
-  type SharedCells,
   type StoredCell,
   type SwapRequest,
   type SwapResult,
 } from '../../replica.ts';
 import { oldestEpoch } from '../../topology-fence.ts';
 import { charsOf } from '../../guard/traffic.ts';
-import {
-  alone,
-  byPosition,
-  indexByPosition,
-  costOfChars,
-  type CallKind,
-} from '../batching/call-kind.ts';
+import { alone, byPosition, costOfChars, type CallKind } from '../batching/call-kind.ts';
 import type { Connection, Row } from '../connection/connection.ts';
 import { encodeIntent } from './intent-calls.ts';
-import { parseCells, parseStoredCell } from './rows.ts';
-import { ping, readCells } from '../statements/statements.ts';
+import { parseStoredCell } from './rows.ts';
+import { ping } from '../statements/statements.ts';
 import * as writes from '../statements/write-statements.ts';
 import { charsOfTerms, termValues } from './terms.ts';
 
@@ -60,9 +50,6 @@ interface WriteCall extends CellCall {
 }
 export interface SwapCall extends WriteCall {
   readonly request: SwapRequest;
-}
-export interface PrepareCall extends CellCall {
-  readonly ballot: number;
 }
 
 export const keyOf = ({ ref }: CellCall): string => refName(ref);
@@ -97,26 +84,6 @@ export function callKinds(clock: Clock) {
     indexedSwap: swapKind(clock, true),
     keepNewest: keepNewestKind(clock, false),
     indexedKeepNewest: keepNewestKind(clock, true),
-    prepare: {
-      name: 'prepare',
-      statement: writes.prepareBallots,
-      writes: true,
-      locksRow: true,
-      incarnationColumn: 9,
-      xidColumn: 10,
-      keyOf,
-      epochOf,
-      values: (calls, connection) => [
-        ...addressColumns(calls),
-        calls.map(({ ballot }) => ballot),
-        calls.map((call) => serverDeadlineMs(call, { connection, clock })),
-        tokenColumn(calls),
-        oldestEpochOf(calls),
-      ],
-      // A round keeps each replica's cell.
-      cells: { nameOf: (call, replica) => `${keyOf(call)}\0${replica}` },
-      replies: byPosition(prepareReply),
-    } satisfies CallKind<PrepareCall, PrepareResult>,
   };
 }
 
@@ -171,55 +138,6 @@ function keepNewestKind(clock: Clock, isIndexed: boolean): CallKind<WriteCall, K
     ],
     replies: byPosition((row) => rejectionOf(row, 6) ?? { stored: row?.[1] === true }),
   };
-}
-
-interface ReadCall {
-  readonly refs: readonly CellRef[];
-  readonly shared: SharedCells | undefined;
-  readonly digestOnly: boolean;
-}
-
-/** The keys of all calls are concatenated into one statement. */
-export const readKind: CallKind<ReadCall, readonly BriefCell[]> = {
-  name: 'read',
-  statement: readCells,
-  writes: false,
-  incarnationColumn: 2,
-  mayRepeatKeys: true,
-  keyOf: ({ refs: [first] }) => (first ? refName(first) : ''),
-  epochOf: ({ refs }) => oldestEpoch(refs),
-  sizeOf: ({ refs }) => refs.length,
-  rowsOf: ({ refs }) => refs.length,
-  cells: {
-    count: ({ refs }) => refs.length,
-    nameOf: ({ refs }, _replica, index) => refName(refs[index] as CellRef),
-  },
-  values: (calls) => {
-    const columns: [string[], string[], string[], boolean[]] = [[], [], [], []];
-    for (const { refs, digestOnly } of calls)
-      for (const { tenant, storageName, key } of refs) {
-        columns[0].push(tenant);
-        columns[1].push(storageName);
-        columns[2].push(key);
-        columns[3].push(digestOnly);
-      }
-    return columns;
-  },
-  replies: (rows, calls) => {
-    const rowOf = indexByPosition(rows);
-    let position = 0;
-    return calls.map(({ refs, shared }) => {
-      const texts = refs.map(() => rowOf[(position += 1)]?.[1]);
-      return texts.includes(undefined)
-        ? missingIdentityError()
-        : parseCells(texts as (string | null)[], shared);
-    });
-  },
-};
-
-export function onlyCell([first]: readonly StoredCell[]): StoredCell {
-  if (!first) throw new Error('expected one cell for a single-key read; got none');
-  return first;
 }
 
 /** Checks that the database responds and is still the same incarnation. */
@@ -282,7 +200,7 @@ function encodeForWrite({ next, request }: WriteCall): Required<CellText> {
   return isAppend ? encodeAppended(next, previousCount) : encodeCell(next);
 }
 
-function tokenColumn(calls: readonly CellCall[]): readonly number[] {
+export function tokenColumn(calls: readonly CellCall[]): readonly number[] {
   return calls.map(({ ref }) => tokenOf(ref.key));
 }
 
@@ -307,11 +225,6 @@ export function serverTimeMs(
   { connection, clock }: { connection: Connection; clock: Clock },
 ): number {
   return clock.nowMs() + (atMs - clock.monotonicMs()) + connection.clockOffsetMs;
-}
-
-function prepareReply(row: Row | undefined): PrepareResult | ReplicaError {
-  const stored = row ? parseStoredCell(row, 3) : absentCell;
-  return rejectionOf(row) ?? { promised: row?.[1] === true, stored };
 }
 
 function swapReply(row: Row | undefined, { request }: SwapCall): SwapResult | ReplicaError {

@@ -47,12 +47,15 @@ export function parseStoredCell(row: Row, from: number): StoredCell {
   };
 }
 
-/** Parses the results of `readCells`, reusing the cell in `shared` wherever the text is identical. */
+/** Parses the results of `readCells`, reusing the cell in `shared` wherever the text is identical. An omitted cell gives its size. */
 export function parseCells(
   texts: readonly (string | null)[],
   shared: SharedCells = new SharedCells(),
-): readonly BriefCell[] {
-  return texts.map((text, index) => {
+  indexes?: readonly number[],
+): readonly (BriefCell | number)[] {
+  return texts.map((text, at) => {
+    if (text?.includes(fieldSeparator) === false) return Number(text);
+    const index = indexes?.[at] ?? at;
     const cached = shared.cells[index];
     if (cached && shared.texts[index] === text) return cached;
     const cell = parseCell(text);

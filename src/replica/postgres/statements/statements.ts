@@ -1,5 +1,5 @@
 import { largeCellBytes } from '../../replica.ts';
-import { keyColumns, batchInput, matchesCall } from './batch-input.ts';
+import { keyColumns, batchInput, parameterAfter, matchesCall } from './batch-input.ts';
 
 /** A named SQL statement. Data path statements take a batch, as one array per column with one element per call. */
 export interface Statement {
@@ -29,22 +29,26 @@ export const checkClientConnection: Statement = {
   text: `select set_config('client_connection_check_interval', '100ms', false)`,
 };
 
+const read = { ...keyColumns, digest_only: 'bool' } as const;
+
 /**
  * Reads each cell as one string, or null if it is absent. This avoids per-column overhead and makes equal cells cheap
  * to detect. The separator is safe because the fields are JSON, which escapes control characters.
  *
  * The first row also names the responding incarnation, since a proxy may have rerouted the connection. If `digest_only` is
- * set, a large cell returns only its first three fields and is not fetched from TOAST.
+ * set, a large cell returns only its first three fields and is not fetched from TOAST. Otherwise a cell that reaches the
+ * limit in the last parameter returns only its size.
  */
 export const readCells: Statement = {
   name: 'quorate_read',
   text: `
     select i.n, (
         select case when i.digest_only and octet_length(c.siblings) >= ${largeCellBytes} then concat_ws(E'\\x1f', c.digest, c.promised, c.emptied)
+          when octet_length(c.siblings) >= ${parameterAfter(read)}::int4 then octet_length(c.siblings)::text
           else concat_ws(E'\\x1f', c.digest, c.promised, c.emptied, c.siblings, c.context, c.outcomes) end
         from cells c where ${matchesCall}),
       case when i.n = 1 then ${responder} end
-    from replica r, ${batchInput({ ...keyColumns, digest_only: 'bool' })}`,
+    from replica r, ${batchInput(read)}`,
 };
 
 /**

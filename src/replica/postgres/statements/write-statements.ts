@@ -126,10 +126,12 @@ export const keepNewestCells = keepNewestStatement(plain);
 export const keepNewestIndexedCells = keepNewestStatement(indexed);
 
 const prepare: Columns = { ...keyColumns, ballot: 'int8', deadline: 'float8', token: 'int8' };
+const fitsInResult = `octet_length(c.siblings) < ${parameterAfter(prepare, 2)}::int4`;
 
 /**
  * Runs Paxos prepare, and must match `mayPromise` in paxos/acceptor.ts. An absent key gets a row with digest 0, which
- * reads treat as absent. The `full join` rules out a quadratic nested loop.
+ * reads treat as absent. The `full join` rules out a quadratic nested loop. A cell that does not fit in the result
+ * is left as it is, and returns its size.
  */
 export const prepareBallots: Statement = {
   name: 'quorate_prepare',
@@ -143,15 +145,16 @@ export const prepareBallots: Statement = {
       select i.tenant, i.keyspace, i.key, '[]', '{}', 0, i.ballot, i.token, 0, 0 from input i
       where i.in_time and (i.ballot = 0 or i.ballot > i.promise_floor or (select true from cells c where ${matchesCall}))
       on conflict (tenant, keyspace, key) do update set promised = excluded.promised
-      where greatest(c.promised, (select promise_floor from replica)) < excluded.promised and (c.promised <= c.pi or c.promised = c.pi + 4096 or c.promised % 4096 = excluded.promised % 4096
+      where ${fitsInResult} and greatest(c.promised, (select promise_floor from replica)) < excluded.promised and (c.promised <= c.pi or c.promised = c.pi + 4096 or c.promised % 4096 = excluded.promised % 4096
         or excluded.promised / 4096 - c.promised / 4096 > case when c.promised % 4096 = 0 then 0 else ${promiseGraceMs} end)
       returning tenant, keyspace, key, siblings, context, digest, promised, outcomes, emptied
     )
     select i.n, r.key is not null, i.in_time,
-      coalesce(r.siblings, c.siblings), coalesce(r.context, c.context), coalesce(r.digest, c.digest),
+      coalesce(r.siblings, case when ${fitsInResult} then c.siblings end), coalesce(r.context, c.context), coalesce(r.digest, c.digest),
       greatest(r.promised, c.promised, i.promise_floor), coalesce(r.outcomes, c.outcomes),
       coalesce(r.emptied, c.emptied), case when i.n = 1 then i.incarnation::text end,
-      case when r.key is not null then (select pg_current_xact_id()::text) when i.in_time is null then ${negatedFence} end
+      case when r.key is not null then (select pg_current_xact_id()::text) when i.in_time is null then ${negatedFence} end,
+      case when not ${fitsInResult} then octet_length(c.siblings) end
     from input i
     full join raised r on r.tenant = i.tenant and r.keyspace = i.keyspace and r.key = i.key
     left join lateral (select * from cells c where r.key is null and ${matchesCall} offset 0) c on true`,

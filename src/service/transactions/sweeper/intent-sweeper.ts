@@ -5,7 +5,8 @@ import { intentPages, mayHaveIntents } from '../../../replica/intent-source.ts';
 import { jobLease, type Lease } from '../../../replica/lease.ts';
 import { ReplicaError } from '../../../replica/replica.ts';
 import { deadlineIn } from '../../../runtime/deadline.ts';
-import { forEachLimited } from '../../../runtime/limiter.ts';
+import { heapShareBytes } from '../../../runtime/heap.ts';
+import { forEachLimited, Limiter } from '../../../runtime/limiter.ts';
 import { repeat, type Loop } from '../../../runtime/loop.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Directory } from '../../keyspaces/directory.ts';
@@ -33,6 +34,8 @@ interface Pass {
 const listTimeoutMs = 2_000;
 const leaseMs = 3_000;
 const maxKeysPerReplica = 16;
+/** No request pays for the sweeper's rounds, and one on two large values takes about this much heap. */
+const bytesPerKey = 4_194_304;
 
 /**
  * Finishes the intents that dead gateways left, so that feeds and indexes do not wait for the next writer.
@@ -43,6 +46,10 @@ const maxKeysPerReplica = 16;
 export class IntentSweeper {
   readonly #deps: SweeperDeps;
   readonly #lease: Lease;
+  readonly #rounds = new Limiter({
+    maxRunning: Math.floor(heapShareBytes() / bytesPerKey),
+    maxQueued: Infinity,
+  });
   #loop: Loop | undefined;
   #isStopped = false;
 
@@ -110,7 +117,8 @@ export class IntentSweeper {
     if (!key?.targets.some((target) => target.replica === replica)) return;
     if (this.#isStopped || pass.swept.has(refName(ref))) return;
     pass.swept.add(refName(ref));
-    if (await pass.takeLease()) await sweepKey(this.#deps.intents, key, replica);
+    if (await pass.takeLease())
+      await this.#rounds.run(() => sweepKey(this.#deps.intents, key, replica));
   }
 
   async #place(ref: CellRef, { keyspaces }: Pass): Promise<PlacedKey | undefined> {

@@ -1,0 +1,128 @@
+import { refName } from '../../cell-ref.ts';
+import { readMeterOf } from '../../read-meter.ts';
+import {
+  ResponseDroppedError,
+  type BriefCell,
+  type CellRef,
+  type ReadOptions,
+  type SharedCells,
+  type StoredCell,
+} from '../../replica.ts';
+import { oldestEpoch } from '../../topology-fence.ts';
+import type { Batcher } from '../batching/batcher.ts';
+import { indexByPosition, type CallKind } from '../batching/call-kind.ts';
+import { noSizeLimit, omittedCellsPerBatch, sizeLimitFor } from '../batching/result-size.ts';
+import { readCells } from '../statements/statements.ts';
+import { missingIdentityError } from './cell-calls.ts';
+import { parseCells } from './rows.ts';
+
+interface ReadCall {
+  readonly refs: readonly CellRef[];
+  readonly digestOnly: boolean;
+  readonly shared: SharedCells | undefined;
+  /** The index of each key in `shared`, if it is not its index in `refs`. */
+  readonly indexes?: readonly number[];
+}
+
+/** A number is the size of a cell that was omitted. */
+type Reply = readonly (BriefCell | number)[];
+
+/** The keys of all calls are concatenated into one statement. */
+function readKind(sizeLimit: (keys: number) => number): CallKind<ReadCall, Reply> {
+  return {
+    name: 'read',
+    statement: readCells,
+    writes: false,
+    incarnationColumn: 2,
+    mayRepeatKeys: true,
+    keyOf: ({ refs: [first] }) => (first ? refName(first) : ''),
+    epochOf: ({ refs }) => oldestEpoch(refs),
+    sizeOf: ({ refs }) => refs.length,
+    rowsOf: ({ refs }) => refs.length,
+    cells: {
+      count: ({ refs }) => refs.length,
+      nameOf: ({ refs }, _replica, index) => refName(refs[index] as CellRef),
+    },
+    values: (calls) => {
+      const columns: [string[], string[], string[], boolean[]] = [[], [], [], []];
+      for (const { refs, digestOnly } of calls)
+        for (const { tenant, storageName, key } of refs) {
+          columns[0].push(tenant);
+          columns[1].push(storageName);
+          columns[2].push(key);
+          columns[3].push(digestOnly);
+        }
+      return [...columns, sizeLimit(columns[0].length)];
+    },
+    replies: (rows, calls) => {
+      const rowOf = indexByPosition(rows);
+      let position = 0;
+      return calls.map(({ refs, shared, indexes }) => {
+        const texts = refs.map(() => rowOf[(position += 1)]?.[1]);
+        return texts.includes(undefined)
+          ? missingIdentityError()
+          : parseCells(texts as (string | null)[], shared, indexes);
+      });
+    },
+  };
+}
+
+const firstRead = readKind(sizeLimitFor);
+/** It omits no cell. */
+export const wholeRead = { ...readKind(() => noSizeLimit), maxBatchSize: omittedCellsPerBatch };
+
+/** The cast is safe because a cell that could be omitted is large enough to come as a digest. */
+export function readDigests(
+  batcher: Batcher,
+  refs: readonly CellRef[],
+  { deadlineMs, shared }: ReadOptions,
+): Promise<readonly BriefCell[]> {
+  const call = { refs, digestOnly: true, shared };
+  return batcher.call(firstRead, call, deadlineMs) as Promise<readonly BriefCell[]>;
+}
+
+/** Reads the cells in one statement, and then those that it omitted. The request pays for those before they are sent. */
+export function readInFull(
+  batcher: Batcher,
+  refs: readonly CellRef[],
+  options: ReadOptions,
+): Promise<readonly StoredCell[]> {
+  const { deadlineMs, shared } = options;
+  return batcher
+    .call(firstRead, { refs, digestOnly: false, shared }, deadlineMs)
+    .then((reply) =>
+      reply.some((cell) => typeof cell === 'number')
+        ? readOmitted(batcher, refs, reply, options)
+        : reply,
+    ) as Promise<readonly StoredCell[]>;
+}
+
+async function readOmitted(
+  batcher: Batcher,
+  refs: readonly CellRef[],
+  reply: Reply,
+  { deadlineMs, shared }: ReadOptions,
+): Promise<Reply> {
+  const omitted = refs.flatMap((ref, index) => {
+    const bytes = reply[index];
+    if (typeof bytes !== 'number') return [];
+    if (readMeterOf(ref.tenant)?.prepay(refName(ref), bytes) === false)
+      throw new ResponseDroppedError();
+    return index;
+  });
+  const cells = [...reply];
+  const parts = Map.groupBy(omitted, (_, at) => Math.floor(at / omittedCellsPerBatch));
+  const reads = [...parts.values()].map(async (indexes) => {
+    const part = indexes.map((index) => refs[index] as CellRef);
+    const call = { refs: part, digestOnly: false, shared, indexes };
+    const read = await batcher.call(wholeRead, call, deadlineMs);
+    indexes.forEach((index, at) => (cells[index] = read[at] as BriefCell));
+  });
+  await Promise.all(reads);
+  return cells;
+}
+
+export function onlyCell([first]: readonly StoredCell[]): StoredCell {
+  if (!first) throw new Error('expected one cell for a single-key read; got none');
+  return first;
+}
