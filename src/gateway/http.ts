@@ -64,6 +64,8 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
       ServerResponse: createResponseClass({ httpsOnly: deps.httpsOnly ?? false }),
     },
     (request, response: TimedResponse) => {
+      // Only pipelining can make the backlog longer than the number of connections. Such a response has no socket yet.
+      if (scheduler.isFlooded && !response.socket) return void request.socket.destroy();
       response.arrivedMs = acceptDelay.arrivalOn(request.socket);
       responses.add(response);
       if (isDraining) responses.closeAfter(response);

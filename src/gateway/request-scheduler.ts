@@ -4,6 +4,9 @@ import type { Clock } from '../runtime/clock.ts';
 const usualDelayMs = 200;
 /** While earlier requests still make the ticks long, that time admits only a few connections. The delay then grows. */
 const [minTicks, maxDelayMs] = [20, 1_000];
+/** A larger cohort would block the event loop. The rest start in the next ticks. */
+const maxCohort = 512;
+const maxBacklog = 10_000;
 
 /**
  * Starts all requests of one event-loop tick together, at the end of the tick.
@@ -22,6 +25,11 @@ export class RequestScheduler {
 
   constructor(clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>) {
     this.#clock = clock;
+  }
+
+  /** True if more requests wait than a gateway could admit. */
+  get isFlooded(): boolean {
+    return (this.#cohort?.length ?? 0) > maxBacklog;
   }
 
   /** Notes a new connection. More may be waiting in the accept queue. */
@@ -43,8 +51,10 @@ export class RequestScheduler {
       const shouldWait = this.#hasAccepted && this.#clock.monotonicMs() - startMs < limitMs;
       this.#hasAccepted = false;
       if (shouldWait) return this.#clock.endOfTick(check);
-      this.#cohort = undefined;
-      for (const serve of cohort) serve();
+      const starting = cohort.splice(0, maxCohort);
+      if (cohort.length > 0) this.#clock.endOfTick(check);
+      else this.#cohort = undefined;
+      for (const serve of starting) serve();
     };
     this.#clock.endOfTick(check);
     return cohort;

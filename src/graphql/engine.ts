@@ -26,6 +26,7 @@ import {
 } from './documents/documents.ts';
 import { heapShareBytes } from '../runtime/heap.ts';
 import { takeSlice } from '../runtime/time-slices.ts';
+import { Turns } from '../runtime/turns.ts';
 import { tenantNameOf, type Principal } from '../tenancy/principal.ts';
 import { publicError, withMutationOutcome } from './mask-errors.ts';
 import type { Api } from './models/endpoints/served-api.ts';
@@ -74,7 +75,7 @@ export interface Engine extends DocumentAdmission {
   checkBeforeBody(principal: Principal): Reservation;
   reserveIncoming(principal: Principal | undefined): Reservation;
   /** Returns a promise if other new documents have used up this turn of the event loop. Await it before `parse`. */
-  turnToParse(source: AdmittedSource): Promise<void> | undefined;
+  turnToParse(source: AdmittedSource, principal: Principal): Promise<void> | undefined;
   parse(source: AdmittedSource): DocumentNode;
   /**
    * Returns the tenant's schema if the document needs it. Pass the result to `validate`, `execute` and `subscribe`.
@@ -113,6 +114,9 @@ export interface EngineOptions {
   readonly extensions?: LoadedExtensions | undefined;
 }
 
+/** Short new documents have their own turns, so that they do not wait behind long work. */
+const shortDocuments = { maxMs: 5, perTick: 32 };
+
 /** Throws if a trusted document or an extension is invalid. */
 export function createEngine(
   services: Services,
@@ -129,7 +133,8 @@ export function createEngine(
     result.errors === undefined ? result : { ...result, errors: result.errors.map(toPublic) };
   const toErrorResult = (error: unknown): ExecutionResult => ({ errors: [toPublic(error)] });
   const subscriptions = createOpenSubscriptions();
-  const selector = createSelector(services, { ...options, limits, documents });
+  const turns = new Turns<string>(services.clock, shortDocuments.perTick);
+  const selector = createSelector(services, { ...options, limits, documents, turns });
   const runner = createRunner(visible, fullSchema, compiled);
   const { run, start, subscriberFor } = createDispatch(runner, selector);
   const quotaGate = createQuotaGate(documents, fullSchema, services);
@@ -145,9 +150,10 @@ export function createEngine(
     },
     checkBeforeBody: (principal) => quotaGate.checkBeforeBody(principal),
     reserveIncoming: (principal) => quotaGate.reserveIncoming(principal),
-    turnToParse(source) {
+    turnToParse(source, { tenant }) {
       const estimatedMs = documents.estimateMs(source);
-      return estimatedMs > 0 ? takeSlice(services.clock, estimatedMs) : undefined;
+      if (estimatedMs >= shortDocuments.maxMs) return takeSlice(services.clock, estimatedMs);
+      return estimatedMs > 0 ? turns.take(tenant) : undefined;
     },
     parse: (source) => documents.parse(source),
     selectSchema: (document, { tenant, role }, { api = 'main', base = fullSchema } = {}) =>
@@ -206,16 +212,20 @@ function createValidator(
 
 function createSelector(
   { schemas, clock, admission }: Services,
-  options: EngineOptions & { readonly limits: EngineLimits; readonly documents: Documents },
+  options: EngineOptions & {
+    readonly limits: EngineLimits;
+    readonly documents: Documents;
+    readonly turns: Turns<string>;
+  },
 ): SchemaSelector {
-  const { introspection, compiled, extensions, limits, documents } = options;
+  const { introspection, compiled, extensions, limits, documents, turns } = options;
   const { schemaCacheBytes = defaultSchemaCacheBytes } = limits;
   const cache = new SchemaCache(
     Math.min(schemaCacheBytes, heapShareBytes()),
     { introspection, compiled, isExtended: Boolean(extensions), maxCost: limits.cost },
     admission.budget,
   );
-  return new SchemaSelector({ schemas, clock, documents, cache });
+  return new SchemaSelector({ schemas, clock, documents, cache, turns });
 }
 
 type ToErrorResult = (error: unknown) => ExecutionResult;

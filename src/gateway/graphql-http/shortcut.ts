@@ -66,7 +66,7 @@ async function run(
     const { operationName, variables = {}, extensions, variablesSource } = operationRequest;
     const source = engine.admit(operationRequest, principal);
     if (source === undefined) throw missingQueryError();
-    const turn = engine.turnToParse(source);
+    const turn = engine.turnToParse(source, principal);
     if (turn) await turn;
     const document = engine.parse(source);
     const selection = engine.selectSchema(document, principal, { api });

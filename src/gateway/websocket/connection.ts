@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { GRAPHQL_TRANSPORT_WS_PROTOCOL } from 'graphql-ws';
 import type { RawData, WebSocket } from 'ws';
+import type { Turns } from '../../runtime/turns.ts';
 import { extensionsOf } from '../../graphql/mask-errors.ts';
 import type { Reservation } from '../../quotas/gateway-budget.ts';
 import { trackIncomingBytes } from './incoming-bytes.ts';
@@ -15,18 +16,22 @@ import { translateIncoming, translateOutgoing, type Subprotocol } from './subpro
 const closeGraceMs = 1_000;
 /** A client that sends a message while more than this is waiting to be written to it is disconnected. */
 const maxUnsentBytes = 16 * 1_048_576;
+/** A message is not charged until it has its turn, so a large one does not wait. Few of those arrive at once. */
+const maxWaitingChars = 4_096;
 
 interface UpgradeContext {
   readonly request: IncomingMessage;
   readonly stream: Duplex;
   readonly subprotocol: Subprotocol | undefined;
   readonly server: EngineServer;
+  /** Shared by all sockets. */
+  readonly turns: Turns<WebSocket>;
   readonly deps: SocketDeps;
 }
 
 /** Connects a newly opened socket to the graphql-ws server. */
 export function acceptSocket(socket: WebSocket, upgrade: UpgradeContext): Connection {
-  const { stream, subprotocol, server, deps } = upgrade;
+  const { stream, subprotocol, server, turns, deps } = upgrade;
   const { log, metrics } = deps.services;
   const connection = createConnection(socket, upgrade);
   const { splicer } = connection;
@@ -44,7 +49,7 @@ export function acceptSocket(socket: WebSocket, upgrade: UpgradeContext): Connec
         );
       },
       close: (code, reason) => socket.close(code, reason),
-      onMessage: (handle) => forwardMessages(socket, { handle, connection, log }),
+      onMessage: (handle) => forwardMessages(socket, { handle, connection, turns, log }),
     },
     connection,
   );
@@ -90,11 +95,12 @@ function createConnection(socket: WebSocket, upgrade: UpgradeContext): Connectio
 interface Listener {
   readonly handle: (text: string) => Promise<void>;
   readonly connection: Connection;
+  readonly turns: Turns<WebSocket>;
   readonly log: SocketDeps['services']['log'];
 }
 
 /** Translates each client message to graphql-transport-ws and passes it to `handle`. */
-function forwardMessages(socket: WebSocket, { handle, connection, log }: Listener): void {
+function forwardMessages(socket: WebSocket, { handle, connection, turns, log }: Listener): void {
   const { subprotocol } = connection;
   /** Set during authentication if the client does not wait for `connection_ack`. */
   let authenticating: Promise<void> | undefined;
@@ -118,14 +124,25 @@ function forwardMessages(socket: WebSocket, { handle, connection, log }: Listene
     return authenticating;
   };
 
+  const processInOrder = (text: string): Promise<void> =>
+    authenticating?.then(() => processMessage(text)) ?? processMessage(text);
+
+  let waiting = 0;
+  const processInTurn = (text: string): Promise<void> => {
+    const turn = waiting > 0 || text.length <= maxWaitingChars ? turns.take(socket) : undefined;
+    if (!turn) return processInOrder(text);
+    waiting += 1;
+    socket.pause();
+    return turn.then(() => {
+      waiting -= 1;
+      if (waiting === 0 && !authenticating) socket.resume();
+      return socket.readyState === socket.CLOSED ? undefined : processInOrder(text);
+    });
+  };
+
   socket.on('message', (data: RawData) => {
     if (socket.bufferedAmount > maxUnsentBytes) return socket.terminate();
-    const text = decodeMessage(data);
-    const processing =
-      authenticating === undefined
-        ? processMessage(text)
-        : authenticating.then(() => processMessage(text));
-    processing.catch((error: unknown) => {
+    processInTurn(decodeMessage(data)).catch((error: unknown) => {
       log.debug({ err: error }, 'invalid socket message');
       socket.close(closeReasons.badMessage.code, closeReasons.badMessage.reason);
     });

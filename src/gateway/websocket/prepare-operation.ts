@@ -47,7 +47,8 @@ export interface PreparedOperation {
 
 export type Prepared = PreparedOperation | { readonly errors: readonly GraphQLError[] };
 
-const maxWaitingChars = 131_072;
+/** The memory of a waiting operation, apart from its text. */
+const waitingBytes = 1_024;
 
 interface Message {
   readonly source: AdmittedSource;
@@ -89,12 +90,24 @@ export function prepareOperation(
     deps.extensions
       ? prepareInYoga({ source, payload, options, api }, { connectionParams, req: request }, deps)
       : prepareInEngine({ source, payload, options, api }, deps);
-  // A message is not charged while it waits, so a large one does not. Few of those arrive at once.
-  const turn = message.length <= maxWaitingChars ? deps.engine.turnToParse(source) : undefined;
+  const turn = waitToParse(deps.engine, source, options);
   const prepared = turn ? turn.then(prepare) : prepare();
   return prepared instanceof Promise
     ? prepared.then((loaded) => checkOperationName(loaded, payload))
     : checkOperationName(prepared, payload);
+}
+
+/** The message is charged while it waits. Throws OVERLOADED. */
+function waitToParse(
+  engine: Engine,
+  source: AdmittedSource,
+  { principal, unreservedBytes = 0 }: RequestOptions,
+): Promise<void> | undefined {
+  const reservation = engine.reserveIncoming(principal);
+  reservation.grow(waitingBytes + unreservedBytes);
+  const turn = engine.turnToParse(source, principal);
+  if (!turn) reservation.release();
+  return turn?.finally(() => reservation.release());
 }
 
 function checkOperationName(prepared: Prepared, payload: SubscribePayload): Prepared {

@@ -2,6 +2,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../runtime/clock.ts';
+import { Turns } from '../../runtime/turns.ts';
 import { appPathOf, pathOf } from '../api-paths.ts';
 import type { SocketLimits } from '../gateway-deps.ts';
 import { startInterval } from '../interval.ts';
@@ -27,6 +28,7 @@ export interface SocketServer {
   forceClose(): void;
 }
 
+const messagesPerTick = 512;
 const heartbeatMs = 30_000;
 const drainGraceMs = 1_000;
 /** Legacy clients disconnect after 30 s without a keep-alive. The margin allows for delays on a busy gateway. */
@@ -41,6 +43,7 @@ export function createSocketServer(deps: Deps): SocketServer {
     handleProtocols: (offered) => chooseSubprotocol(offered)?.name ?? false,
   });
   const engineServer = createEngineServer(deps);
+  const turns = new Turns<WebSocket>(services.clock, messagesPerTick);
   let isDraining = false;
 
   function onUpgrade(this: Server, request: IncomingMessage, stream: Duplex, head: Buffer): void {
@@ -55,7 +58,7 @@ export function createSocketServer(deps: Deps): SocketServer {
     }
     sockets.handleUpgrade(request, stream, head, (socket) => {
       const subprotocol = chooseSubprotocol(new Set([socket.protocol]));
-      const upgrade = { request, stream, subprotocol, server: engineServer, deps };
+      const upgrade = { request, stream, subprotocol, server: engineServer, turns, deps };
       connections.set(socket, acceptSocket(socket, upgrade));
     });
   }

@@ -35,8 +35,9 @@ export function createTenantSchemas(engine: Engine) {
   }
 
   const selectInTurn: typeof select = (context, source) =>
-    engine.turnToParse(source as AdmittedSource)?.then(() => select(context, source)) ??
-    select(context, source);
+    engine
+      .turnToParse(source as AdmittedSource, requestContextOf(context as HostContext).principal)
+      ?.then(() => select(context, source)) ?? select(context, source);
 
   const wrap = (getEnveloped: GetEnveloped): GetEnveloped =>
     Object.assign((context?: never) => {

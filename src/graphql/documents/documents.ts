@@ -42,7 +42,7 @@ export interface DocumentLimits {
  * rule.
  */
 export interface Documents {
-  /** Estimates the time to parse and validate a document. It is 0 for a short or a cached one. */
+  /** Estimates the time to parse and validate a document. It is 0 for a cached one. */
   estimateMs(source: AdmittedSource): number;
   /** Throws a `StoreError` if the document exceeds a limit, or a `GraphQLError` for a syntax error. */
   parse(source: AdmittedSource): DocumentNode;
@@ -70,7 +70,7 @@ const maxCachedSourceLength = 8_192;
 /** The memory of a cached document: its errors, and for each token its nodes and its plan. Comments are kept too. */
 const cachedBytes = { base: 30_000, perToken: 600, perChar: 40 };
 /** A document's time is at most about 1 ms for this many characters, and at most `maxMs`. */
-const documentTime = { minChars: 512, charsPerMs: 100, maxMs: 30 };
+const documentTime = { charsPerMs: 100, maxMs: 30 };
 /** graphql-js counts the lines for each location in an error, so the errors of a longer document have none. */
 const maxLocatedLines = 2_000;
 
@@ -99,9 +99,8 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
 
   return {
     estimateMs(source) {
-      const { minChars, charsPerMs, maxMs } = documentTime;
-      if (source.length < minChars || cache.has(source)) return 0;
-      return Math.min(maxMs, source.length / charsPerMs);
+      const { charsPerMs, maxMs } = documentTime;
+      return cache.has(source) ? 0 : Math.min(maxMs, source.length / charsPerMs);
     },
     parse(source) {
       const cached = cache.get(source);

@@ -4,6 +4,7 @@ import { noModels } from '../../models/empty-schema.ts';
 import { finishInSlices, type Steps } from '../../runtime/time-slices.ts';
 import type { Role } from '../../tenancy/principal.ts';
 import { TokenBucket } from '../../runtime/token-bucket.ts';
+import type { Turns } from '../../runtime/turns.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import { isBuiltInName } from '../built-in-names.ts';
 import type { Documents } from '../documents/documents.ts';
@@ -22,6 +23,8 @@ export type Target = Pick<TenantSchema, 'tenant' | 'api' | 'base'>;
 interface Deps extends Pick<Services, 'schemas' | 'clock'> {
   readonly documents: Documents;
   readonly cache: SchemaCache;
+  /** All documents that waited for one read of the schema would otherwise be validated in the same tick. */
+  readonly turns: Turns<string>;
 }
 
 interface Reloads {
@@ -123,6 +126,7 @@ export class SchemaSelector {
 
   async #load(document: DocumentNode, target: Target): Promise<Selection> {
     const { tenant, api, base } = target;
+    const { turns } = this.#deps;
     const introspects = isIntrospective(document);
     const isTyped = () => mayBeTyped(document, servedApi(api, base, noModels).base);
     let pushed: PushedSchema | null;
@@ -135,12 +139,14 @@ export class SchemaSelector {
     }
     if (!introspects) {
       if (isLarge(pushed)) await this.#prepare(target, pushed);
+      await turns.take(tenant);
       const known = this.#buildFor(document, target, pushed);
       if (known?.validate(document).length === 0) return known;
     }
     const reloaded = await this.#reload(tenant);
     const latest = reloaded === undefined ? pushed : reloaded;
     if (isLarge(latest)) await this.#prepare(target, latest);
+    await turns.take(tenant);
     const selected = this.#buildFor(document, target, latest);
     if (isEmptyApp(selected) && (isTyped() || (introspects && !hasCustomFields(base))))
       throw noSchemaError();
