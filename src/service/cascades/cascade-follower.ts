@@ -12,7 +12,7 @@ import type { CascadeRecords, Positions } from './cascade-records.ts';
 import { isOpen, linksOf, type Link } from './link.ts';
 import { LogTails, type LogBatch } from './log-tails.ts';
 import { findDeleted, type CascadeDeps } from './reads.ts';
-import { isDeleted, movedRecord, parentsOf } from './verdicts.ts';
+import { isDeleted, overridesMove, parentsOf } from './verdicts.ts';
 import { mapWithPauses } from '../../runtime/pauses.ts';
 
 export interface FollowerDeps extends CascadeDeps {
@@ -221,7 +221,7 @@ export class CascadeFollower {
       ({ key, cell }: Change) =>
       () => {
         const entry = toEntry(link.child, key, { cell, nowMs });
-        if (movedRecord(entry)) moved.push(key);
+        if (overridesMove(link, entry)) moved.push(key);
         return parentsOf(link, entry).flatMap((id) => id ?? []);
       };
     const finders = [...parents.map(ofParent), ...children.map(ofChild)];

@@ -14,7 +14,7 @@ import {
   readOptions,
   type CascadeDeps,
 } from './reads.ts';
-import { cascadeSuffix, followsParent, movedRecord, parentsOf } from './verdicts.ts';
+import { cascadeSuffix, followsParent, lostMove, movedRecord, parentsOf } from './verdicts.ts';
 import { withPauses } from '../../runtime/pauses.ts';
 
 /** `changed`: the record is no longer as it was read. `refused`: its model does not accept the write. */
@@ -86,7 +86,12 @@ export async function followParents(
   const unfinished = new Set<string>();
   let processed = 0;
   await forEachLimited(children, size.writes, async ({ entry, parent }) => {
-    const outcome = await attempt(deps, link, link.action, writeChild(deps, link, entry, parent));
+    const outcome = await attempt(
+      deps,
+      link,
+      link.action,
+      writeChild(deps, link, entry, { parent }),
+    );
     if (outcome === 'written') processed += 1;
     if (outcome === 'changed') unfinished.add(parent);
   });
@@ -99,12 +104,15 @@ export async function followParents(
   return { attempts, processed };
 }
 
-/** Writes as a typed mutation with a context does, so claims, indexes, events and `@updatedAt` follow. */
+/**
+ * Takes a child from its deleted `parent`, or gives it the one that it was `movedTo`. It writes as a typed mutation with
+ * a context does, so claims, indexes, events and `@updatedAt` follow.
+ */
 async function writeChild(
   { store, coordinator }: CascadeDeps,
   link: Link,
   entry: Entry,
-  parent: string,
+  { parent, movedTo }: { readonly parent?: string; readonly movedTo?: string },
 ): Promise<boolean> {
   const { tenant, child, field, action } = link;
   const shape = child.model;
@@ -115,43 +123,59 @@ async function writeChild(
     key: entry.key,
     context: context instanceof Promise ? await context : context,
   };
+  const mayMeetMove = parent !== undefined && !isPrepared(child, field);
+  const suffix = mayMeetMove && { writeIdSuffix: cascadeSuffix(field, parent) };
   if (action === 'SET_NULL') {
-    const changes = [{ kind: 'set', path: `/${field}`, value: 'null' }] as const;
-    const record = { action: 'update', shape } as const;
+    const changes = [
+      { kind: 'set', path: `/${field}`, value: JSON.stringify(movedTo ?? null) },
+    ] as const;
+    const record = { action: 'update', shape, ...suffix } as const;
     await store.update({ tenant }, { ...target, record, changes, keepExpiry: true }, writeOptions);
   } else {
-    const suffix = !isPrepared(child, field) && { writeIdSuffix: cascadeSuffix(field, parent) };
     const record = { action: 'delete', shape, ...suffix } as const;
     await store.delete({ tenant }, { ...target, record }, writeOptions);
   }
   return true;
 }
 
-/** Writes back the records that `movedRecord` finds. One that a majority lacks gets a new task when it spreads. */
+/** Writes back the moves that a cascade has overridden. One that a majority lacks gets a new task when it spreads. */
 async function restoreMoved(
   deps: CascadeDeps,
   link: Link,
   tasks: readonly Task[],
 ): Promise<Progress['attempts']> {
-  const { store, coordinator } = deps;
-  const [caller, keyspace] = [{ tenant: link.tenant }, link.child.name];
-  const batch = { keyspace, keys: tasks.map(({ key }) => key) };
-  const { entries } = await store.getMany(caller, batch, readOptions(link.child, 'QUORUM'));
+  const batch = { keyspace: link.child.name, keys: tasks.map(({ key }) => key) };
+  const options = readOptions(link.child, 'QUORUM');
+  const { entries } = await deps.store.getMany({ tenant: link.tenant }, batch, options);
   const unfinished = new Set<string>();
   await forEachLimited(entries, sliceSizeOf(link.child).writes, async (entry) => {
-    const moved = withPauses(coordinator.clock, () => movedRecord(entry));
-    const { value, expiresAtMs } = (moved instanceof Promise ? await moved : moved) ?? {};
-    const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);
-    if (!value || (ttlSeconds ?? 1) <= 0) return;
-    const context = withPauses(coordinator.clock, () => store.contextOf(entry, caller));
-    const expect = { context: context instanceof Promise ? await context : context };
-    const request = { keyspace, key: entry.key, expect, value, ttlSeconds, keepChildren: true };
-    const writing = store
-      .compareAndSet(caller, request, writeOptions)
-      .then(({ applied }) => applied);
-    if ((await attempt(deps, link, 'RESTORE', writing)) === 'changed') unfinished.add(entry.key);
+    const movedTo = lostMove(link, entry);
+    const outcome =
+      movedTo === undefined
+        ? await restoreRecord(deps, link, entry)
+        : await attempt(deps, link, 'RESTORE', writeChild(deps, link, entry, { movedTo }));
+    if (outcome === 'changed') unfinished.add(entry.key);
   });
   return tasks.map((task) => ({ task, next: unfinished.has(task.key) ? task : undefined }));
+}
+
+/** Returns undefined if `movedRecord` finds nothing to write back. */
+async function restoreRecord(
+  deps: CascadeDeps,
+  link: Link,
+  entry: Entry,
+): Promise<WriteOutcome | undefined> {
+  const { store, coordinator } = deps;
+  const [caller, keyspace] = [{ tenant: link.tenant }, link.child.name];
+  const moved = withPauses(coordinator.clock, () => movedRecord(entry));
+  const { value, expiresAtMs } = (moved instanceof Promise ? await moved : moved) ?? {};
+  const ttlSeconds = expiresAtMs && Math.ceil((expiresAtMs - coordinator.clock.nowMs()) / 1_000);
+  if (!value || (ttlSeconds ?? 1) <= 0) return undefined;
+  const context = withPauses(coordinator.clock, () => store.contextOf(entry, caller));
+  const expect = { context: context instanceof Promise ? await context : context };
+  const request = { keyspace, key: entry.key, expect, value, ttlSeconds, keepChildren: true };
+  const writing = store.compareAndSet(caller, request, writeOptions).then(({ applied }) => applied);
+  return attempt(deps, link, 'RESTORE', writing);
 }
 
 async function attempt(

@@ -59,9 +59,13 @@ export function followsParent(link: Link, child: Entry, parent: string): boolean
   return parents.length > 0 && parents.every((id) => id === parent);
 }
 
-/** Returns the end of the write ID of a cascade's deletion, which names the parent. Gateways below level 12 read it too. */
+/** Returns the end of the write ID of a cascade's write, which names the parent. Gateways below level 12 read it too. */
 export function cascadeSuffix(field: string, parent = ''): string {
   return `-cascade-${hash('sha256', parent).slice(0, 16)}-${field}`;
+}
+
+function cascadeFieldOf(writeId: string): string | undefined {
+  return /-cascade-\w{16}-(\w+)$/.exec(writeId)?.[1];
 }
 
 /**
@@ -76,11 +80,26 @@ export function movedRecord({ keyspace, cell, live }: Entry): Sibling | undefine
   const [record] = mergedRecord({ ...cell, siblings }, -Infinity);
   if (!record) return undefined;
   const hasLeft = ({ writeId }: Sibling): boolean => {
-    const field = /-cascade-\w{16}-(\w+)$/.exec(writeId)?.[1];
+    const field = cascadeFieldOf(writeId);
     if (field === undefined) return false;
     return !writeId.endsWith(cascadeSuffix(field, idIn(keyspace, field, record)));
   };
   return versions.every((version) => version.value !== null || hasLeft(version))
     ? record
     : undefined;
+}
+
+/** Returns the parent that a move gave the child, if the move has lost a conflict with null. */
+export function lostMove({ field, action }: Link, { keyspace, live }: Entry): string | undefined {
+  if (action !== 'SET_NULL' || live.length < 2 || !policies[keyspace.conflicts].merges)
+    return undefined;
+  const [current, ...losers] = live.map((version) => idIn(keyspace, field, version));
+  return current === undefined ? losers.find((id) => id !== undefined) : undefined;
+}
+
+/** Returns true if a cascade's write has overridden a move that ran without consensus. */
+export function overridesMove(link: Link, child: Entry): boolean {
+  if (movedRecord(child)) return true;
+  const isByCascade = ({ writeId }: Sibling) => cascadeFieldOf(writeId) === link.field;
+  return lostMove(link, child) !== undefined && child.cell.siblings.some(isByCascade);
 }

@@ -195,8 +195,8 @@ export class Directory {
     return found?.storageName === storageName ? found : undefined;
   }
 
-  async list(tenant: string): Promise<readonly Keyspace[]> {
-    const rows = await this.#records.list(keyOf(tenant, ''));
+  async list(tenant: string, planOverrides?: PlanOverrides): Promise<readonly Keyspace[]> {
+    const rows = await this.#records.list(keyOf(tenant, ''), planOverrides);
     return rows
       .filter(({ record }) => !record.dropped)
       .map(({ key, record }) => keyspaceOf(tenant, key.slice(tenant.length + 1), record));
@@ -365,9 +365,13 @@ export class Directory {
 
   /** Throws QUORUM_UNAVAILABLE if the record is older than caches allow, and `replicate` has replaced it. */
   async checkWritable(keyspace: Keyspace, deadlineMs: number): Promise<void> {
-    const cached = this.#records.getFresh(keyOf(keyspace.tenant, keyspace.name), cachedPolicy);
-    if (cached && cached.version === keyspace.version) return;
-    await this.requiredVersions.check(keyspace, deadlineMs);
+    if (!this.isRecent(keyspace)) await this.requiredVersions.check(keyspace, deadlineMs);
+  }
+
+  /** Returns false if the record is older than caches allow, as on a gateway that is cut off. */
+  isRecent({ tenant, name, version }: Keyspace): boolean {
+    const cached = this.#records.getFresh(keyOf(tenant, name), cachedPolicy);
+    return cached !== undefined && cached.version === version;
   }
 
   /** Like `reload`, but does nothing if the record is not cached. */

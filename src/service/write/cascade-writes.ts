@@ -7,8 +7,10 @@ import { StoreError } from '../../errors.ts';
 import { findChanged } from '../../json/equal.ts';
 import { namesIn } from '../../json/pointer.ts';
 import type { RecordShape } from '../../models/model.ts';
+import { linksOf } from '../cascades/link.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
+import { mirroredKeyspaces } from '../keyspaces/mirrored-keyspaces.ts';
 import { mayHaveModel } from '../keyspaces/model-guards.ts';
 import type { Entry } from '../store.ts';
 import type { PreparedWrite } from './prepared-write.ts';
@@ -19,7 +21,7 @@ type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection'
 const cascadeTimeFraction = 0.75;
 
 export interface CascadeWriteDeps extends Deps {
-  readonly directory: Pick<Directory, 'require' | 'checkWritable'>;
+  readonly directory: Pick<Directory, 'require' | 'checkWritable' | 'isRecent' | 'list' | 'mirror'>;
   readonly finishCascades: (parent: Entry, deadlineMs: number) => Promise<void>;
 }
 
@@ -110,7 +112,7 @@ export function mayMoveAsSibling(write: PreparedWrite, before: Entry): boolean {
 class UnfinishedDeletion extends StoreError {
   readonly write: PreparedWrite;
   readonly deletions: readonly string[];
-  /** Undefined if the write is only so slow that a push may have made its model a parent. */
+  /** Undefined if the write's settings do not call its model a parent, but may be outdated. */
   readonly parent: Entry | undefined;
 
   constructor(write: PreparedWrite, deletions: readonly string[], parent: Entry | undefined) {
@@ -126,18 +128,19 @@ export function checkInheritance(write: PreparedWrite, before: Entry): StoreErro
   if (before.live.length > 0) return undefined;
   return isReusableParent(write)
     ? checkDeletions(write, before.cell, before)
-    : checkSlowWrite(write, before.cell);
+    : checkOutdatedWrite(write, before.cell);
 }
 
-/** Checks a slow write without consensus too. A known parent is created only by consensus. */
+/** Checks a write without consensus too. A known parent is created only by consensus. */
 export function withInheritanceCheck(write: PreparedWrite): PreparedWrite {
   if (isReusableParent(write)) return write;
-  const checkCell = (cell: Cell) => checkSlowWrite(write, cell);
+  const checkCell = (cell: Cell) => checkOutdatedWrite(write, cell);
   return { ...write, change: { ...write.change, checkCell } };
 }
 
-function checkSlowWrite(write: PreparedWrite, cell: Cell): StoreError | undefined {
-  return write.isSlow() && mayBeReusableParent(write) ? checkDeletions(write, cell) : undefined;
+function checkOutdatedWrite(write: PreparedWrite, cell: Cell): StoreError | undefined {
+  const mayBeOutdated = write.isSlow() || (write.keyspace.model !== undefined && write.isCutOff());
+  return mayBeOutdated && mayBeReusableParent(write) ? checkDeletions(write, cell) : undefined;
 }
 
 function checkDeletions(write: PreparedWrite, cell: Cell, parent?: Entry): StoreError | undefined {
@@ -148,6 +151,22 @@ function checkDeletions(write: PreparedWrite, cell: Cell, parent?: Entry): Store
     value === null && !finishedDeletions?.includes(writeId) ? writeId : [],
   );
   return deletions.length > 0 ? new UnfinishedDeletion(write, deletions, parent) : undefined;
+}
+
+/** Throws unless the keyspace is still no parent. An older release did not mark parents, so the links are checked too. */
+async function checkNotParent(deps: CascadeWriteDeps, known: Keyspace, plan: Plan): Promise<void> {
+  const { directory } = deps;
+  const current = await confirmSettings(deps, known, plan);
+  if (isReusable(current.model))
+    throw new StoreError('CONTENDED', 'A push added onDelete during this write. Retry it.');
+  if (!current.model || directory.isRecent(current)) return;
+  const { tenant, name } = current;
+  const keyspaces =
+    mirroredKeyspaces(directory, tenant) ??
+    (await directory.list(tenant, { need: 1, writeBack: false }));
+  if (!linksOf(keyspaces).some(({ parent }) => parent.name === name)) return;
+  const message = `Cannot write to keyspace "${name}": creating a deleted parent again needs a majority of the replicas.`;
+  throw new StoreError('QUORUM_UNAVAILABLE', message);
 }
 
 /**
@@ -171,8 +190,7 @@ export async function afterCascades<T>(
         if (cell.siblings.length > 0) await replicateCell(deps, write.key, { plan, cell });
         const nowMs = deps.clock.monotonicMs();
         await deps.finishCascades(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
-      } else if (isReusable((await confirmSettings(deps, write.keyspace, plan)).model))
-        throw new StoreError('CONTENDED', 'A push added onDelete during this write. Retry it.');
+      } else await checkNotParent(deps, write.keyspace, plan);
       finished = [...finished, ...deletions];
     }
   }

@@ -14,6 +14,7 @@ import { checkKey, expiryOf } from '../request/validation.ts';
 import type { RequestScope } from '../request/request-scope.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { retryable, writeIdOf, type Retryable } from './idempotency.ts';
+import type { Directory } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { listCheckOf, type ListCheck } from '../indexes/overflow-check.ts';
 import { describeMinimum, levels, type Level } from '../levels.ts';
@@ -56,6 +57,8 @@ export interface PreparedWrite {
   readonly startedUs: number;
   /** Returns true once the request has taken more than `slowWriteMs`, so that `keyspace` may be outdated. */
   readonly isSlow: () => boolean;
+  /** Returns true if the gateway has been unable to read `keyspace` again. */
+  readonly isCutOff: () => boolean;
   readonly retryable: Retryable | undefined;
   readonly hasContext: boolean;
   /** Whether a LINEARIZABLE write must not replace versions that its context has not seen (`strictContext`). */
@@ -110,6 +113,7 @@ export type VerifiedExpectation =
 export interface PrepareWriteDeps {
   readonly coordinator: Deps;
   readonly cluster: Cluster;
+  readonly directory: Directory;
   readonly signer: Signer;
   readonly reader: Reader;
 }
@@ -176,6 +180,7 @@ export function prepareWrite(
     change,
     startedUs,
     isSlow: () => coordinator.clock.monotonicMs() - plan.startMs > slowWriteMs,
+    isCutOff: () => !deps.directory.isRecent(keyspace),
     retryable: retry,
     hasContext: args.context !== undefined,
     isStrict: !readsFirst && isStrict(keyspace, args),

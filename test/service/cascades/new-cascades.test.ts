@@ -20,8 +20,14 @@ describe('after a push that adds onDelete, a gateway that had the old settings',
   const link = (site) => site.at().push(boards(), { force: true });
 
   /** Makes the gateway's calls for some rows wait for `until`, which by default is forever. */
-  function stall(site, calls, matches, until = new Promise(() => undefined)) {
-    for (const replica of site.at(1).assembled.cluster.members)
+  function stall(
+    site,
+    calls,
+    matches,
+    until = new Promise(() => undefined),
+    ids = ['r0', 'r1', 'r2'],
+  ) {
+    for (const replica of site.at(1).assembled.cluster.members.filter(({ id }) => ids.includes(id)))
       for (const name of calls) {
         const call = replica[name].bind(replica);
         replica[name] = (ref, ...rest) =>
@@ -65,6 +71,45 @@ describe('after a push that adds onDelete, a gateway that had the old settings',
       expect(await failure(moving)).toMatchObject({ code: 'WRITE_UNCERTAIN', message });
     }),
   );
+
+  test('keeps a move that one replica stored while SET_NULL cleared the old parent', () =>
+    cached(unlinked, async (site) => {
+      const { network, gateways } = site.world;
+      await site.fill({ ...records, Pin: { pin: { boardId: 'a' } } });
+      const changes = [{ kind: 'set', path: '/title', value: '"kept"' }];
+      const pin = { keyspace: 'Pin', key: 'pin' };
+      // One replica alone cannot build on a consensus version.
+      await site.at(1).store.update(caller, { ...pin, changes }, { level: 'ALL' });
+      for (const loop of site.loops) loop.stop();
+      const isClearing = Promise.withResolvers();
+      const isPin = ({ key }) => key === 'pin';
+      stall(site, ['read', 'readMany', 'readDigests'], isPin, isClearing.promise);
+      stall(site, ['swap'], isPin, undefined, ['r1', 'r2']);
+      const move = {
+        ...pin,
+        idempotencyKey: 'move',
+        changes: [{ kind: 'set', path: '/boardId', value: '"b"' }],
+      };
+      const moving = failure(site.at(1).store.update(caller, move, { ...one, ...slow }));
+      await link(site);
+      site.defect.store = (store) => ({
+        async update(...args) {
+          if (args[1].changes[0].value !== 'null') return store.update(...args);
+          network.cut(gateways[0].name, 'r0');
+          isClearing.resolve();
+          await moving;
+          await store.update(...args);
+          network.heal();
+        },
+      });
+      site.start(0);
+      await site.delete('Board', 'a');
+      expect(await moving).toMatchObject({ code: 'WRITE_UNCERTAIN' });
+      await site.settle(5_000);
+      await site.at().store.update(caller, move, one);
+      await site.settle(10_000);
+      expect(await site.records('Pin')).toEqual({ pin: { boardId: 'b', title: 'kept' } });
+    }));
 
   test.each([
     ['a model', onlyBoards],

@@ -102,6 +102,30 @@ test('a parent from before the upgrade inherits no child, without a push or a lo
     expect(entry.cell.siblings[0].writeId).toContain(cascadeSuffix('boardId', 'a'));
   }));
 
+test.each([
+  ['a parent', 'Board', 'a', 'QUORUM_UNAVAILABLE'],
+  ['any other record', 'Tag', 'tag', undefined],
+])(
+  'a gateway that is cut off before it has the mark, and puts %s again',
+  (_, keyspace, key, code) =>
+    withCascades(`${boards()} type Tag @model { id: ID! name: String }`, async (site) => {
+      await site.fill({ ...records, Tag: { tag: {} } });
+      await rewrite(site, asOfLevel11);
+      await site.delete(keyspace, key, { level: 'ALL' }, 1);
+      for (const server of site.world.servers.slice(1)) server.crash();
+      await site.settle(10_000);
+      const putting = site
+        .at(1)
+        .store.put(caller, { keyspace, key, value: '{}' }, { level: 'ONE' });
+      expect(
+        await putting.then(
+          () => undefined,
+          (error) => error.code,
+        ),
+      ).toBe(code);
+    }),
+);
+
 describe('a parent that an older gateway may have created again on one replica', () => {
   const fixed = boards().replace('boardId: ID!', 'boardId: ID! @immutable');
 
