@@ -1,4 +1,4 @@
-import { getDirectiveValues, type GraphQLResolveInfo } from 'graphql';
+import { getDirectiveValues, Kind, type GraphQLResolveInfo } from 'graphql';
 import type { LevelName } from '../service/levels.ts';
 import type { ConsistencyOptions } from '../service/store.ts';
 import { selectsSession, selectsValues } from './documents/selected-fields.ts';
@@ -38,9 +38,15 @@ export function resolveConsistency(
   });
   if (side === 'read') return selectsValues(info) ? options : { ...options, omitValues: true };
   return options.session === undefined &&
-    (context.preferences.startsSession || selectsSession(info))
+    (context.preferences.startsSession || selectsSession(info) || hasOtherFields(info))
     ? { ...options, startsSession: true }
     : options;
+}
+
+/** The response's token must cover every field of a mutation, and each field continues from the previous one. */
+function hasOtherFields({ operation: { selectionSet } }: GraphQLResolveInfo): boolean {
+  const { selections } = selectionSet;
+  return selections.length > 1 || selections[0]?.kind !== Kind.FIELD;
 }
 
 type InheritedBound = Pick<

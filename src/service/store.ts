@@ -193,6 +193,8 @@ export type BatchItemResult =
 export interface PutManyResult {
   readonly results: readonly BatchItemResult[];
   readonly session: string;
+  /** True if no session has started and `session` does not cover the batch. It must then not reach the client. */
+  readonly isUntracked: boolean;
 }
 
 export interface KeyRef {

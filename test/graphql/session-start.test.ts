@@ -21,6 +21,12 @@ test.each([
     {},
     2,
   ],
+  [
+    'comes before another field',
+    (key) => `mutation { ${batch(key, results)} ${later.replace('...Token', 'writeId')} }`,
+    {},
+    2,
+  ],
   ['sends an empty header', (key) => `mutation { ${batch(key, results)} }`, sending(''), 2],
   [
     'sends an empty extension',
@@ -38,6 +44,7 @@ test.each([
       expect(errors).toBeUndefined();
       expect(data.putMany.results[0].receipt.required).toBe(required);
       world.network.heal();
+      expect(sessions).toHaveLength(required === 1 ? 0 : 1);
       if (required === 1) continue;
       const keys = JSON.stringify(Array.from({ length: 20 }, (_, at) => `${as.role}${at}`));
       const read = await run(

@@ -107,8 +107,12 @@ export class Responses {
     return { key, error, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
   }
 
-  batch({ results, session }: PutManyResult): PutManyResult {
-    return { results: results.map((item) => this.item(item)), session: this.token(session) };
+  batch({ results, session, isUntracked }: PutManyResult): PutManyResult {
+    return {
+      results: results.map((item) => this.item(item)),
+      session: this.token(session),
+      isUntracked,
+    };
   }
 
   deletion({ deleted, failed, session }: DeleteManyResult): DeleteManyResult {

@@ -153,7 +153,7 @@ export async function writeKeys(
     if (shown === entry) return written;
     return { key: written.key, result: { entry: shown, receipt, session, writeId, overwritten } };
   });
-  return { results, session: sent.session };
+  return { results, session: sent.session, isUntracked: sent.isUntracked };
 }
 
 async function authorizeItem(batch: UserRequest, item: Item) {

@@ -71,6 +71,7 @@ export function recordSession(
   { outgoing, preferences }: RequestContext,
 ): void {
   if (typeof result !== 'object' || result === null || !('session' in result)) return;
+  if ('isUntracked' in result && result.isUntracked === true) return;
   const { session } = result;
   if (typeof session !== 'string') return;
   if (outgoing.sessions.length === 0 && preferences.session === fieldSession) {

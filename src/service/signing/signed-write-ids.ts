@@ -47,9 +47,10 @@ export function withSignedWriteIds(store: StoreLayer, signer: Signer): Store {
       if (writeId === undefined) return item;
       return { ...rest, ...(await signFailure(caller, { keyspace, key: item.key }, writeId)) };
     };
-    return 'results' in batch
-      ? { results: await Promise.all(batch.results.map(sign)), session: batch.session }
-      : { ...batch, failed: await Promise.all(batch.failed.map(sign)) };
+    if (!('results' in batch))
+      return { ...batch, failed: await Promise.all(batch.failed.map(sign)) };
+    const { session, isUntracked } = batch;
+    return { results: await Promise.all(batch.results.map(sign)), session, isUntracked };
   }
 
   function signResult(caller: Caller, request: WriteRequest, result: ResultOf<WriteRequest>) {

@@ -84,7 +84,8 @@ export async function writeMany(
     });
     return Promise.all(started instanceof Promise ? await started : started);
   });
-  return requests.finish(scope, session, { results });
+  const isUntracked = !scope.isListed && !scope.isUnlistedOnQuorum;
+  return requests.finish(scope, session, { results, isUntracked });
 }
 
 /** Performs one write of a started request. `addTo` adds the write to a session. */

@@ -1,6 +1,6 @@
 import { addAbortListener } from 'node:events';
 import type { ChangeEvent as FeedEvent, ChangesArguments } from '../../../feed/change-event.ts';
-import { toEntry } from './results.ts';
+import { toEntry, withLongContexts } from './results.ts';
 import type { OpenFeed, StoreScope } from './scope.ts';
 import type { ChangeEvent } from './store-api.ts';
 
@@ -80,7 +80,7 @@ async function toEvent<T>(event: FeedEvent, feed: OpenFeed): Promise<ChangeEvent
       return {
         __typename: 'EntryChanged',
         cursor,
-        entry: toEntry(event.entry, feed.view),
+        entry: await withLongContexts(feed.view, (view) => toEntry<T>(event.entry, view)),
         confirmedBy: event.confirmedBy,
         transactionId: event.transaction ?? null,
         session: await feed.sessionOf(event.session),

@@ -1,6 +1,5 @@
 import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
 import { emptyDirective, readDirective, type Directive } from '../../consistency-options.ts';
-import { selectsSession } from '../../documents/selected-fields.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { SessionChain } from './session-chain.ts';
 
@@ -12,7 +11,6 @@ export class OperationState {
   /** The audit log's name for the latest custom root field. */
   action = 'document';
   isSubscription = false;
-  selectsSession = false;
   /** A subscription holds a slot of the `subscriptions` quota already. One feed at a time can use it. */
   isSlotUsed = false;
 
@@ -25,7 +23,6 @@ export class OperationState {
     this.directive = readDirective(info);
     this.sessions.adoptDirective(this.directive.session);
     this.isSubscription = operation === OperationTypeNode.SUBSCRIPTION;
-    this.selectsSession = selectsSession(info);
     this.action = `${info.parentType.name}.${info.fieldName}`;
   }
 }

@@ -6,7 +6,7 @@ import type { FieldArguments } from '../../consistency-options.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { checkOptions, type Checked } from './checks.ts';
 import { sendQuery, sendSummary } from './queries.ts';
-import { toResponse, type Completed } from './results.ts';
+import { toResponse, withLongContexts, type Completed } from './results.ts';
 import type { StoreCall, StoreScope, Target } from './scope.ts';
 import { incrementEdit, shapes, type Method } from './shapes.ts';
 import type { QuorateStore } from './store-api.ts';
@@ -37,9 +37,8 @@ export function createStore(scope: StoreScope): QuorateStore {
     async (options: unknown): Promise<Response> => {
       const args = checkOptions<(typeof shapes)[M]>(shapes[name], options);
       const call = { method: name, args, ...describe?.(args) } as StoreCall;
-      return respond(
-        await scope.run(call, (target) => send(target, withoutCallOptions(args), args)),
-      );
+      const completed = await scope.run(call, (to) => send(to, withoutCallOptions(args), args));
+      return withLongContexts(completed.view, (view) => respond({ ...completed, view }));
     };
   const { entry, entries, page, write, batch, deletion, rangeDeletion } = toResponse;
   return {

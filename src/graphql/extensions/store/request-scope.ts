@@ -45,7 +45,7 @@ export class RequestScope implements StoreScope {
     this.#actor = actor;
     this.#state = stateOf(request);
     this.#isConcealed = actor !== principal && principal.role === 'USER';
-    const view = plainView(store, actor);
+    const view = plainView(request, actor);
     this.#view = this.#isConcealed ? { ...view, receiptOf: redactReceipt } : view;
     const batcher = createReadBatcher(store, actor);
     this.#get = (_caller, { keyspace, key }, consistency) =>
@@ -126,8 +126,7 @@ export class RequestScope implements StoreScope {
     const own = options.session === undefined ? [] : [options.session];
     const session = side && (await sessions.toOption([...started, ...own]));
     return withMeter(this.#request, principal, (responseSize) => {
-      const startsSession = preferences.startsSession ?? this.#state.selectsSession;
-      const consistency = { ...options, session, startsSession, responseSize };
+      const consistency = { ...options, session, startsSession: true, responseSize };
       return send({
         store,
         services: this.#request,

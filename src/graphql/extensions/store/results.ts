@@ -1,4 +1,7 @@
 import { formatDot } from '../../../causality/dot.ts';
+import { charsOf } from '../../../replica/guard/traffic.ts';
+import { withPauses } from '../../../runtime/pauses.ts';
+import type { SliceClock } from '../../../runtime/time-slices.ts';
 import { currentVersion, isInConflict, revisionOf } from '../../../service/entry.ts';
 import type * as service from '../../../service/store.ts';
 import { formatOptionalTime, formatTime, updatedAtOf } from '../../resolvers/timestamps.ts';
@@ -7,6 +10,9 @@ import type { Entry, FailedItem, Page, Receipt, Sibling, WrittenItem } from './s
 
 /** The parts of a result that depend on who receives it. */
 export interface View {
+  readonly clock: SliceClock;
+  /** Called with each entry of a response. */
+  readonly onEntry?: (entry: service.Entry) => void;
   readonly contextOf: (entry: service.Entry) => string;
   readonly receiptOf: (receipt: service.ClientReceipt) => Receipt;
 }
@@ -66,8 +72,28 @@ export const toResponse = {
   },
 };
 
+/** The context of a MERGE document of this size can take 100 ms. */
+const maxLazyChars = 100_000;
+
+/** Builds a response, and computes the contexts of its large entries in slices, because a getter cannot pause. */
+export async function withLongContexts<Response>(
+  view: View,
+  build: (view: View) => Response,
+): Promise<Response> {
+  const contexts = new Map<service.Entry, string | undefined>();
+  const response = build({
+    ...view,
+    onEntry: (entry) => charsOf(entry.cell) > maxLazyChars && contexts.set(entry, undefined),
+    contextOf: (entry) => contexts.get(entry) ?? view.contextOf(entry),
+  });
+  for (const entry of contexts.keys())
+    contexts.set(entry, await withPauses(view.clock, () => view.contextOf(entry)));
+  return response;
+}
+
 /** Computes `context` and `siblings` on first use, because signing and parsing are expensive and often not needed. */
 export function toEntry<T>(entry: service.Entry, view: View): Entry<T> {
+  view.onEntry?.(entry);
   const current = currentVersion(entry);
   let siblings: readonly Sibling<T>[] | undefined;
   let context: string | undefined;

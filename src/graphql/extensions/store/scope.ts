@@ -3,6 +3,7 @@ import { checkLevel } from '../../../quotas/allowed-levels.ts';
 import type {
   ConsistencyOptions,
   KeyRef,
+  PutManyResult,
   ResponseSizeMeter,
   Store,
 } from '../../../service/store.ts';
@@ -65,11 +66,16 @@ export function recordCost({ metrics }: Services, { tenant }: Principal, cost: n
 }
 
 export function tokenOf(result: unknown): string | undefined {
-  return (result as { readonly session?: string }).session;
+  const { session, isUntracked } = result as Partial<PutManyResult>;
+  return isUntracked ? undefined : session;
 }
 
-export function plainView(store: Store, caller: Principal): View {
-  return { contextOf: (entry) => store.contextOf(entry, caller), receiptOf: (receipt) => receipt };
+export function plainView({ store, clock }: Services, caller: Principal): View {
+  return {
+    clock,
+    contextOf: (entry) => store.contextOf(entry, caller),
+    receiptOf: (receipt) => receipt,
+  };
 }
 
 /**

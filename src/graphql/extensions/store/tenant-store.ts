@@ -23,7 +23,10 @@ export function createTenantStore(services: Services, tenantName: string): Quora
     async run(call, send) {
       const caller = tenantPrincipal(await resolveTenant(services, name));
 
-      const options = applyDefaults(call.args, { allowsDefaultBound: true });
+      const given = applyDefaults(call.args, { allowsDefaultBound: true });
+      // As in a header, an empty token starts a session.
+      const options =
+        given.session === '' ? { ...given, session: undefined, startsSession: true } : given;
       const get = store.get.bind(store);
       const leave = enter(caller, costOf(call));
       const result = await withMeter(services, caller, (responseSize) =>
@@ -36,7 +39,7 @@ export function createTenantStore(services: Services, tenantName: string): Quora
           consistency: { ...options, responseSize },
         }),
       ).finally(leave);
-      return { result, session: tokenOf(result) ?? '', view: plainView(store, caller) };
+      return { result, session: tokenOf(result) ?? '', view: plainView(services, caller) };
     },
     async openFeed(args) {
       const caller = tenantPrincipal(await resolveTenant(services, name));
@@ -44,7 +47,7 @@ export function createTenantStore(services: Services, tenantName: string): Quora
       try {
         const release = await admission.open(caller, 'subscriptions');
         const events = await subscribe(services, caller, args, release);
-        return { events, release, view: plainView(store, caller), sessionOf: (token) => token };
+        return { events, release, view: plainView(services, caller), sessionOf: (token) => token };
       } finally {
         leave();
       }
