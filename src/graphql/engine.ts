@@ -25,6 +25,7 @@ import {
   type Documents,
 } from './documents/documents.ts';
 import { heapShareBytes } from '../runtime/heap.ts';
+import { inTurnsOf } from '../runtime/pauses.ts';
 import { takeSlice } from '../runtime/time-slices.ts';
 import { Turns } from '../runtime/turns.ts';
 import { tenantNameOf, type Principal } from '../tenancy/principal.ts';
@@ -165,7 +166,9 @@ export function createEngine(
     publicError: toPublic,
     async execute(operation) {
       const startedMs = services.clock.monotonicMs();
-      const result = await execution(operation);
+      const result = await inTurnsOf(operation.context.principal.tenant, () =>
+        execution(operation),
+      );
       const masked = withPayloadErrors(mask(result), operation);
       recordOperation(operation, masked, services.clock.monotonicMs() - startedMs);
       warnOfScans?.(operation.context);

@@ -3,7 +3,7 @@ import { resetOf } from './counter.ts';
 import type { Part, PartOf } from './document.ts';
 import { elementsInSteps, equalityKeyInSteps, pathCharsIn, type JsonTree } from '../json/tree.ts';
 import { parentOf } from '../json/pointer.ts';
-import { checkPathChars } from './path-checks.ts';
+import { checkLongPaths, checkPathChars, isLongPath, maxLongPaths } from './path-checks.ts';
 import { kindOfPart, kindOfText, type Kind } from './view.ts';
 import { forEachLeaf } from './leaves.ts';
 import {
@@ -41,6 +41,9 @@ export class DocumentEditor {
   readonly #equals = new Map<Part, ReadonlyMap<string, readonly string[]>>();
   readonly #added = new Map<string, Map<string, readonly string[]>>();
   #pathChars = 0;
+  #longPaths = 0;
+  /** A stored document that is over the limit can still change, but cannot gain long paths. */
+  #maxLongPaths = Infinity;
 
   private constructor(by: EditContext) {
     this.by = by;
@@ -50,6 +53,7 @@ export class DocumentEditor {
     const editor = new DocumentEditor(by);
     const byPath = yield* groupInSteps(parts, ({ at }) => at);
     yield* forEachInSteps(byPath, ([path, partsHere]) => editor.set(path, partsHere));
+    editor.#maxLongPaths = Math.max(maxLongPaths, editor.#longPaths);
     return editor;
   }
 
@@ -64,6 +68,8 @@ export class DocumentEditor {
   }
 
   set(path: string, parts: readonly Part[]): void {
+    if (isLongPath(path))
+      this.#longPaths += Number(parts.length > 0) - Number(this.#parts.has(path));
     if (parts.length > 0) {
       this.#parts.set(path, parts);
       for (let at = path; at !== ''; at = parentOf(at)) {
@@ -85,6 +91,7 @@ export class DocumentEditor {
 
   add(part: Part): void {
     this.set(part.at, [...this.at(part.at), part]);
+    this.checkLongPaths(this.#longPaths);
   }
 
   /** Lists a path and all of its non-empty descendants, each before its members. */
@@ -130,6 +137,10 @@ export class DocumentEditor {
   chargePathChars(pathChars: number): void {
     this.#pathChars += pathChars;
     checkPathChars(this.#pathChars);
+  }
+
+  checkLongPaths(count: number): void {
+    checkLongPaths(count, this.#maxLongPaths);
   }
 
   /** Replaces everything at and below a path with a value. */

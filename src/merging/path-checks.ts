@@ -38,3 +38,17 @@ export function checkPathChars(chars: number): void {
   const message = `The document's member paths are too long: ${chars} characters in total (limit ${maxPathChars}). Use shorter names for objects that have many members.`;
   throw badInput(message, 'value', { limit: maxPathChars, value: chars });
 }
+
+/** V8 hashes a longer string by its length alone, so a map of many such paths takes quadratic time. */
+const maxHashedChars = 16_383;
+export const maxLongPaths = 128;
+
+export function isLongPath(path: string): boolean {
+  return path.length > maxHashedChars;
+}
+
+export function checkLongPaths(count: number, limit: number): void {
+  if (count <= limit) return;
+  const message = `The document has too many member paths of over ${maxHashedChars} characters (limit ${maxLongPaths}). Use shorter names for objects that have many members.`;
+  throw badInput(message, 'value', { limit: maxLongPaths });
+}

@@ -3,6 +3,7 @@ import { compactCounters } from './counter-changes.ts';
 import { isPartlyRead, removeReadCount } from './counter-reset.ts';
 import { isCountable } from './decimal.ts';
 import { DocumentEditor, type EditContext } from './editor.ts';
+import { isLongPath } from './path-checks.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { pathCharsIn, parseTreeInSteps } from '../json/tree.ts';
 import { putElements, type WriterKnowledge } from './list-changes.ts';
@@ -34,7 +35,11 @@ export function* applyPut(
   if (value !== null) {
     const tree = yield* parseTreeInSteps(value);
     editor.chargePathChars(pathCharsIn(tree, 0));
-    yield* forEachLeaf('', tree, (at, text) => submitted.set(at, text));
+    let longPaths = 0;
+    yield* forEachLeaf('', tree, (at, text) => {
+      if (isLongPath(at)) editor.checkLongPaths((longPaths += 1));
+      submitted.set(at, text);
+    });
   }
   const nodes = yield* nodesOf((yield* viewOf(editor.parts)).root);
   const positionsOf = basis ? yield* positionsIn(basis) : () => [];

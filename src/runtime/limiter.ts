@@ -1,3 +1,5 @@
+import { FlowQueues } from './turns.ts';
+
 export interface LimiterOptions {
   readonly maxRunning: number;
   /** Tasks that may wait for a slot. With 0, a task either starts immediately or is rejected. */
@@ -12,10 +14,10 @@ export class QueueFullError extends Error {
   }
 }
 
-/** Limits how many tasks run concurrently. Other tasks wait in a bounded FIFO queue. */
+/** Limits how many tasks run concurrently. Other tasks wait in order, and their flows take turns. */
 export class Limiter {
   readonly #options: LimiterOptions;
-  readonly #queue: (() => void)[] = [];
+  readonly #queue = new FlowQueues<string>();
   #running = 0;
 
   constructor(options: LimiterOptions) {
@@ -23,18 +25,16 @@ export class Limiter {
   }
 
   /** Runs `task` when a slot is free. Rejects with `QueueFullError` if the queue is full. */
-  async run<T>(task: () => Promise<T>): Promise<T> {
+  async run<T>(task: () => Promise<T>, flow = ''): Promise<T> {
     const { maxRunning, maxQueued } = this.#options;
     if (this.#running < maxRunning) this.#running++;
-    else if (this.#queue.length >= maxQueued) throw new QueueFullError(maxQueued);
-    else await new Promise<void>((resolve) => this.#queue.push(resolve));
+    else if (this.#queue.size >= maxQueued) throw new QueueFullError(maxQueued);
+    else await this.#queue.wait(flow);
     try {
       return await task();
     } finally {
       // The slot passes directly to the next task, so a new caller cannot jump the queue.
-      const next = this.#queue.shift();
-      if (next) next();
-      else this.#running--;
+      if (!this.#queue.resumeNext()) this.#running--;
     }
   }
 }

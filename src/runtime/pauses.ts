@@ -3,6 +3,7 @@
  * loop. The code is abandoned at that point, the computation runs in slices, and the code then starts again and finds
  * the result. See docs/internals/request-path.md.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { isDeepStrictEqual } from 'node:util';
 import { Limiter } from './limiter.ts';
 import {
@@ -52,6 +53,12 @@ class Pause extends Error {
 }
 
 let current: Attempt | undefined;
+const tenants = new AsyncLocalStorage<string>();
+
+/** Runs a tenant's operation. Its long computations take turns with those of other tenants. */
+export function inTurnsOf<Result>(tenant: string, operation: () => Result): Result {
+  return tenants.run(tenant, operation);
+}
 
 /** Returns the result of a computation. It can pause only within `withPauses`. */
 export function resultOf<Result>(computation: Computation<Result>): Result {
@@ -150,7 +157,7 @@ async function resume<Result>(
       );
       outcomes.push({ inputs, repeat });
     }
-  });
+  }, tenants.getStore());
 }
 
 function tryWork<Result>(attempt: Attempt, work: () => Result): Result | Pause {

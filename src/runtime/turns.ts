@@ -1,13 +1,39 @@
 import type { Clock } from './clock.ts';
 
-/**
- * Limits the short tasks that start in one tick of the event loop, so that a burst of thousands cannot block it. The
- * excess waits in one queue per flow, and the flows take turns.
- */
+/** Waiters in one queue per flow. The flows take turns. */
+export class FlowQueues<Flow> {
+  readonly #queues = new Map<Flow, (() => void)[]>();
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  wait(flow: Flow): Promise<void> {
+    const queue = this.#queues.get(flow) ?? [];
+    this.#queues.set(flow, queue);
+    this.#size += 1;
+    return new Promise((resume) => queue.push(resume));
+  }
+
+  /** Returns false if nothing waits. */
+  resumeNext(): boolean {
+    for (const [flow, queue] of this.#queues) {
+      this.#size -= 1;
+      queue.shift()?.();
+      this.#queues.delete(flow);
+      if (queue.length > 0) this.#queues.set(flow, queue);
+      return true;
+    }
+    return false;
+  }
+}
+
+/** Limits the short tasks that start in one tick of the event loop, so that a burst of thousands cannot block it. */
 export class Turns<Flow> {
   readonly #clock: Pick<Clock, 'endOfTick'>;
   readonly #perTick: number;
-  readonly #waiting = new Map<Flow, (() => void)[]>();
+  readonly #waiting = new FlowQueues<Flow>();
   #taken = 0;
 
   constructor(clock: Pick<Clock, 'endOfTick'>, perTick: number) {
@@ -17,10 +43,7 @@ export class Turns<Flow> {
 
   /** Returns a promise only if the task must wait. The tasks of one flow start in order. */
   take(flow: Flow): Promise<void> | undefined {
-    if (this.#taken < this.#perTick) return void this.#count();
-    const queue = this.#waiting.get(flow) ?? [];
-    this.#waiting.set(flow, queue);
-    return new Promise((resume) => queue.push(resume));
+    return this.#taken < this.#perTick ? void this.#count() : this.#waiting.wait(flow);
   }
 
   #count(): void {
@@ -29,13 +52,6 @@ export class Turns<Flow> {
 
   #restart(): void {
     this.#taken = 0;
-    // A flow that is added again comes last, in this loop and in the next tick.
-    for (const [flow, queue] of this.#waiting) {
-      if (this.#taken === this.#perTick) return;
-      this.#count();
-      queue.shift()?.();
-      this.#waiting.delete(flow);
-      if (queue.length > 0) this.#waiting.set(flow, queue);
-    }
+    while (this.#taken < this.#perTick && this.#waiting.resumeNext()) this.#count();
   }
 }

@@ -272,6 +272,22 @@ describe.each([
     expect(await replica.readDigests(refs, { ...inTime(), shared })).toEqual(brief);
   });
 
+  test('reads and prepares cells that are too large for one result', async () => {
+    const names = Array.from({ length: 40 }, (_, nth) => `key-${nth}`);
+    const cells = names.map((_, nth) => next(emptyCell, `"${'x'.repeat(nth % 4 ? 150_000 : 1)}"`));
+    await Promise.all(cells.map((cell, nth) => swap(cell, 0n, names[nth])));
+    const refs = names.map((name) => ref(name));
+    const shared = new SharedCells();
+    for (const options of [{}, { shared }, { shared }]) {
+      const read = await replica.readMany(refs, { ...inTime(), ...options });
+      expect(read.map(({ cell }) => digestOf(cell))).toEqual(cells.map(digestOf));
+    }
+    const prepared = await Promise.all(refs.map((one) => replica.prepare(one, 8_192, inTime())));
+    expect(prepared.map(({ promised, stored }) => [promised, digestOf(stored.cell)])).toEqual(
+      cells.map((cell) => [true, digestOf(cell)]),
+    );
+  });
+
   describe('concurrent swaps', () => {
     test('of different keys all succeed, in few statements', async () => {
       const cells = Array.from({ length: 300 }, () => next(emptyCell));

@@ -45,3 +45,19 @@ test('the requests of one tick start together at its end, in order', () => {
   scheduler.schedule(() => started.push('c'));
   expect([started, tasks.length]).toEqual([['a', 'b'], 1]);
 });
+
+test('a burst of requests starts over several ticks, in order', () => {
+  const tasks = [];
+  const started = [];
+  const scheduler = new RequestScheduler({
+    endOfTick: (task) => tasks.push(task),
+    monotonicMs: () => 0,
+  });
+  const requests = Array.from({ length: 10_240 }, (_, n) => n);
+  for (const request of requests) scheduler.schedule(() => started.push(request));
+  expect(scheduler.isFlooded).toBe(true);
+  tasks.shift()();
+  expect([started.length, scheduler.isFlooded]).toEqual([512, false]);
+  while (tasks.length > 0) tasks.shift()();
+  expect(started).toEqual(requests);
+});

@@ -1,12 +1,9 @@
-import { hash } from 'node:crypto';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { getIntrospectionQuery } from 'graphql';
-import { startTestCluster } from '../support/cluster.ts';
-import { addresses, send } from '../support/edge.ts';
-import { Quorate } from '../support/quorate.ts';
+import { floods, prepareFloods, startSmallGateway } from '../support/floods.ts';
+import { eventually } from '../support/store.ts';
 
 /** Runs the real program with a 256 MB heap against requests that are cheap to send and large to answer. */
-const heap = { NODE_OPTIONS: '--max-old-space-size=256' };
 const times = (count, make) => Array.from({ length: count }, (_, n) => make(n));
 const aliases = (count, field) => times(count, (n) => `a${n}: ${field}`).join(' ');
 const fields = (count) => times(count, (n) => `f${n}: Int`).join(' ');
@@ -15,33 +12,16 @@ const sdl = `
   type Order @model { id: ID! total: Int sizes: [Int!] parts: [Part!] }
   ${times(20, (n) => `type Other${n}x @model { id: ID! ${fields(100)} }`).join('\n')}`;
 const orders = 300;
-const token = 'the-token-of-this-test-and-of-no-other';
-const secretHash = hash('sha256', token);
 const timeoutMs = 'timeoutMs: 30000';
 
-let cluster;
-let quorate;
-beforeAll(async () => {
-  cluster = await startTestCluster();
-  quorate = new Quorate();
-});
-afterAll(async () => {
-  await quorate.close();
-  await cluster.stop();
-});
+let gateway;
+beforeEach(async () => {
+  gateway = await startSmallGateway({ timeouts: { requestMs: 30_000 } });
+}, 180_000);
+afterEach(() => gateway.close());
 
 test('a gateway with a small heap answers or refuses a mix of large requests, and stays up', async () => {
-  const file = quorate.configure('quorate.json', {
-    replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
-    signingKeys: ['the key that signs what this test is given'],
-    listen: { port: 0, host: '127.0.0.1' },
-    auth: { apiKeys: [{ secretHash, tenant: 't', role: 'ADMIN' }] },
-    timeouts: { requestMs: 30_000 },
-  });
-  const program = quorate.run(['serve', '--config', file], heap);
-  const [, port] = await program.waitForOutput(/ready at http:\/\/[^:]+:(\d+)/, 120_000);
-  const headers = { authorization: `Bearer ${token}` };
-  const ask = (query, variables?) => send(addresses(Number(port)), query, { variables, headers });
+  const { ask, program } = gateway;
   const put = async (items) => {
     const query = `mutation($items: [PutItem!]!) {
       putMany(keyspace: "Order", items: $items, ${timeoutMs}) { results { error { message } } } }`;
@@ -80,4 +60,25 @@ test('a gateway with a small heap answers or refuses a mix of large requests, an
   expect((await ask(getIntrospectionQuery())).errors).toBeUndefined();
   program.child.kill('SIGTERM');
   expect(await program.ended).toBe(0);
+}, 300_000);
+
+test('it survives floods, and then serves large requests again', async () => {
+  await prepareFloods(gateway);
+  const failures = ['CONTENDED', 'WRITE_UNCERTAIN', 'GRAPHQL_VALIDATION_FAILED'];
+  for (const flood of Object.values(floods)) {
+    const codes = [...new Set(await flood(gateway))];
+    expect(['OK', 'OVERLOADED', 'LIMIT_EXCEEDED', ...failures]).toEqual(
+      expect.arrayContaining(codes),
+    );
+  }
+  const changes = [{ set: { path: '/n', value: 3 } }];
+  const writes = times(12, (n) => ({ update: { keyspace: 'Large', key: `k${n}`, changes } }));
+  const query = 'mutation($writes: [TransactionWrite!]) { transact(writes: $writes) { applied } }';
+  await eventually(async () => {
+    const replies = await Promise.all([
+      gateway.ask(query, { writes }),
+      gateway.ask('{ larges(first: 10) { nodes { text } } }'),
+    ]);
+    expect(replies.map(({ errors }) => errors)).toEqual([undefined, undefined]);
+  });
 }, 300_000);

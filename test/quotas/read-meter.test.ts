@@ -45,3 +45,59 @@ test.each([
   });
   expect(budget.bytes).toBe(0);
 });
+
+/** Runs a request with a budget of 1 MB, which stands for 8 MB of heap. */
+async function metered(request, isHeapFull?) {
+  const budget = new GatewayBudget(
+    { ...defaultBudgetLimits, bytes: megabyte },
+    undefined,
+    isHeapFull,
+  );
+  const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
+  const call = { caller: { tenant: 't' }, options: {} };
+  const result = await withReadMeter(admission, call, async () =>
+    request(readMeterOf('t'), budget),
+  );
+  return { result, budget };
+}
+
+test('a prepaid response costs nothing when it arrives, but its copy does', async () => {
+  const { budget } = await metered((meter, budget) => {
+    expect(meter.prepay('a', megabyte)).toBe(true);
+    const paid = budget.bytes;
+    expect([meter.take('a', megabyte), budget.bytes]).toEqual([0, paid]);
+    expect(meter.take('a', megabyte)).toBe(megabyte);
+    meter.free(megabyte);
+    expect([meter.prepay('b', 2.5 * megabyte), meter.refusal.code]).toEqual([
+      false,
+      'LIMIT_EXCEEDED',
+    ]);
+  });
+  expect(budget.bytes).toBe(0);
+});
+
+test('a round that outlives its request keeps the charge, and pays only for new keys', async () => {
+  const { result: meter, budget } = await metered((meter) => {
+    meter.takeForRewrite('a', 100_000);
+    meter.retain();
+    return meter;
+  });
+  const paid = budget.bytes;
+  expect(paid).toBeGreaterThan(0);
+  expect([meter.takeForRewrite('a', 200_000), budget.bytes]).toEqual([true, paid]);
+  const others = [...'bcdefgh'].map((key) => meter.takeForRewrite(key, 200_000));
+  expect([others[0], others.at(-1)]).toEqual([true, false]);
+  meter.endRetention();
+  expect(budget.bytes).toBe(0);
+});
+
+test('a full heap refuses a large request, and serves a small one', async () => {
+  const codeFor = async (bytes) =>
+    (
+      await metered(
+        (meter) => (meter.prepay('a', bytes), meter.refusal?.code),
+        () => true,
+      )
+    ).result;
+  expect([await codeFor(60_000), await codeFor(megabyte)]).toEqual([undefined, 'OVERLOADED']);
+});

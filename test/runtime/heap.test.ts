@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { releaseMemoryWhenIdle, type Heap } from '../../src/runtime/heap.ts';
+import { releaseMemoryWhenIdle, watchHeap, type Heap } from '../../src/runtime/heap.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { runProgram } from '../support/process.ts';
 
@@ -30,6 +30,25 @@ test('memory is released once after load ends, never during load or a short paus
   now.bytes = 120 * megabyte; // typical for an idle gateway
   await clock.advance(120_000);
   expect(now.collected).toBe(1);
+});
+
+test('a heap is full only if a collection does not help, and collections take a fifth of the time', () => {
+  const now = { ms: 0, live: 50, garbage: 20, collections: 0 };
+  const isFull = watchHeap(
+    { monotonicMs: () => now.ms },
+    {
+      limitBytes: 100,
+      usedBytes: () => now.live + now.garbage,
+      collect: () =>
+        Object.assign(now, { ms: now.ms + 10, garbage: 0, collections: now.collections + 1 }),
+    },
+  );
+  const after = (change) => (Object.assign(now, change), [isFull(), now.collections]);
+  expect(after({})).toEqual([false, 0]);
+  expect(after({ garbage: 30 })).toEqual([false, 1]);
+  expect(after({ live: 80, ms: 49 })).toEqual([true, 1]);
+  expect(after({ ms: 50 })).toEqual([true, 2]);
+  expect(after({ live: 50, garbage: 30, ms: 100 })).toEqual([false, 3]);
 });
 
 async function returnedMegabytes(...args: string[]): Promise<number> {

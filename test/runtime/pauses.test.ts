@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import {
+  inTurnsOf,
   mapWithPauses,
   resultOf,
   sameInEachAttempt,
@@ -44,6 +45,14 @@ test('long computations run once, one at a time and one step in each turn', asyn
   ];
   expect(await Promise.all(results)).toEqual(['aba', 'c']);
   expect(turns()).toEqual([...'aabbcc']);
+});
+
+test('tenants take turns at long computations', async () => {
+  const { clock, compute, turns } = setUp();
+  const start = (tenant, name) =>
+    inTurnsOf(tenant, () => withPauses(clock, () => compute(name, long)));
+  await Promise.all([...[...'abcd'].map((name) => start('busy', name)), start('other', 'x')]);
+  expect(turns()).toEqual([...'aabbxxccdd']);
 });
 
 test('short computations wait only once the slice is over', async () => {

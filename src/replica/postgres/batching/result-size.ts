@@ -14,5 +14,5 @@ export const noSizeLimit = 2 ** 31 - 1;
 
 /** Returns the size from which a statement for so many keys omits a cell. */
 export function sizeLimitFor(keys: number): number {
-  return keys === 1 ? noSizeLimit : Math.max(minLimitBytes, Math.ceil(resultBytes / keys));
+  return keys <= 1 ? noSizeLimit : Math.max(minLimitBytes, Math.ceil(resultBytes / keys));
 }
