@@ -41,7 +41,7 @@ export const limitsSchema = z
       .describe('Maximum number of WebSocket connections.'),
     subscriptionsPerSocket: count(10_000)
       .default(100)
-      .describe('Maximum number of subscriptions on one connection.'),
+      .describe('Maximum number of open operations, such as subscriptions, on one connection.'),
     operationsPerRequest: count(100)
       .default(1)
       .describe('Maximum operations in one HTTP request. Values above 1 enable batching.'),

@@ -28,7 +28,7 @@ export class FeedMemory {
     return this.#bytes;
   }
 
-  /** `evict` must remove all cells, or close the holding. It is never called in the middle of synchronous work. */
+  /** `evict` must remove most cells, or close the holding. It is never called in the middle of synchronous work. */
   open(evict: () => void, { isCache = false } = {}): Holding {
     return new Holding(this, evict, isCache ? cacheWeight : 1);
   }

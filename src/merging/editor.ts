@@ -68,8 +68,10 @@ export class DocumentEditor {
   }
 
   set(path: string, parts: readonly Part[]): void {
-    if (isLongPath(path))
+    if (isLongPath(path)) {
       this.#longPaths += Number(parts.length > 0) - Number(this.#parts.has(path));
+      this.checkLongPaths(this.#longPaths);
+    }
     if (parts.length > 0) {
       this.#parts.set(path, parts);
       for (let at = path; at !== ''; at = parentOf(at)) {
@@ -91,7 +93,6 @@ export class DocumentEditor {
 
   add(part: Part): void {
     this.set(part.at, [...this.at(part.at), part]);
-    this.checkLongPaths(this.#longPaths);
   }
 
   /** Lists a path and all of its non-empty descendants, each before its members. */

@@ -92,7 +92,7 @@ export interface ChangeSession {
    * Returns the recent changes for each query, in order. Queries for single keys or for disjoint ranges share log
    * scans, so their number barely affects the cost.
    */
-  recent(queries: readonly RecentQuery[]): Promise<readonly RecentChanges[]>;
+  recent(queries: readonly RecentQuery[], roomBytes?: number): Promise<readonly RecentChanges[]>;
   /**
    * Turns `onWake` notifications on or off. Writers take up to 500 ms to notice, so the reader must poll until then,
    * and while notifications are off.
@@ -140,6 +140,6 @@ export interface RecentQuery {
 
 export interface RecentChanges {
   readonly changes: readonly Change[];
-  /** False if the size limit cut off older changes. */
+  /** False if a size limit cut off older changes, or all of them. */
   readonly complete: boolean;
 }

@@ -1,4 +1,5 @@
 import { emptyCell, type Cell } from '../causality/cell.ts';
+import { withoutStack } from '../errors.ts';
 import type { BarrierSource } from './barrier.ts';
 import type { CallOptions, CellRef } from './cell-ref.ts';
 import type { ChangePoller } from './change-poller.ts';
@@ -302,6 +303,11 @@ export class ResponseDroppedError extends InFlightLimitError {
   constructor() {
     super('the gateway had no memory for the response');
   }
+}
+
+/** It has no stack trace, whose frames would keep the other cells of the response alive. */
+export function responseDropped(): ResponseDroppedError {
+  return withoutStack(() => new ResponseDroppedError());
 }
 
 /** The write's terms were computed for another catalog than the replica's. Nothing was written. */

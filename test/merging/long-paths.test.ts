@@ -39,15 +39,23 @@ test('rejects a document that gradually exceeds the limit, but allows deleting i
   expect((await get()).values).toEqual([]);
 });
 
-test.each(['put', 'set'])('limits the members under a very long name: %s', async (how) => {
-  const { bench, one, put, update } = await world();
-  const long = name.slice(0, 17_000);
-  const write = (count) => {
-    const value = Object.fromEntries(Object.entries(members).slice(0, count));
-    return how === 'put'
-      ? put(one, { [long]: value })
-      : update(one, [edit('set', `/${long}`, value)]);
-  };
-  await bench.run(write(127));
-  expect((await bench.run(rejectionOf(write(128)))).message).toMatch(/limit 128.*shorter names/);
-});
+test.each(['put', 'set', 'increment'])(
+  'limits the members under a very long name: %s',
+  async (how) => {
+    const { bench, one, put, update } = await world();
+    const long = name.slice(0, 17_000);
+    const write = (count) => {
+      const value = Object.fromEntries(Object.entries(members).slice(0, count));
+      if (how === 'increment')
+        return update(
+          one,
+          Object.keys(value).map((member) => edit(how, `/${long}/${member}`, 1)),
+        );
+      return how === 'put'
+        ? put(one, { [long]: value })
+        : update(one, [edit('set', `/${long}`, value)]);
+    };
+    await bench.run(write(127));
+    expect((await bench.run(rejectionOf(write(128)))).message).toMatch(/limit 128.*shorter names/);
+  },
+);

@@ -35,3 +35,19 @@ test('many queries for one hot key share a single log scan', async () => {
     expect(complete).toBe(false);
   }
 });
+
+test('queries beyond the room of a call get an empty, incomplete result', async () => {
+  const row = [1, 't', 'k', 'a', '[]'.padEnd(1_000), '{}', '', null, 1];
+  const position = { incarnation: 'i', seen: '9:9:' };
+  const query = () => ({
+    position,
+    range: { tenant: 't', storageName: 'k', from: '' },
+    ageMs: 15_000,
+  });
+  const told = await recentChanges([query(), query(), query()], async () => [row], 2_000);
+  expect(told.map(({ changes, complete }) => [changes.length, complete])).toEqual([
+    [1, true],
+    [1, true],
+    [0, false],
+  ]);
+});

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { startTestCluster } from './cluster.ts';
 import { addresses, send } from './edge.ts';
@@ -156,9 +157,42 @@ async function sendMessages({ edge, headersOf }, queryOf) {
   return (await Promise.all(answers)).flat();
 }
 
+/** Each subscription reads the changes of the last seconds from every replica. */
+async function subscribeAfterWrites({ edge, headersOf, ask }) {
+  for (let n = 0; n < 20; n++)
+    await ask(`mutation { updateLarge(id: "k${n}", input: { n: 4 }) { id } }`);
+  const query = 'subscription { changes(keyspace: "Large") { __typename } }';
+  const headers = {
+    ...headersOf(),
+    accept: 'text/event-stream',
+    'content-type': 'application/json',
+  };
+  const done = new AbortController();
+  const opening = times(100, () =>
+    fetch(edge.url, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify({ query }),
+      signal: done.signal,
+    }),
+  );
+  const responses = await Promise.all(opening);
+  const firstEvents = responses.map(async ({ body }) => {
+    let text = '';
+    for await (const chunk of body) if ((text += Buffer.from(chunk)).includes('data')) break;
+    return codeIn(text);
+  });
+  const all = Promise.all(firstEvents).finally(() => done.abort());
+  const write =
+    'mutation { put(keyspace: "Large", key: "small", value: {}, overwrite: true) { writeId } }';
+  while (!done.signal.aborted) await Promise.race([all, ask(write).then(() => sleep(500))]);
+  return all;
+}
+
 /** Each flood resolves to the code of every response. */
 export const floods = {
   'reads and writes of 240 KB values': sendLarge,
+  'new subscriptions to such values': subscribeAfterWrites,
   'new documents': (gateway) => sendPipelined(gateway, (n) => `{ large(id: "a${n}") { n } }`),
   'invalid documents': (gateway) => sendPipelined(gateway, (n) => `{ large(id: "b${n}") { m } }`),
   'new documents over WebSocket': (gateway) =>

@@ -1,5 +1,6 @@
 import type { ChangeSession, RecentQuery, RecentChanges } from '../../replica/change-source.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { heapShareBytes } from '../../runtime/heap.ts';
 
 export interface RecentChangesBatcherOptions {
   readonly clock: Clock;
@@ -14,6 +15,8 @@ interface PendingQuery {
 }
 
 const maxBatchSize = 1_000;
+/** The results of a batch are in memory together, and each replica has its own. */
+const roomBytes = heapShareBytes() / 8;
 
 /**
  * Batches the warm-up queries of subscriptions. Queries that arrive while a replica's log is being read share the next
@@ -46,8 +49,9 @@ export class RecentChangesBatcher {
 
   async #runBatch(replica: string, batch: readonly PendingQuery[]): Promise<void> {
     const opening = this.#options.sideSession(replica);
+    const queries = batch.map(({ query }) => query);
     try {
-      const results = await (await opening).recent(batch.map(({ query }) => query));
+      const results = await (await opening).recent(queries, roomBytes);
       batch.forEach(({ resolve }, index) =>
         resolve(results[index] ?? { changes: [], complete: false }),
       );

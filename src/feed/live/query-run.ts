@@ -3,7 +3,7 @@ import { policies } from '../../service/policies.ts';
 import type { Route } from '../hub/query-router.ts';
 import type { Subscriber } from '../hub/subscriber.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
-import { openReader } from '../resume/log-reader.ts';
+import { openReader, type LogReader } from '../resume/log-reader.ts';
 import { ProgressTracker } from '../resume/progress-tracker.ts';
 import type { LiveQueryOptions, Update } from './contract.ts';
 import type { MatchPage, Page } from './query-reader.ts';
@@ -117,13 +117,20 @@ export class QueryRun {
   }
 
   async #catchUp(replica: string): Promise<void> {
-    const { hub, limits } = this.#options;
+    const { hub } = this.#options;
     const progress = this.#progress.get(replica);
     const { createdAtMs } = this.#progress;
     const session = await hub.sideSession(replica);
     const open = () => openReader({ ...this.#options, replica, progress, session, createdAtMs });
     // Finding a position by time is a query. Opening at a known position is not.
     const reader = await ('seen' in progress.resumePoint ? open() : hub.catchUpLimiter.run(open));
+    await this.#readLog(reader).finally(() => reader.close());
+  }
+
+  async #readLog(reader: LogReader): Promise<void> {
+    const { hub, limits } = this.#options;
+    const { replica } = reader;
+    const progress = this.#progress.get(replica);
     for (let rows = 0; this.#isFollowing(); rows++) {
       const change = await reader.peek();
       await this.#run.waitForCapacity();
@@ -136,7 +143,7 @@ export class QueryRun {
         if (!this.#isFollowing()) return;
         // The change's terms may take a merge, which must pause before anything has changed.
         if (!change.isLock) this.#route.matches(change);
-        reader.shift();
+        reader.shift(change);
         this.emit(this.#reportPast(replica, change));
       });
       if (reporting instanceof Promise) await reporting;

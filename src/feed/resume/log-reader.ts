@@ -1,3 +1,4 @@
+import type { Cell } from '../../causality/cell.ts';
 import type {
   Change,
   ChangeFilter,
@@ -7,15 +8,20 @@ import type {
 import { KeyBloomFilter } from '../../replica/key-bloom-filter.ts';
 import { lookbackMs, findStart, warmUp, type LogContext, type StartContext } from './warm-up.ts';
 import { newestTimeUs } from '../dedup/newest.ts';
+import type { FeedMemory, Holding } from '../feed-memory.ts';
 import type { Selector } from '../selector.ts';
 
-/** Reads one replica's log from a subscription's resume point to the position where it joined the tail. */
+/** Reads one replica's log from a subscription's resume point to the position where it joined the tail. The caller must `close` it. */
 export class LogReader {
   readonly replica: string;
   readonly #session: ChangeSession;
   readonly #filter: ChangeFilter;
   readonly #target: ChangePosition;
+  readonly #holding: Holding | undefined;
+  /** The position after the page. */
   #position: ChangePosition;
+  /** The position after the last change that was consumed. */
+  #consumed: ChangePosition;
   #page: Change[] = [];
   /** The reason, if part of the log is missing. The reader then skips to the target. */
   gap: string | undefined;
@@ -26,12 +32,15 @@ export class LogReader {
     selector: Selector;
     from: ChangePosition;
     to: ChangePosition;
+    memory?: FeedMemory | undefined;
   }) {
     this.replica = args.replica;
     this.#session = args.session;
     this.#filter = filterOf(args.selector);
     this.#position = args.from;
+    this.#consumed = args.from;
     this.#target = args.to;
+    this.#holding = args.memory?.open(() => this.#shortenPage(), { isCache: true });
   }
 
   /** Returns the next change without consuming it, or undefined at the end. */
@@ -48,12 +57,26 @@ export class LogReader {
       }
       this.#page = [...page.changes];
       this.#position = page.position;
+      this.#holding?.add(cellsOf(this.#page));
     }
     return this.#page[0];
   }
 
-  shift(): void {
-    this.#page.shift();
+  /** Consumes the change that `peek` returned. */
+  shift(change: Change): void {
+    this.#consumed = change.position;
+    if (this.#page.length === 0) this.#position = change.position;
+    else this.#holding?.remove(cellsOf(this.#page.splice(0, 1)));
+  }
+
+  close(): void {
+    this.#holding?.close();
+  }
+
+  /** Frees most of the page, which is read again when it is needed. */
+  #shortenPage(): void {
+    this.#holding?.remove(cellsOf(this.#page.splice(Math.floor(this.#page.length / 4))));
+    this.#position = this.#page.at(-1)?.position ?? this.#consumed;
   }
 
   #isDone(): boolean {
@@ -64,6 +87,10 @@ export class LogReader {
       window === undefined && seen === this.#target.seen && incarnation === this.#target.incarnation
     );
   }
+}
+
+function cellsOf(changes: readonly Change[]): readonly Cell[] {
+  return changes.map(({ cell }) => cell);
 }
 
 function filterOf(selector: Selector): ChangeFilter {
@@ -88,13 +115,13 @@ export async function openReader(
   context: StartContext,
   prepare?: () => Promise<void> | undefined,
 ): Promise<LogReader> {
-  const { replica, progress, session, selector, limits } = context;
+  const { replica, progress, session, selector, limits, memory } = context;
   const { resumePoint, target: to } = progress;
   if (!to) throw new Error(`subscription has not joined the tail of replica "${replica}"`);
   const preparing = prepare?.();
   if (preparing) await preparing;
   const { position: from, isComplete } = await findStart(context);
-  const reader = new LogReader({ replica, session, selector, from, to });
+  const reader = new LogReader({ replica, session, selector, from, to, memory });
   const isTooOld = 'sinceMs' in resumePoint && lookbackMs(context) > limits.retentionMs;
   if (isTooOld || !isComplete) reader.gap = 'trimmed';
   return reader;
@@ -119,7 +146,7 @@ export async function mergeLogs(
         oldest = { reader, change, timeUs: newestTimeUs(change.cell) };
     }
     if (!oldest) return;
-    oldest.reader.shift();
+    oldest.reader.shift(oldest.change);
     if (!(await onChange(oldest.reader.replica, oldest.change))) return;
   }
 }

@@ -9,6 +9,7 @@ import type { ReplicaProgress } from './replica-progress.ts';
 import { keyAfter } from '../../placement/key-bounds.ts';
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
+import type { FeedMemory } from '../feed-memory.ts';
 import type { Selector } from '../selector.ts';
 import type { SubscriptionLimits } from '../subscription/contract.ts';
 
@@ -20,6 +21,7 @@ export interface LogContext {
   readonly readRecent: (query: RecentQuery) => Promise<RecentChanges>;
   readonly selector: Selector;
   readonly seen: SeenKeys;
+  readonly memory?: FeedMemory | undefined;
   readonly clock: Clock;
   readonly limits: SubscriptionLimits;
   /** See `ProgressTracker.createdAtMs`. */
@@ -70,8 +72,9 @@ export async function warmUp(context: LogContext): Promise<void> {
   const backMs = Math.min(ageMs + limits.warmUpWindowMs, limits.retentionMs);
   const horizonUs = context.horizonUs();
   for (const { changes, complete } of results) {
-    const oldest = complete ? undefined : changes[0];
-    const fromUs = oldest ? newestTimeUs(oldest.cell) : (clock.nowMs() - backMs) * 1000;
+    const [oldest] = changes;
+    const cutAtUs = oldest ? newestTimeUs(oldest.cell) : clock.nowMs() * 1000;
+    const fromUs = complete ? (clock.nowMs() - backMs) * 1000 : cutAtUs;
     seen.raiseHorizon(Math.max(fromUs + clockSlackUs, horizonUs));
   }
   for (const { key, cell, expired, isLock } of results.flatMap(({ changes }) => changes))

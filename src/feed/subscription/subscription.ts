@@ -164,7 +164,7 @@ export class Subscription<T> implements Subscriber {
         this.#options.hub.dropSideSession(replica);
         this.#retry(replica, error);
       },
-    );
+    ).finally(() => readers.forEach((reader) => reader.close()));
     if (this.queue.closed) return;
     const released = new Set<string>();
     for (const { replica } of readers) {

@@ -1,6 +1,6 @@
 import type { Cancel } from '../../../runtime/clock.ts';
 import { readMeterOf } from '../../read-meter.ts';
-import { ReadOnlyError, ReplicaError, ResponseDroppedError } from '../../replica.ts';
+import { ReadOnlyError, ReplicaError, responseDropped } from '../../replica.ts';
 import type { ClockReading } from '../connection/clock-offset.ts';
 import { connect, type Connection, NotMigratedError } from '../connection/connection.ts';
 import { toReplicaError } from '../connection/errors.ts';
@@ -180,7 +180,7 @@ export class Batcher {
 
   /** Returns true if the call should leave the queue unsent, and rejects it if it has just expired or been refused. */
   readonly #dropIfExpired = (pending: PendingCall): boolean => {
-    if (isRefused(pending)) rejectCall(pending, new ResponseDroppedError());
+    if (isRefused(pending)) rejectCall(pending, responseDropped());
     if (pending.settled) return true;
     if (pending.sendByMs > this.#nowMs) return false;
     rejectCall(pending, this.#queueTimeout(pending, this.#nowMs));
@@ -220,8 +220,7 @@ export class Batcher {
       const refused = metered.refusedAmong(rows);
       batch.forEach((pending, index) => {
         const reply =
-          fenceErrorFor(pending) ??
-          (refused?.has(pending) ? new ResponseDroppedError() : replies[index]);
+          fenceErrorFor(pending) ?? (refused?.has(pending) ? responseDropped() : replies[index]);
         if (reply instanceof ReplicaError) rejectCall(pending, reply);
         else resolveCall(pending, reply);
       });

@@ -2,7 +2,7 @@ import type { Clock } from '../../../runtime/clock.ts';
 import { readMeterOf } from '../../read-meter.ts';
 import {
   absentCell,
-  ResponseDroppedError,
+  responseDropped,
   type PrepareResult,
   type ReplicaError,
 } from '../../replica.ts';
@@ -45,7 +45,7 @@ export function createPreparer(batcher: Batcher, replica: string, clock: Clock) 
       meter &&
       !(meter.takeForRewrite(keyOf(call), reply) && meter.prepay(nameOf(call, replica), reply))
     )
-      throw new ResponseDroppedError();
+      throw responseDropped();
     return batcher.call(second, call, call.deadlineMs) as Promise<PrepareResult>;
   };
 }

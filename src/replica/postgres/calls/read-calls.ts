@@ -1,7 +1,7 @@
 import { refName } from '../../cell-ref.ts';
 import { readMeterOf } from '../../read-meter.ts';
 import {
-  ResponseDroppedError,
+  responseDropped,
   type BriefCell,
   type CellRef,
   type ReadOptions,
@@ -106,8 +106,7 @@ async function readOmitted(
   const omitted = refs.flatMap((ref, index) => {
     const bytes = reply[index];
     if (typeof bytes !== 'number') return [];
-    if (readMeterOf(ref.tenant)?.prepay(refName(ref), bytes) === false)
-      throw new ResponseDroppedError();
+    if (readMeterOf(ref.tenant)?.prepay(refName(ref), bytes) === false) throw responseDropped();
     return index;
   });
   const cells = [...reply];

@@ -1,5 +1,6 @@
 import type pg from 'pg';
 import type { Clock } from '../../../runtime/clock.ts';
+import { heapShareBytes } from '../../../runtime/heap.ts';
 import type {
   ChangePage,
   ChangePosition,
@@ -38,7 +39,8 @@ export interface PostgresChangeSourceOptions {
 }
 
 const pageRows = 1000;
-const pageBytes = 4_000_000;
+/** A gateway holds a page of every replica at once. */
+const pageBytes = Math.min(4_000_000, Math.floor(heapShareBytes() / 16));
 /**
  * Sequential scans are off because a freshly filled log has no planner statistics. Generic plans are forced because
  * Postgres would otherwise replan each poll for its Bloom filter, at three times the cost of the poll.
@@ -160,8 +162,8 @@ class PostgresChangeSession implements ChangeSession {
     };
   }
 
-  recent(queries: readonly RecentQuery[]): Promise<readonly RecentChanges[]> {
-    return recentChanges(queries, (statement, values) => this.#run(statement, values));
+  recent(queries: readonly RecentQuery[], roomBytes?: number): Promise<readonly RecentChanges[]> {
+    return recentChanges(queries, (statement, values) => this.#run(statement, values), roomBytes);
   }
 
   async trim(olderThanHours: number, stepRows: number): Promise<number> {

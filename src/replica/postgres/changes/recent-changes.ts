@@ -16,21 +16,49 @@ type Run = (statement: Statement, values: readonly unknown[]) => Promise<readonl
 
 const maxRows = 10_000;
 const maxBytes = 4_000_000;
+const unread: RecentChanges = { changes: [], complete: false };
+
+/** Runs the statements of one call, which share its room. */
+class Scans {
+  /** The limit on one statement's values. */
+  readonly maxBytes: number;
+  readonly #run: Run;
+  #roomBytes: number;
+
+  constructor(run: Run, roomBytes: number) {
+    this.#run = run;
+    this.#roomBytes = roomBytes;
+    this.maxBytes = Math.min(maxBytes, Math.ceil(roomBytes / 4));
+  }
+
+  get isFull(): boolean {
+    return this.#roomBytes <= 0;
+  }
+
+  async run(statement: Statement, values: readonly unknown[]): Promise<readonly Row[]> {
+    const rows = await this.#run(statement, values);
+    for (const row of rows) this.#roomBytes -= requireText(row[4]).length;
+    return rows;
+  }
+}
 
 /**
  * Queries with a similar `ageMs` share one log scan if they are for single keys, or for disjoint ranges of a keyspace.
  * Each scan reads every row in that period, so thousands of separate scans would occupy a busy server for minutes.
+ * Once the scans have returned `roomBytes` of values, the remaining queries get an empty, incomplete result.
  */
 export async function recentChanges(
   queries: readonly RecentQuery[],
   run: Run,
+  roomBytes = Infinity,
 ): Promise<readonly RecentChanges[]> {
+  const scans = new Scans(run, roomBytes);
   const results = new Map<RecentQuery, RecentChanges>();
   for (const group of groupByAge(queries)) {
-    if (group[0]?.range.key !== undefined) await resolveGroup(sortByKey(group), run, results);
-    else for (const ranges of splitIntoDisjoint(group)) await resolveRanges(ranges, run, results);
+    if (group[0]?.range.key !== undefined) await resolveGroup(sortByKey(group), scans, results);
+    else for (const ranges of splitIntoDisjoint(group)) await resolveRanges(ranges, scans, results);
   }
-  return queries.map((query) => results.get(query) ?? { changes: [], complete: false });
+  return queries.map((query) => results.get(query) ?? unread);
 }
 
 /**
@@ -51,19 +79,19 @@ function groupByAge(queries: readonly RecentQuery[]): readonly (readonly RecentQ
  */
 async function resolveGroup(
   group: readonly RecentQuery[],
-  run: Run,
+  scans: Scans,
   results: Map<RecentQuery, RecentChanges>,
 ): Promise<void> {
   const [first] = group;
-  if (!first) return;
-  if (group.length === 1) return void results.set(first, await queryOne(first, run));
-  const rows = await queryKeys(group, run);
+  if (!first || scans.isFull) return;
+  if (group.length === 1) return void results.set(first, await queryOne(first, scans));
+  const rows = await queryKeys(group, scans);
   const isComplete = isUntruncated(rows, 9);
   const isOneKey = group.every(({ range }) => nameOf(range) === nameOf(first.range));
   if (!isComplete && !isOneKey) {
     const middle = Math.ceil(group.length / 2); // The group is sorted by key.
-    await resolveGroup(group.slice(0, middle), run, results);
-    return resolveGroup(group.slice(middle), run, results);
+    await resolveGroup(group.slice(0, middle), scans, results);
+    return resolveGroup(group.slice(middle), scans, results);
   }
   const rowsOf = Map.groupBy(rows, (row) => nameOf(parseChangedKey(row)));
   const getSnapshot = memoized(parseSnapshot);
@@ -72,7 +100,7 @@ async function resolveGroup(
     const keyRows = rowsOf.get(nameOf({ tenant, storageName, key })) ?? [];
     const before = keyRows.filter((row) => wasDelivered(query.position, row, getSnapshot));
     // The position is older than all the rows returned, so query it separately.
-    if (!isComplete && before.length === 0) results.set(query, await queryOne(query, run));
+    if (!isComplete && before.length === 0) results.set(query, await queryOne(query, scans));
     else results.set(query, { changes: toChanges(before, query.position), complete: isComplete });
   }
 }
@@ -97,24 +125,24 @@ function splitIntoDisjoint(group: readonly RecentQuery[]): readonly (readonly Re
 /** Runs queries for sorted, disjoint ranges of one keyspace. If the result is truncated, it retries each half. */
 async function resolveRanges(
   group: readonly RecentQuery[],
-  run: Run,
+  scans: Scans,
   results: Map<RecentQuery, RecentChanges>,
 ): Promise<void> {
   const [first] = group;
-  if (!first) return;
-  if (group.length === 1) return void results.set(first, await queryOne(first, run));
+  if (!first || scans.isFull) return;
+  if (group.length === 1) return void results.set(first, await queryOne(first, scans));
   const { tenant, storageName } = first.range;
   // Only the last range can be without an end.
   const bounds = group.flatMap(({ range: { from, to } }) =>
     to === undefined ? [from] : [from, to],
   );
   const ageMs = Math.max(...group.map((query) => query.ageMs));
-  const values = [tenant, storageName, bounds, ageMs, maxRows, maxBytes];
-  const rows = await run(sql.recentChangesOfRanges, values);
+  const values = [tenant, storageName, bounds, ageMs, maxRows, scans.maxBytes];
+  const rows = await scans.run(sql.recentChangesOfRanges, values);
   if (!isUntruncated(rows, 10)) {
     const middle = Math.ceil(group.length / 2);
-    await resolveRanges(group.slice(0, middle), run, results);
-    return resolveRanges(group.slice(middle), run, results);
+    await resolveRanges(group.slice(0, middle), scans, results);
+    return resolveRanges(group.slice(middle), scans, results);
   }
   const rowsOf = Map.groupBy(rows, (row) => Number(row[9]));
   const getSnapshot = memoized(parseSnapshot);
@@ -125,15 +153,19 @@ async function resolveRanges(
   }
 }
 
-async function queryOne({ position, range, ageMs }: RecentQuery, run: Run): Promise<RecentChanges> {
+async function queryOne(
+  { position, range, ageMs }: RecentQuery,
+  scans: Scans,
+): Promise<RecentChanges> {
+  if (scans.isFull) return unread;
   const { seen, window } = position;
   const bounds = [seen, window?.until ?? seen, window?.seq ?? 0];
-  const values = [...rangeColumns([range]), maxRows, maxBytes, ...bounds, ageMs];
-  const rows = await run(sql.recentChanges, values);
+  const values = [...rangeColumns([range]), maxRows, scans.maxBytes, ...bounds, ageMs];
+  const rows = await scans.run(sql.recentChanges, values);
   return { changes: toChanges(rows, position), complete: isUntruncated(rows, 8) };
 }
 
-function queryKeys(group: readonly RecentQuery[], run: Run): Promise<readonly Row[]> {
+function queryKeys(group: readonly RecentQuery[], scans: Scans): Promise<readonly Row[]> {
   const keys = [...new Map(group.map(({ range }) => [nameOf(range), range])).values()];
   const columns = [
     keys.map(({ tenant }) => tenant),
@@ -141,7 +173,7 @@ function queryKeys(group: readonly RecentQuery[], run: Run): Promise<readonly Ro
     keys.map(({ key }) => key),
   ];
   const ageMs = Math.max(...group.map((query) => query.ageMs));
-  return run(sql.recentChangesOfKeys, [...columns, ageMs, maxRows, maxBytes]);
+  return scans.run(sql.recentChangesOfKeys, [...columns, ageMs, maxRows, scans.maxBytes]);
 }
 
 /** Makes queries for the same key adjacent. */
