@@ -38,6 +38,14 @@ export function smallCacheBytes(): number {
   return Math.min(16_000_000, Math.floor(heapShareBytes() / 8));
 }
 
+/**
+ * Returns how many keys background work may hold at once, if it cannot know their size. No request pays for them, and
+ * a key at the default limit on values takes about 1 MiB with its copies.
+ */
+export function keysAtOnce(max: number): number {
+  return Math.min(max, Math.floor(heapShareBytes() / mebibyte));
+}
+
 export interface Heap {
   /** Resident set size. V8's heap statistics omit the free pages that it retains. */
   bytes(): number;

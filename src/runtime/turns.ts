@@ -43,7 +43,9 @@ export class Turns<Flow> {
 
   /** Returns a promise only if the task must wait. The tasks of one flow start in order. */
   take(flow: Flow): Promise<void> | undefined {
-    return this.#taken < this.#perTick ? void this.#count() : this.#waiting.wait(flow);
+    if (this.#taken >= this.#perTick) return this.#waiting.wait(flow);
+    this.#count();
+    return undefined;
   }
 
   #count(): void {

@@ -2,6 +2,7 @@ import type { Cell } from '../../causality/cell.ts';
 import type { StoreError } from '../../errors.ts';
 import { contains } from '../../indexing/selection.ts';
 import { keyAt } from '../../indexing/terms.ts';
+import { charsOf } from '../../replica/guard/traffic.ts';
 import type { ScanPage } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { respondersOf, type PageBasis } from '../range/page-basis.ts';
@@ -24,6 +25,9 @@ import { traced } from '../traced.ts';
 import { CandidateReader } from './candidates.ts';
 import { overflowError, withOverflow, type OverflowQuery } from './overflow.ts';
 import { mapWithPauses } from '../../runtime/pauses.ts';
+import { takeSlice } from '../../runtime/time-slices.ts';
+
+const parsedCharsPerMs = 200_000;
 
 export interface FindOptions extends RangeOptions, OverflowQuery {
   /** The half-open range of positions that the page may cover. */
@@ -182,9 +186,15 @@ class IndexMerge {
     return this.#evaluateEach(unread);
   }
 
-  /** Returns a promise if it has to wait for a merge. */
+  /** Returns a promise if it has to wait for its turn or for a merge. */
   #evaluateEach(cells: Iterable<readonly [key: string, cell: Cell]>): unknown {
-    return mapWithPauses(this.#deps.clock, [...cells], ([key, cell]) => this.#evaluate(key, cell));
+    const { clock } = this.#deps;
+    const all = [...cells];
+    const evaluate = () => mapWithPauses(clock, all, ([key, cell]) => this.#evaluate(key, cell));
+    const estimatedMs = all.reduce((sum, [, cell]) => sum + charsOf(cell), 0) / parsedCharsPerMs;
+    return (
+      (estimatedMs > 1 ? takeSlice(clock, estimatedMs) : undefined)?.then(evaluate) ?? evaluate()
+    );
   }
 
   #pass(position: string): void {

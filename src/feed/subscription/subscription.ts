@@ -121,8 +121,8 @@ export class Subscription<T> implements Subscriber {
     const progress = this.#progress.get(step.replica);
     if (progress.state === 'live') {
       if (this.#inbox.length >= this.#options.limits.queueEvents) this.#overflow();
-      this.#inbox.push(step);
-      this.#pump();
+      if (this.#busy) this.#enqueue([step]);
+      else this.#process(step);
     } else if (this.#buffered.length < this.#options.limits.queueEvents) {
       this.#buffered.push(step);
       this.queue.holding?.add(cellsIn(step));
@@ -172,7 +172,7 @@ export class Subscription<T> implements Subscriber {
     }
     const gap = readers.find((reader) => reader.gap !== undefined)?.gap;
     if (gap !== undefined) this.#emitGap(gap);
-    this.#inbox.push(...this.#takeBuffered((step) => released.has(step.replica)));
+    this.#enqueue(this.#takeBuffered((step) => released.has(step.replica)));
     this.#pump();
   }
 
@@ -225,14 +225,24 @@ export class Subscription<T> implements Subscriber {
     while (!this.#busy && !this.queue.closed) {
       const step = this.#inbox.shift();
       if (!step) return;
-      const pendingLookup = this.#apply(step);
-      if (!pendingLookup) continue;
-      this.#busy = true;
-      void pendingLookup.finally(() => {
-        this.#busy = false;
-        this.#pump();
-      });
+      this.queue.holding?.remove(cellsIn(step));
+      this.#process(step);
     }
+  }
+
+  #enqueue(steps: readonly FeedStep[]): void {
+    this.#inbox.push(...steps);
+    this.queue.holding?.add(steps.flatMap(cellsIn));
+  }
+
+  #process(step: FeedStep): void {
+    const pendingLookup = this.queue.closed ? undefined : this.#apply(step);
+    if (!pendingLookup) return;
+    this.#busy = true;
+    void pendingLookup.finally(() => {
+      this.#busy = false;
+      this.#pump();
+    });
   }
 
   #apply(step: FeedStep): Promise<void> | undefined {
@@ -335,6 +345,7 @@ export class Subscription<T> implements Subscriber {
   /** Replaces a slow client's queue with a gap. Resuming from the gap's cursor replays the dropped events. */
   #overflow(): void {
     for (const step of this.#inbox) this.#progress.advance(step);
+    this.queue.holding?.remove(this.#inbox.flatMap(cellsIn));
     this.#inbox = [];
     this.#resetSeen();
     const cursor = this.#lastDeliveredCursor ?? this.#cursor();

@@ -1,8 +1,9 @@
 import { Limiter } from '../../runtime/limiter.ts';
+import { keysAtOnce } from '../../runtime/heap.ts';
 
 /** Each differing partition costs several round trips, which add up if a replica is in another region. */
 export const maxConcurrentPartitions = 16;
-export const maxConcurrentKeys = 128;
+export const maxConcurrentKeys = keysAtOnce(128);
 
 /** Limits the work in flight. Passes that run concurrently can share one instance. */
 export class RepairLimits {

@@ -4,6 +4,7 @@ import { withoutReplacedByChosen } from '../../paxos/proposer.ts';
 import type { Tombstone } from '../../replica/digest-source.ts';
 import type { CallOptions, CellRef, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { keysAtOnce } from '../../runtime/heap.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Metrics } from '../../runtime/metrics.ts';
 import { joinInto } from '../join-into.ts';
@@ -32,7 +33,7 @@ export interface ReapResult {
 }
 
 const callTimeoutMs = 10_000;
-const pageKeys = 256;
+const pageKeys = keysAtOnce(256);
 /** How long the outcome of an idempotent write is retained for retries. */
 const outcomeRetentionMs = 10 * 60 * 1_000;
 

@@ -2,6 +2,7 @@ import { registerOf } from '../../causality/cell.ts';
 import type { TokenRange } from '../../replica/buckets.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { keysAtOnce } from '../../runtime/heap.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
 import type { Log } from '../../runtime/log.ts';
 import { refIn, type RepairKeyspace } from './repair-keyspace.ts';
@@ -13,7 +14,7 @@ interface Segment {
 }
 
 /** Also the number of concurrent rounds. */
-const pageKeys = 64;
+const pageKeys = keysAtOnce(64);
 /** A younger version is left to the gateway that wrote it. */
 const minAgeMs = 1_000;
 /** A pass cannot be stopped within a segment, and renews its lease only after it. */

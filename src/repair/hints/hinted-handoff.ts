@@ -1,5 +1,6 @@
 import type { CellRef } from '../../replica/cell-ref.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { keysAtOnce } from '../../runtime/heap.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Log } from '../../runtime/log.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
@@ -26,7 +27,7 @@ export interface HandoffDeps {
 
 const tickMs = 200;
 const callTimeoutMs = 2_000;
-const maxBatchSize = 100;
+const maxBatchSize = keysAtOnce(100);
 const expireIntervalMs = 30_000;
 const maxExpiredPerCall = 1_000;
 

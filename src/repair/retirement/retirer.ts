@@ -2,6 +2,7 @@ import { refName, type CellRef } from '../../replica/cell-ref.ts';
 import type { BriefCell, CallOptions, StoredCell } from '../../replica/replica.ts';
 import type { DeadCell } from '../../replica/retirement.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { keysAtOnce } from '../../runtime/heap.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import type { Log } from '../../runtime/log.ts';
 import { repeat, type Loop } from '../../runtime/loop.ts';
@@ -37,7 +38,7 @@ const callTimeoutMs = 2_000;
 const pageCells = 2_000;
 /** Kept small, because a write to any of these keys waits for the whole statement. */
 const maxCellsPerStatement = 250;
-const maxRepairsPerPass = 250;
+const maxRepairsPerPass = keysAtOnce(250);
 /** Delay before retiring an expired cell. Until then, a gateway with a slow clock may consider it live. */
 const expiryGraceMs = 500;
 /** Time during which a deletion is left to the `DeletionMarker` of the gateway that wrote it. */
