@@ -29,6 +29,7 @@ import { runBatch } from './run-batch.ts';
 import {
   createSlot,
   isRowLocked,
+  needsLastConnection,
   occupy,
   idleTimeoutMs,
   takeIdleConnections,
@@ -74,7 +75,8 @@ export class Batcher {
       weightOf: options.weightOf ?? (() => 1),
       max: options.maxQueueSize,
       mayRepeatKeys: ({ kind }) => kind.mayRepeatKeys === true,
-      mustWait: (pending) => isRowLocked(this.#slots, pending, this.#nowMs),
+      mustWait: (pending) =>
+        isRowLocked(this.#slots, pending, this.#nowMs) || needsLastConnection(this.#slots, pending),
       coalesce,
     });
     this.#slots = Array.from({ length: options.connections }, createSlot);
@@ -100,6 +102,7 @@ export class Batcher {
         meterBatch: meter?.batch,
         size: kind.sizeOf?.(call) ?? 1,
         rows: kind.rowsOf?.(call) ?? 1,
+        isLarge: kind.isLarge?.(call) ?? false,
         queuedMs: this.#options.clock.monotonicMs(),
         deadlineMs,
         sendByMs: Math.min(deadlineMs, kind.sendByMs?.(call) ?? deadlineMs),

@@ -46,6 +46,8 @@ export interface CallKind<Call, Reply> {
   readonly sizeOf?: (call: Call) => number;
   /** Returns the number of rows that the call adds to a batch, or `Infinity` if it must be sent alone. Default: 1. */
   readonly rowsOf?: (call: Call) => number;
+  /** Returns true if the call sends or receives large cells. See `needsLastConnection`. */
+  readonly isLarge?: (call: Call) => boolean;
   /** Returns the latest useful time to send the call. Default: its deadline. */
   readonly sendByMs?: (call: Call) => number;
   /** Returns the statement's parameters, usually one array per column. */
@@ -112,6 +114,7 @@ export interface PendingCall {
   readonly meterBatch?: number | undefined;
   readonly size: number;
   readonly rows: number;
+  readonly isLarge: boolean;
   readonly queuedMs: number;
   readonly deadlineMs: number;
   readonly sendByMs: number;

@@ -10,6 +10,9 @@ const minLimitBytes = 16_384;
 /** This many cells make `resultBytes` at the default limit on values. */
 export const omittedCellsPerBatch = 16;
 
+/** The settings of a call that asks for omitted cells. */
+export const omittedCellDefaults = { maxBatchSize: omittedCellsPerBatch, isLarge: () => true };
+
 export const noSizeLimit = 2 ** 31 - 1;
 
 /** Returns the size from which a statement for so many keys omits a cell. */

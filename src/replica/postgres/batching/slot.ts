@@ -9,22 +9,33 @@ export interface Slot {
   batch: readonly PendingCall[] | undefined;
   /** The keys whose rows the batch locks. */
   keys: ReadonlySet<string> | undefined;
+  /** True if the batch has a large call. */
+  isLarge: boolean;
   sentMs: number;
 }
 
 export function createSlot(): Slot {
-  return { connection: undefined, opening: false, batch: undefined, keys: undefined, sentMs: 0 };
+  return {
+    connection: undefined,
+    opening: false,
+    batch: undefined,
+    keys: undefined,
+    isLarge: false,
+    sentMs: 0,
+  };
 }
 
 export function occupy(slot: Slot, batch: readonly PendingCall[], nowMs: number): void {
   slot.batch = batch;
   slot.keys = batch[0]?.kind.locksRow ? new Set(batch.map(({ key }) => key)) : undefined;
+  slot.isLarge = batch.some(({ isLarge }) => isLarge);
   slot.sentMs = nowMs;
 }
 
 export function vacate(slot: Slot): void {
   slot.batch = undefined;
   slot.keys = undefined;
+  slot.isLarge = false;
 }
 
 /** Ignores unbatched calls: they do not indicate load, and user requests should not wait for background work. */
@@ -43,6 +54,11 @@ export function isRowLocked(
 ): boolean {
   if (!kind.locksRow) return false;
   return slots.some((slot) => slot.keys?.has(key) === true && holdsKeys(slot, nowMs));
+}
+
+/** Large calls leave one of three or more connections to the others, which would otherwise time out behind them. */
+export function needsLastConnection(slots: readonly Slot[], { isLarge }: PendingCall): boolean {
+  return isLarge && slots.length > 2 && slots.filter((slot) => !slot.isLarge).length === 1;
 }
 
 export const idleTimeoutMs = 60_000;

@@ -75,6 +75,7 @@ export const cellWriteDefaults = {
     charsOf(next) < soloStatementChars
       ? 1 + Math.floor((terms?.terms.length ?? 0) / termsPerRow + charsOf(next) / charsPerRow)
       : Infinity,
+  isLarge: ({ next }: WriteCall) => charsOf(next) >= deltaThresholdChars,
   sendByMs: effectDeadline,
 } as const;
 

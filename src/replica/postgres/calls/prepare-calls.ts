@@ -8,7 +8,7 @@ import {
 } from '../../replica.ts';
 import type { Batcher } from '../batching/batcher.ts';
 import { byPosition, type CallKind } from '../batching/call-kind.ts';
-import { noSizeLimit, omittedCellsPerBatch, sizeLimitFor } from '../batching/result-size.ts';
+import { noSizeLimit, omittedCellDefaults, sizeLimitFor } from '../batching/result-size.ts';
 import type { Row } from '../connection/connection.ts';
 import { prepareBallots } from '../statements/write-statements.ts';
 import {
@@ -36,7 +36,7 @@ const nameOf = (call: PrepareCall, replica: string): string => `${keyOf(call)}\0
 /** Returns the function that runs a replica's prepare. A request pays for an omitted cell before it is sent. */
 export function createPreparer(batcher: Batcher, replica: string, clock: Clock) {
   const first = prepareKind(clock, sizeLimitFor);
-  const second = { ...prepareKind(clock, () => noSizeLimit), maxBatchSize: omittedCellsPerBatch };
+  const second = { ...prepareKind(clock, () => noSizeLimit), ...omittedCellDefaults };
   return async (call: PrepareCall): Promise<PrepareResult> => {
     const reply = await batcher.call(first, call, call.deadlineMs);
     if (typeof reply !== 'number') return reply;

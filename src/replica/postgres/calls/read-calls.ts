@@ -11,7 +11,12 @@ import {
 import { oldestEpoch } from '../../topology-fence.ts';
 import type { Batcher } from '../batching/batcher.ts';
 import { indexByPosition, type CallKind } from '../batching/call-kind.ts';
-import { noSizeLimit, omittedCellsPerBatch, sizeLimitFor } from '../batching/result-size.ts';
+import {
+  noSizeLimit,
+  omittedCellDefaults,
+  omittedCellsPerBatch,
+  sizeLimitFor,
+} from '../batching/result-size.ts';
 import { readCells } from '../statements/statements.ts';
 import { missingIdentityError } from './cell-calls.ts';
 import { parseCells } from './rows.ts';
@@ -69,7 +74,7 @@ function readKind(sizeLimit: (keys: number) => number): CallKind<ReadCall, Reply
 
 const firstRead = readKind(sizeLimitFor);
 /** It omits no cell. */
-export const wholeRead = { ...readKind(() => noSizeLimit), maxBatchSize: omittedCellsPerBatch };
+export const wholeRead = { ...readKind(() => noSizeLimit), ...omittedCellDefaults };
 
 /** The cast is safe because a cell that could be omitted is large enough to come as a digest. */
 export function readDigests(
