@@ -178,7 +178,7 @@ export class GatewayBudget {
 
   /**
    * Throws OVERLOADED if the heap has no room for a large request. Charges are estimates, and end with their request,
-   * whereas a slow replica's call or a transaction's cleanup holds values for longer.
+   * whereas a call to a slow replica holds its values for longer.
    */
   checkHeap(adding: number): void {
     this.#bytesSinceHeapCheck += adding;

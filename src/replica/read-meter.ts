@@ -113,9 +113,9 @@ export class ReadMeter {
   }
 
   /** Charges a response whose size is known before it is sent. Returns false if the request must not ask for it. */
-  prepay(name: string, bytes: number): boolean {
+  prepay(name: string, bytes: number, batch = this.#batch): boolean {
     if (this.#growthOf(name, bytes) === 0) return true;
-    if (!this.#keep(name, bytes, this.#batch)) return false;
+    if (!this.#keep(name, bytes, batch)) return false;
     (this.#prepaid ??= new Set()).add(name);
     return true;
   }

@@ -76,6 +76,14 @@ test('a prepaid response costs nothing when it arrives, but its copy does', asyn
   expect(budget.bytes).toBe(0);
 });
 
+test('a late response that is prepaid does not count toward the limit of the next batch', () =>
+  metered((meter) => {
+    const first = meter.batch;
+    discardReads();
+    const paid = [meter.prepay('a', 2 * megabyte, first), meter.prepay('b', 2 * megabyte)];
+    expect(paid).toEqual([true, true]);
+  }).then(() => undefined));
+
 test('a round that outlives its request keeps the charge, and pays only for new keys', async () => {
   const { result: meter, budget } = await metered((meter) => {
     meter.takeForRewrite('a', 100_000);

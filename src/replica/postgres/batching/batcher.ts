@@ -82,7 +82,13 @@ export class Batcher {
     this.#slots = Array.from({ length: options.connections }, createSlot);
   }
 
-  call<Call, Reply>(kind: CallKind<Call, Reply>, call: Call, deadlineMs: number): Promise<Reply> {
+  /** A call that continues an earlier one passes the `meterBatch` in which that was made. */
+  call<Call, Reply>(
+    kind: CallKind<Call, Reply>,
+    call: Call,
+    deadlineMs: number,
+    meterBatch?: number,
+  ): Promise<Reply> {
     if (this.#closed)
       return Promise.reject(new ReplicaError('DOWN', 'this gateway is shutting down', false));
     const key = kind.keyOf(call);
@@ -99,7 +105,7 @@ export class Batcher {
         key,
         flow,
         meter,
-        meterBatch: meter?.batch,
+        meterBatch: meterBatch ?? meter?.batch,
         size: kind.sizeOf?.(call) ?? 1,
         rows: kind.rowsOf?.(call) ?? 1,
         isLarge: kind.isLarge?.(call) ?? false,

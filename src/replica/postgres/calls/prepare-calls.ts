@@ -38,15 +38,16 @@ export function createPreparer(batcher: Batcher, replica: string, clock: Clock) 
   const first = prepareKind(clock, sizeLimitFor);
   const second = { ...prepareKind(clock, () => noSizeLimit), ...omittedCellDefaults };
   return async (call: PrepareCall): Promise<PrepareResult> => {
+    const meter = readMeterOf(call.ref.tenant);
+    const batch = meter?.batch;
     const reply = await batcher.call(first, call, call.deadlineMs);
     if (typeof reply !== 'number') return reply;
-    const meter = readMeterOf(call.ref.tenant);
-    if (
-      meter &&
-      !(meter.takeForRewrite(keyOf(call), reply) && meter.prepay(nameOf(call, replica), reply))
-    )
-      throw responseDropped();
-    return batcher.call(second, call, call.deadlineMs) as Promise<PrepareResult>;
+    const isPaid =
+      !meter ||
+      (meter.takeForRewrite(keyOf(call), reply, batch) &&
+        meter.prepay(nameOf(call, replica), reply, batch));
+    if (!isPaid) throw responseDropped();
+    return batcher.call(second, call, call.deadlineMs, batch) as Promise<PrepareResult>;
   };
 }
 

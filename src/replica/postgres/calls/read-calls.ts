@@ -90,14 +90,14 @@ export function readDigests(
 export function readInFull(
   batcher: Batcher,
   refs: readonly CellRef[],
-  options: ReadOptions,
+  { deadlineMs, shared }: ReadOptions,
 ): Promise<readonly StoredCell[]> {
-  const { deadlineMs, shared } = options;
+  const batch = refs[0] && readMeterOf(refs[0].tenant)?.batch;
   return batcher
     .call(firstRead, { refs, digestOnly: false, shared }, deadlineMs)
     .then((reply) =>
       reply.some((cell) => typeof cell === 'number')
-        ? readOmitted(batcher, refs, reply, options)
+        ? readOmitted(batcher, refs, reply, { deadlineMs, shared, batch })
         : reply,
     ) as Promise<readonly StoredCell[]>;
 }
@@ -106,12 +106,17 @@ async function readOmitted(
   batcher: Batcher,
   refs: readonly CellRef[],
   reply: Reply,
-  { deadlineMs, shared }: ReadOptions,
+  {
+    deadlineMs,
+    shared,
+    batch,
+  }: Pick<ReadCall, 'shared'> & { deadlineMs: number; batch: number | undefined },
 ): Promise<Reply> {
   const omitted = refs.flatMap((ref, index) => {
     const bytes = reply[index];
     if (typeof bytes !== 'number') return [];
-    if (readMeterOf(ref.tenant)?.prepay(refName(ref), bytes) === false) throw responseDropped();
+    if (readMeterOf(ref.tenant)?.prepay(refName(ref), bytes, batch) === false)
+      throw responseDropped();
     return index;
   });
   const cells = [...reply];
@@ -119,7 +124,7 @@ async function readOmitted(
   const reads = [...parts.values()].map(async (indexes) => {
     const part = indexes.map((index) => refs[index] as CellRef);
     const call = { refs: part, digestOnly: false, shared, indexes };
-    const read = await batcher.call(wholeRead, call, deadlineMs);
+    const read = await batcher.call(wholeRead, call, deadlineMs, batch);
     indexes.forEach((index, at) => (cells[index] = read[at] as BriefCell));
   });
   await Promise.all(reads);
