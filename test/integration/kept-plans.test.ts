@@ -1,12 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { emptyCell } from '../../src/causality/cell.ts';
 import { acceptKind } from '../../src/replica/postgres/calls/accept-calls.ts';
-import { callKinds, readKind } from '../../src/replica/postgres/calls/cell-calls.ts';
+import { callKinds } from '../../src/replica/postgres/calls/cell-calls.ts';
 import { connect } from '../../src/replica/postgres/connection/connection.ts';
 import * as digests from '../../src/replica/postgres/calls/digest-calls.ts';
 import { hintKinds } from '../../src/replica/postgres/calls/hint-calls.ts';
 import * as indexes from '../../src/replica/postgres/calls/index-calls.ts';
 import { intentsKind } from '../../src/replica/postgres/calls/intent-calls.ts';
+import { prepareKind } from '../../src/replica/postgres/calls/prepare-calls.ts';
+import { wholeRead } from '../../src/replica/postgres/calls/read-calls.ts';
 import { deadCellsKind, retireKind } from '../../src/replica/postgres/calls/retirement-calls.ts';
 import { copyInKind, copyOutKind } from '../../src/replica/postgres/calls/row-copy-calls.ts';
 import { scanKind, pageDigestKind } from '../../src/replica/postgres/calls/scan-calls.ts';
@@ -28,7 +30,7 @@ const page = { ...scope, from: 'key-3', reverse: false, limit: 10, bytes: 1e6 };
 const written = { ref, next: emptyCell, stamp: 'z', deadlineMs };
 const hint = { target: 'r2', ref, digest: 1n };
 const copied = [[ref.key], ['[]'], ['{}'], [1], [''], [0], [''], [1], [null], [null]];
-const { swap, keepNewest, prepare, indexedSwap, indexedKeepNewest } = callKinds(clock);
+const { swap, keepNewest, indexedSwap, indexedKeepNewest } = callKinds(clock);
 const accept = acceptKind(clock);
 const single = {
   ...accept,
@@ -51,14 +53,14 @@ const entryPage = { ...page, ...indexed, index: '1', from: '1:3' };
 const backfilled = { ...indexed, version: 1, after: '', scanned: 1 };
 
 const calls = {
-  read: [readKind, { refs: [ref] }],
+  read: [wholeRead, { refs: [ref] }],
   swap: [swap, { ...written, request: { expected: 1n } }],
   'swap that loses': [swap, { ...written, request: { expected: 2n } }],
   accept: [accept, accepted(1n)],
   'accept that loses': [accept, accepted(2n)],
   'single accept': [single, accepted(1n)],
   keepNewest: [keepNewest, written],
-  prepare: [prepare, { ref, ballot: 4_097, deadlineMs }],
+  prepare: [prepareKind(clock, () => 16_384), { ref, ballot: 4_097, deadlineMs }],
   scan: [scanKind(page), page],
   sum: [pageDigestKind(page), page],
   'indexed swap': [indexedSwap, { ...written, ...withTerms, request: { expected: 1n } }],

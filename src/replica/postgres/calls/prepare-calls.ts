@@ -51,7 +51,7 @@ export function createPreparer(batcher: Batcher, replica: string, clock: Clock) 
   };
 }
 
-function prepareKind(
+export function prepareKind(
   clock: Clock,
   sizeLimit: (keys: number) => number,
 ): CallKind<PrepareCall, Reply> {

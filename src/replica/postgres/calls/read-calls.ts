@@ -74,7 +74,10 @@ function readKind(sizeLimit: (keys: number) => number): CallKind<ReadCall, Reply
 
 const firstRead = readKind(sizeLimitFor);
 /** It omits no cell. */
-export const wholeRead = { ...readKind(() => noSizeLimit), ...omittedCellDefaults };
+export const wholeRead: CallKind<ReadCall, Reply> = {
+  ...readKind(() => noSizeLimit),
+  ...omittedCellDefaults,
+};
 
 /** The cast is safe because a cell that could be omitted is large enough to come as a digest. */
 export function readDigests(
