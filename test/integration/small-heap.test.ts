@@ -10,7 +10,7 @@ import { Quorate } from '../support/quorate.ts';
  * Runs the real program with a 256 MB heap against 150 clients that concurrently send a 0.9 MB `putMany`. The values
  * consist of many small objects, which take ten times the memory when parsed.
  */
-const heap = { NODE_OPTIONS: '--max-old-space-size=256' };
+const heap = '--max-old-space-size=256';
 const clients = 150;
 const startTimeoutMs = 120_000;
 /** V8 collects a nearly full heap many times before it aborts. */
@@ -32,7 +32,7 @@ interface Served {
   readonly program: RunningProgram;
 }
 
-async function serve(limits: ConfigInput['limits']): Promise<Served> {
+async function serve(limits: ConfigInput['limits'], nodeOptions = ''): Promise<Served> {
   const file = quorate.configure('quorate.json', {
     replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
     signingKeys: ['the key that signs what this test is given'],
@@ -41,7 +41,9 @@ async function serve(limits: ConfigInput['limits']): Promise<Served> {
     keyspaces: [{ tenant: 't', name: 'demo', maxValueBytes: 1_000_000 }],
     limits,
   });
-  const program = quorate.run(['serve', '--config', file], heap);
+  const program = quorate.run(['serve', '--config', file], {
+    NODE_OPTIONS: `${heap} ${nodeOptions}`,
+  });
   const [, port] = await program.waitForOutput(/ready at http:\/\/[^:]+:(\d+)/, startTimeoutMs);
   return { program, ...addresses(Number(port)) };
 }
@@ -101,9 +103,10 @@ test(
 );
 
 test(
-  'control: a gateway whose memory limit exceeds its heap crashes',
+  'control: a gateway that cannot measure its heap, and whose memory limit exceeds it, crashes',
   async () => {
-    const gateway = await serve({ heldBytes: 8 * 1_073_741_824 });
+    const blind = new URL('../support/hide-heap-usage.ts', import.meta.url);
+    const gateway = await serve({ heldBytes: 8 * 1_073_741_824 }, `--import=${blind.href}`);
     expect(await flood(gateway)).toContain('nothing');
     expect(await gateway.program.ended).toBe('SIGABRT');
     expect(gateway.program.output()).toContain('heap out of memory');
