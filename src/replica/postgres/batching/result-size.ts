@@ -15,7 +15,7 @@ export const omittedCellDefaults = { maxBatchSize: omittedCellsPerBatch, isLarge
 
 export const noSizeLimit = 2 ** 31 - 1;
 
-/** Returns the size from which a statement for so many keys omits a cell. */
+/** Returns the size from which a statement with this number of keys omits a cell. */
 export function sizeLimitFor(keys: number): number {
   return keys <= 1 ? noSizeLimit : Math.max(minLimitBytes, Math.ceil(resultBytes / keys));
 }
