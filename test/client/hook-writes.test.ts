@@ -258,6 +258,21 @@ test.each(all)('%s: edits keep the expiry unless they name one', async (keyspace
   expect((await world.stored(keyspace, 'k')).expiresAt > expiresAt).toBe(true);
 });
 
+test('compareAndSet ignores a double click, but takes a call on a value that the feed showed before the response', async () => {
+  const page = await start('strict', undefined, useCompareAndSet);
+  slowWrites();
+  const calls = [page.now.compareAndSet('mine'), page.now.compareAndSet('mine')];
+  await pass(200);
+  expect(page.now).toMatchObject({ value: 'mine', isPending: true });
+  calls.push(page.now.compareAndSet(null), page.now.compareAndSet(null));
+  await pass(400);
+  expect(page.now).toMatchObject({ value: undefined, isPending: true });
+  expect(await finish(Promise.all(calls))).toEqual([true, false, true, false]);
+  await pass();
+  expect(page.now).toMatchObject({ value: undefined, isPending: false, wasRefused: false });
+  expect(world.network.requests.filter(isWrite)).toHaveLength(2);
+});
+
 test('a draft survives the write of another client, and so does that write', async () => {
   const page = await start('siblings', 'first', useDraft);
   flushSync(() => page.now.edit('a long draft'));

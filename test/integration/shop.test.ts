@@ -152,10 +152,19 @@ inBrowser('examples/shop in two windows, each with its gateway', () => {
     const { page, problems } = await open(origins[1]!, 'Ada', narrow);
     const enabled = page.locator(':enabled');
     const seat = page.getByRole('button', { name: /^Seat 1, free/ }).and(enabled);
+    // The subscription shows the seat as taken before the write's response arrives.
+    const { promise: released, resolve: release } = Promise.withResolvers();
+    await page.route('**/graphql', async (route) => {
+      if (!route.request().postData()?.includes('compareAndSet')) return route.fallback();
+      const response = await route.fetch();
+      await released;
+      return route.fulfill({ response });
+    });
     await seat.press('Enter');
     await page.getByRole('button', { name: 'Seat 1, yours: release it' }).and(enabled).waitFor();
     await page.keyboard.press('Enter');
     await seat.waitFor();
+    release(undefined);
     await page.getByRole('button', { name: 'Show more', exact: true }).press('Enter');
     const products = page.locator('.products li');
     await products.nth(23).waitFor();

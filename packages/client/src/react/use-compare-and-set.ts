@@ -16,7 +16,8 @@ export interface CompareAndSetEntry<Value> {
    * Writes `next`, or deletes the key if `next` is null, provided that the key still has the rendered value. Of several
    * concurrent callers, one succeeds; the others resolve to false and receive the winner's value.
    *
-   * The write is not queued offline. A call made while another is in flight resolves to false.
+   * The write is not queued offline. A double click writes once: while a call is in flight, another call that would
+   * replace the same value resolves to false.
    */
   readonly compareAndSet: (next: Value | null, options?: ExpiryOptions) => Done;
   /** Whether a call is in flight. */
@@ -40,16 +41,21 @@ export function useCompareAndSet<Value = unknown>(
   const { store, query, view, rendered, track, status } = useKey(keyspace, key);
   const [phase, setPhase] = useScopedState<'pending' | 'rejected'>(query);
   const compareAndSet = useMemo(() => {
-    let isInFlight = false;
+    /** The latest call, until its response arrives. The subscription may show its value before that. */
+    let inFlight: { readonly replaces: unknown } | undefined;
     let written: { value: unknown } | undefined;
-    return async (value: Value | null, options: ExpiryOptions = {}): Done => {
-      if (isInFlight) return false;
-      isInFlight = true;
-      setPhase('pending');
+    const stateSeen = () => {
       // React may not have rendered this hook's previous write yet.
       const latest = store.keys.get({ keyspace, key }).confirmed?.current;
-      const seen =
-        written && latest && sameJson(latest.value, written.value) ? latest : rendered.view.basis;
+      const isOwn = written && latest && sameJson(latest.value, written.value);
+      return isOwn ? latest : rendered.view.basis;
+    };
+    return async (value: Value | null, options: ExpiryOptions = {}): Done => {
+      const seen = stateSeen();
+      const call = { replaces: seen?.value ?? null };
+      if (inFlight && sameJson(inFlight.replaces, call.replaces)) return false;
+      inFlight = call;
+      setPhase('pending');
       const expect = seen?.exists ? { context: seen.context } : { absent: true };
       const variables = { expect, value, ...expiryOf(options) };
       const outcome = { applied: false };
@@ -59,8 +65,10 @@ export function useCompareAndSet<Value = unknown>(
         outcome.applied = response.applied === true;
         written = outcome.applied ? { value } : undefined;
       });
-      isInFlight = false;
-      setPhase(succeeded && !outcome.applied ? 'rejected' : undefined);
+      if (inFlight === call) {
+        inFlight = undefined;
+        setPhase(succeeded && !outcome.applied ? 'rejected' : undefined);
+      }
       return outcome.applied;
     };
   }, [store, keyspace, key, rendered, track, setPhase]);
