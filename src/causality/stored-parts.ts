@@ -6,6 +6,8 @@ export interface Generation {
   readonly fixed?: readonly string[];
   /** The write that created the record, if its ID may have been used before. */
   readonly created?: Dot;
+  /** The time of the latest creation that reused a chosen ID, in µs since 1970. A put that restores a record keeps it. */
+  readonly startedAtUs?: number;
 }
 
 /** The paths that one write left without a value, as fingerprints. See merging/removals. */

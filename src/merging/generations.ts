@@ -4,6 +4,8 @@ import { compareDots, type Dot } from '../causality/dot.ts';
 import type { Generation } from '../causality/stored-parts.ts';
 import { covers, emptyVector } from '../causality/version-vector.ts';
 import { findChanged } from '../json/equal.ts';
+import type { Part } from './document.ts';
+import { seenBy } from './stored-document.ts';
 
 /**
  * Removes the versions of the ID's former records. Such a version was written without knowledge of the latest creation,
@@ -23,15 +25,43 @@ export function withoutFormerRecords(versions: readonly Sibling[]): readonly Sib
   });
 }
 
-/** Returns the generation of a version that continues `versions`, or that starts a new record at the dot `created`. */
+/**
+ * Returns a test for the parts that were written before the record started, and without its knowledge. They are edits
+ * of a deleted record. A later edit may be meant for the new one, even if its replica still held the former.
+ */
+export function formerPartTest(
+  versions: readonly Sibling[],
+): ((part: Part) => boolean) | undefined {
+  const [created, startedAtUs] = [latestCreation(versions), latestStart(versions)];
+  if (versions.length < 2 || !created || !startedAtUs) return undefined;
+  const contexts = versions.map(seenBy).filter((seen) => covers(seen, created));
+  return ({ dot }) => dot.counter < startedAtUs && !contexts.some((seen) => covers(seen, dot));
+}
+
+interface Creation {
+  readonly dot: Dot;
+  /** False if the write may restore the former record. */
+  readonly isNew: boolean;
+}
+
+/** Returns the generation of a version that continues `versions`, or that creates the record again. */
 export function nextGeneration(
   versions: readonly Sibling[],
-  { fixedFields, created }: { fixedFields: readonly string[]; created: Dot | undefined },
+  { fixedFields, created }: { fixedFields: readonly string[]; created: Creation | undefined },
 ): Generation {
   // A field that a push has released stays listed, because edits that relied on it may be part of the document.
   const fixed = created ? fixedFields : [...new Set([...fixedNames(versions), ...fixedFields])];
-  const dot = created ?? latestCreation(versions);
-  return { ...(fixed.length > 0 && { fixed }), ...(dot && { created: dot }) };
+  const dot = created?.dot ?? latestCreation(versions);
+  const startedAtUs = created?.isNew ? created.dot.counter : latestStart(versions);
+  return {
+    ...(fixed.length > 0 && { fixed }),
+    ...(dot && { created: dot }),
+    ...(startedAtUs > 0 && { startedAtUs }),
+  };
+}
+
+function latestStart(versions: readonly Sibling[]): number {
+  return versions.reduce((latest, { parts }) => Math.max(latest, parts?.startedAtUs ?? 0), 0);
 }
 
 function latestCreation(versions: readonly Sibling[]): Dot | undefined {

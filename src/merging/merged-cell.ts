@@ -3,12 +3,13 @@ import { compareDots, type Dot } from '../causality/dot.ts';
 import type { MergingDocument } from './document.ts';
 import { joinAttempts } from './duplicates.ts';
 import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
-import { withoutFormerRecords } from './generations.ts';
+import { formerPartTest, withoutFormerRecords } from './generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { orderOf } from './member-order.ts';
 import { hasInexactLists } from './stored-document.ts';
 import { listNodes, textOf, viewOf } from './view.ts';
 import { resultOf } from '../runtime/pauses.ts';
+import { filterInSteps } from '../runtime/steps.ts';
 import type { Steps } from '../runtime/time-slices.ts';
 
 /**
@@ -30,10 +31,12 @@ export function* documentOf(
 ): Steps<MergingDocument> {
   const joined = yield* joinAttempts(versions, outcomes);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
-  if (restartedAtUs === 0) return joined;
+  const isFormer = formerPartTest(versions);
+  if (restartedAtUs === 0 && !isFormer) return joined;
   // Resets are retained, because the totals they subtract from may still arrive.
-  const parts = joined.parts.filter(
-    ({ kind, dot }) => kind === 'taken' || dot.counter >= restartedAtUs,
+  const parts = yield* filterInSteps(
+    joined.parts,
+    (part) => part.kind === 'taken' || (part.dot.counter >= restartedAtUs && !isFormer?.(part)),
   );
   return { ...joined, parts };
 }

@@ -1,7 +1,7 @@
 import type { Sibling } from '../causality/cell.ts';
 import { compareDots, formatDot, PI, type Dot } from '../causality/dot.ts';
 import type { Annotations, StoredParts } from '../causality/stored-parts.ts';
-import { withDot, emptyVector } from '../causality/version-vector.ts';
+import { withDot, emptyVector, type VersionVector } from '../causality/version-vector.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { parseTreeInSteps } from '../json/tree.ts';
 import { forEachLeaf } from './leaves.ts';
@@ -15,10 +15,15 @@ import type { Steps } from '../runtime/time-slices.ts';
  */
 export const CONSENSUS_ACTOR = 'round';
 
+/** Returns the context that covers a version and what its writer had seen. */
+export function seenBy({ dot, earlier = [], past = emptyVector }: Sibling): VersionVector {
+  return [dot, ...earlier].reduce(withDot, past);
+}
+
 /** Decodes a version into a document that has seen the version and its writer's context. */
 export function* decodeDocument(version: Sibling): Steps<MergingDocument> {
   const { dot, earlier = [], past = emptyVector, value, parts: stored } = version;
-  const seen = [dot, ...earlier].reduce(withDot, past);
+  const seen = seenBy(version);
   // A renewed version's parts keep its first dot. Parts written by consensus use `CONSENSUS_ACTOR`.
   const round = dot.actor === PI ? past.get(CONSENSUS_ACTOR) : undefined;
   const ownDot =

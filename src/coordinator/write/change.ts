@@ -22,6 +22,8 @@ export interface DocumentSchema {
   readonly typeAt?: TypeAt;
   /** If true, the write deletes the record that `checkBefore` has found, even if its first read missed it. */
   readonly deletesRecord?: boolean;
+  /** If true, the write creates a record that has nothing to do with a former one under its ID. */
+  readonly startsRecord?: boolean;
   /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */
   checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];

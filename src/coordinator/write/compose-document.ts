@@ -242,9 +242,11 @@ function generationAfter(
   created: Dot | undefined,
 ): ReturnType<typeof nextGeneration> | undefined {
   if (!schema) return undefined;
-  const { fixedFields = [] } = schema;
+  const { fixedFields = [], startsRecord = false } = schema;
   const isReuse = versions.length > 0 || mayBeUsed === true;
-  return nextGeneration(versions, { fixedFields, created: isReuse ? created : undefined });
+  const isNew = startsRecord && versions.length > 0;
+  const creation = created && isReuse ? { dot: created, isNew } : undefined;
+  return nextGeneration(versions, { fixedFields, created: creation });
 }
 
 interface Step extends Pick<MergingChange, 'edits' | 'basis'>, Pick<Change, 'value'> {

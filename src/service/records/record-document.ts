@@ -39,6 +39,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
   return {
     fixedFields: fixedFieldsOf(shape),
     deletesRecord: action === 'delete',
+    startsRecord: action === 'create' && !shape.isGenerated,
     timeFields: timeFieldsOf(shape),
     typeAt: scalarTypesIn(shape),
     checkBefore(before, isRetry) {

@@ -34,13 +34,13 @@ const retitle = { kind: 'set', path: '/title', value: '"second"' };
 const takeSeat = edit({ kind: 'increment', path: '/seats', value: '1' });
 
 /** `eu` has a majority of all replicas. */
-async function open(conflicts = 'MERGE') {
+async function open(conflicts = 'MERGE', stored = shape) {
   const bench = new RegionBench({ eu: 3, us: 2 });
   const {
     regions: _,
     replicationFactor: __,
     ...settings
-  } = targetFor(model, undefined, 3).settings;
+  } = targetFor({ ...model, shape: stored }, undefined, 3).settings;
   const keyspace = await bench.keyspace('Post', { ...settings, conflicts });
   for (const assembled of bench.gateways.values())
     await bench.run(new Mirrors(assembled, { credentials: [], maxCutOffMs: 3_600_000 }).start());
@@ -57,8 +57,10 @@ async function open(conflicts = 'MERGE') {
     bench.isolated.clear();
     for (const replica of bench.replicas) replica.all(undefined);
     for (const { cluster } of bench.gateways.values())
-      for (let probe = 0; probe < 5; probe += 1)
+      for (let probe = 0; probe < 5; probe += 1) {
+        await bench.clock.advance(1_000);
         await bench.run(Promise.all(cluster.replicas.map((replica) => replica.probe(1_000))));
+      }
   };
   const read = async (options = {}) => {
     const { entry } = await bench.run(bench.store('eu').get(me, at, { level: 'ALL', ...options }));
@@ -154,6 +156,55 @@ describe('a new record under the ID of one that a cut-off region still edits', (
     await send('eu', deletion, 'QUORUM');
     await heal();
     expect(await read()).toBeUndefined();
+  });
+});
+
+describe('a record with a chosen ID that is deleted and created again during a partition', () => {
+  const fields = shape.fields.filter(({ name }) => ['title', 'tags'].includes(name));
+  const counter = { ...shape.fields.find(({ name }) => name === 'seats'), bounds: undefined };
+  const chosen = { ...shape, isGenerated: undefined, fields: [...fields, counter] };
+  const fresh = { title: 'new', tags: [], seats: 0 };
+  const as = (action, write) => ({ ...write, record: { action, shape: chosen } });
+  const put = (value) => ({ kind: 'put', value: JSON.stringify(value) });
+  const change = (...changes) => as('update', { kind: 'update', changes });
+  const add = (tag) => ({ kind: 'add', path: '/tags', value: `"${tag}"` });
+  const increment = { kind: 'increment', path: '/seats', value: '1' };
+
+  /** `us` edits the first record, and `eu` deletes it and writes `again`. */
+  async function replace(again = as('create', put(fresh))) {
+    const site = await open('MERGE', chosen);
+    const send = async (...request) => {
+      await site.send(...request);
+      await site.bench.clock.advance(1_000);
+    };
+    await send('eu', as('create', put({ title: 'first', tags: ['old'], seats: 5 })), 'ALL');
+    site.bench.isolated.add('us');
+    await send('us', change(retitle, add('former'), increment), 'LOCAL_QUORUM');
+    await send('eu', as('delete', { kind: 'delete' }), 'QUORUM');
+    await send('eu', again, 'QUORUM');
+    return { ...site, send };
+  }
+
+  test('gets no edit from before its creation, and can be edited as usual', async () => {
+    const { send, heal, read } = await replace();
+    await send('eu', change(add('next')), 'QUORUM');
+    await heal();
+    expect(await read()).toEqual({ ...fresh, tags: ['next'] });
+    await send('us', change(increment), 'QUORUM');
+    expect(await read()).toEqual({ ...fresh, tags: ['next'], seats: 1 });
+  });
+
+  test('keeps an edit from after its creation, though its region had missed that', async () => {
+    const { send, heal, read } = await replace();
+    await send('us', change(add('later')), 'LOCAL_QUORUM');
+    await heal();
+    expect(await read()).toEqual({ ...fresh, tags: ['later'] });
+  });
+
+  test('gets the earlier edits if a put restores it instead (control)', async () => {
+    const { heal, read } = await replace(put(fresh));
+    await heal();
+    expect(await read()).toEqual({ ...fresh, tags: ['former'], seats: 1 });
   });
 });
 
