@@ -61,6 +61,8 @@ const operatorReserve = { share: 1 / 8, minBytes: 65_536 } as const;
 const maxShareRatio = 7;
 /** The part of the budget that one `Workspace` may use. It is less than a user's half, to leave room for the request. */
 const workspaceShare = 3 / 8;
+/** The part of a holder's share that one operation may use. With all of it, any small request would be in its way. */
+const operationShare = 15 / 16;
 /** A request that holds less is served even while the heap is nearly full. */
 const smallRequestBytes = 8_192;
 /** The heap is measured whenever large requests have grown by this part of the budget. */
@@ -227,7 +229,7 @@ export class Reservation {
 
   /** The size at which no retry could help. */
   get maxBytes(): number {
-    return this.#budget.shareOf(this.#holder, this.#isOperator);
+    return operationShare * this.#budget.shareOf(this.#holder, this.#isOperator);
   }
 
   /** Reserves the fixed per-request overhead. Throws OVERLOADED. */
@@ -329,6 +331,7 @@ export class ResponseMeter implements ResponseSizeMeter {
   /** The output that is paid for. The charge for a value includes its text and some syntax. */
   #chargedBytes = 0;
   #guaranteedBytes = 0;
+  #requestBytes = 0;
 
   constructor(reservation: Reservation, maxBytes: number, role?: Caller['role']) {
     this.isForUser = role === 'USER' || undefined;
@@ -339,6 +342,11 @@ export class ResponseMeter implements ResponseSizeMeter {
   /** The limit on the result as a whole. Aliases and lists can make it far larger than the values that were read. */
   get maxOutput(): number {
     return 2 * Math.max(this.#maxBytes, this.#bytes, this.#guaranteedBytes) + spareOutputBytes;
+  }
+
+  /** Sets the bytes that the operation holds outside its reservation, for its document and variables. */
+  countRequest(bytes: number): void {
+    this.#requestBytes = bytes;
   }
 
   /** Exempts an echo of this many bytes from OVERLOADED, with room for one more value. */
@@ -377,7 +385,8 @@ export class ResponseMeter implements ResponseSizeMeter {
 
   #checkShare(adding: number): void {
     const { bytes, maxBytes } = this.#reservation;
-    if (bytes + adding >= maxBytes) throw outputTooLargeError(Math.floor(maxBytes));
+    if (bytes + this.#requestBytes + adding >= maxBytes)
+      throw outputTooLargeError(Math.floor(maxBytes));
   }
 
   /**

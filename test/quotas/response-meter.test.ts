@@ -8,10 +8,13 @@ const holders = {
 };
 
 /** Lets a response grow until it is refused. */
-function refusalOf(holder, method, othersBytes) {
+function refusalOf(holder, method, { othersBytes = 0, requestBytes = 0 }) {
   const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: 1_000_000 });
   budget.reserve().force(othersBytes);
-  const meter = budget.createResponseMeter(budget.reserve(...holders[holder]()));
+  const [payer, isOperator] = holders[holder]();
+  const meter = budget.createResponseMeter(budget.reserve(payer, isOperator));
+  budget.addBytes(payer, requestBytes);
+  meter.countRequest(requestBytes);
   try {
     for (;;) meter[method](10_000);
   } catch (error) {
@@ -21,7 +24,8 @@ function refusalOf(holder, method, othersBytes) {
 
 test.each(Object.keys(holders))('the %s is told to retry only if that can help', (holder) => {
   for (const method of ['add', 'addOutput']) {
-    expect(refusalOf(holder, method, 0)).toBe('LIMIT_EXCEEDED');
-    expect(refusalOf(holder, method, 200_000)).toBe('OVERLOADED');
+    for (const small of [{}, { othersBytes: 20_000 }, { requestBytes: 200_000 }])
+      expect(refusalOf(holder, method, small)).toBe('LIMIT_EXCEEDED');
+    expect(refusalOf(holder, method, { othersBytes: 200_000 })).toBe('OVERLOADED');
   }
 });
