@@ -267,6 +267,29 @@ describe('range pages', () => {
     expect(replica.isFullFor('acme')).toBe(false);
   });
 
+  // Guard: `maxPlausibleBytes`. Without it, all 40 whole pages are sent.
+  test.each(['no sample', 'a sample of an absent key'])(
+    'that are large despite %s count at their real size, and arrive whole',
+    async (sample) => {
+      const { clock, inner, replica, swap, read } = guarded({ calls: 1_000, chars: 1_000_000 });
+      if (sample !== 'no sample') await read('a');
+      for (const key of 'abcde') await swap(key, 'x'.repeat(100_000));
+      const asked = jest.spyOn(inner, 'scan');
+      inner.fate = () => ({ afterMs: asked.mock.lastCall?.[0].bytes === page.bytes ? 50 : 10 });
+      const open = Array.from({ length: 40 }, () =>
+        replica.scan(page, { deadlineMs: clock.monotonicMs() + 1_000 }).then(
+          ({ cells }) => cells.length,
+          ({ fault }) => fault,
+        ),
+      );
+      const outcomes = await clock.settled(Promise.all(open));
+      expect(new Set(outcomes)).toEqual(new Set([5, 'REFUSED']));
+      expect(asked.mock.calls.filter(([{ bytes }]) => bytes === page.bytes)).toHaveLength(2);
+      expect(await clock.settled(replica.scan(page, { deadlineMs: Infinity }))).toBeDefined();
+      expect(asked).toHaveBeenCalledTimes(40 + 2 + 1);
+    },
+  );
+
   // Guard: `withEstimate`. With a default estimate, large pages of an unseen keyspace would be batched.
   test('get a size estimate only after their keyspace has been sampled', async () => {
     const { clock, inner, replica, swap } = guarded();

@@ -35,7 +35,7 @@ import {
   type SwapResult,
 } from '../replica.ts';
 import { MaintenanceCalls } from './maintenance-calls.ts';
-import { SizeEstimator } from './size-estimator.ts';
+import { isCutShort, SizeEstimator } from './size-estimator.ts';
 import { tracedCall } from './traced-call.ts';
 import { Traffic, readLoad, writeLoad, type Load, type InFlightLimits } from './traffic.ts';
 
@@ -202,7 +202,15 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   }
   claimNumber: Replica['claimNumber'] = (number, owner, options) =>
     this.guardVote('claim_number', options, () => this.inner.claimNumber(number, owner, options));
+  /** A page that far exceeds its estimate is cut short, and must then pass the in-flight limit at its real size. */
   scan(request: ScanRequest, options: CallOptions): Promise<ScanPage> {
+    const bytes = this.#sizes.maxPlausibleBytes(request);
+    if (bytes >= request.bytes) return this.#scan(request, options);
+    return this.#scan({ ...request, bytes }, options).then((page) =>
+      isCutShort(request, page) ? this.#scan(request, options) : page,
+    );
+  }
+  #scan(request: ScanRequest, options: CallOptions): Promise<ScanPage> {
     const sizes = this.#sizes;
     const load: Load = { type: 'scan', tenant: request.tenant, chars: sizes.estimateScan(request) };
     const send = async () =>

@@ -8,6 +8,9 @@ type Keyspace = Pick<CellRef, 'tenant' | 'storageName'>;
 const defaultRowChars = 256;
 const maxKeyspaces = 1_000;
 
+/** How far a page may exceed its estimate. The estimate leaves out each row's metadata. */
+const tolerance = { factor: 4, rowBytes: 512, pageBytes: 131_072 } as const;
+
 /**
  * Estimates the size of a response from earlier reads of the same keyspace. Assuming the worst case instead would admit
  * almost no calls under the in-flight limit.
@@ -20,6 +23,12 @@ export class SizeEstimator {
   estimateScan(request: ScanRequest): number {
     const row = this.#rowChars.get(keyspaceId(request)) ?? defaultRowChars;
     return Math.min(request.bytes, Math.ceil(request.limit * row));
+  }
+
+  /** Returns the size beyond which a page shows that its estimate is wrong. */
+  maxPlausibleBytes(request: ScanRequest): number {
+    const { factor, rowBytes, pageBytes } = tolerance;
+    return factor * this.estimateScan(request) + request.limit * rowBytes + pageBytes;
   }
 
   /** Returns 0 for a keyspace with no samples. */
@@ -38,6 +47,7 @@ export class SizeEstimator {
   recordScan(request: ScanRequest, page: ScanPage): ScanPage {
     let chars = 0;
     for (const { stored } of page.cells) chars += charsOf(stored.cell);
+    if (isCutShort(request, page)) chars = Math.max(chars, request.bytes);
     this.#recordRows(request, page.cells.length, chars);
     return page;
   }
@@ -60,6 +70,11 @@ export class SizeEstimator {
     const before = this.#rowChars.get(name) ?? row;
     this.#rowChars.set(name, row > before ? row : (row + before) / 2);
   }
+}
+
+/** Reports whether the byte limit ended the page. */
+export function isCutShort({ limit }: ScanRequest, { cells, exhausted }: ScanPage): boolean {
+  return !exhausted && cells.length < limit;
 }
 
 function keyspaceId({ tenant, storageName }: Keyspace): string {
