@@ -95,7 +95,7 @@ export function idempotencyMismatchError(
 ): StoreError {
   return new StoreError(
     'BAD_USER_INPUT',
-    `This idempotencyKey was already used for ${usedFor} with different arguments. A retry must repeat the original request exactly.`,
+    `This idempotencyKey was already used for ${usedFor} with different arguments. A retry must repeat the original request exactly, including its consistency level.`,
     { field: 'idempotencyKey', ...(outcome === 'UNKNOWN' ? { outcome } : {}) },
   );
 }
