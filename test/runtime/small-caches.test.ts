@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 
-/** Prints the memory for requests, a share of the heap, and the limits of the caches that some writes and reads have filled. */
+/** Prints the memory for requests, a share of the heap, the keys that repair holds, and the limits of the caches that some writes and reads have filled. */
 const script = `
   import { heapLimitBytes, heapShareBytes } from '${new URL('../../src/runtime/heap.ts', import.meta.url).href}';
   import { byteLimitsFor, memoryPerByte } from '${new URL('../../src/quotas/gateway-budget.ts', import.meta.url).href}';
+  import { maxConcurrentKeys } from '${new URL('../../src/repair/anti-entropy/repair-limits.ts', import.meta.url).href}';
   import { LRUCache } from 'lru-cache';
   import { openCache } from '${new URL('../service/cache/support.ts', import.meta.url).href}';
   const [limits, { set }] = [new Set(), LRUCache.prototype];
@@ -19,15 +20,16 @@ const script = `
       await here.get({ level });
     }
   }
-  console.log(JSON.stringify([memoryPerByte * byteLimitsFor(heapLimitBytes(), {}).heldBytes, heapShareBytes(), ...limits]));`;
+  console.log(JSON.stringify([memoryPerByte * byteLimitsFor(heapLimitBytes(), {}).heldBytes, heapShareBytes(), maxConcurrentKeys, ...limits]));`;
 
-test('caches shrink with the heap, and fit in it beside the requests', () => {
+test('caches and repair shrink with the heap, and fit in it beside the requests', () => {
   const args = ['--max-old-space-size=256', '--input-type=module', '--eval', script];
-  const [requestBytes, shareBytes, ...limits] = JSON.parse(
+  const [requestBytes, shareBytes, repairKeys, ...limits] = JSON.parse(
     execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }),
   );
   expect(limits).toContain(Math.floor(shareBytes / 8));
   // An idle gateway uses about 60 MiB.
   expect(60 + (requestBytes + 6.5 * shareBytes) / 2 ** 20).toBeLessThan(256);
+  expect(repairKeys * 2 ** 20).toBeLessThanOrEqual(shareBytes);
   expect(limits).not.toContain(16_000_000);
 }, 60_000);

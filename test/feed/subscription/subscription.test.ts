@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { join } from '../../../src/causality/cell.ts';
 import { SeenKeys } from '../../../src/feed/dedup/seen-keys.ts';
+import { FeedMemory } from '../../../src/feed/feed-memory.ts';
 import { Subscription } from '../../../src/feed/subscription/subscription.ts';
 import { chain, changeOf } from '../support.ts';
 
@@ -65,6 +66,20 @@ test('queued reports whose lookups fail share one gap, and a later report gets a
   expect(await events()).toMatchObject([{ kind: 'gap' }]);
   subscription.deliver('A', changeOf('m', first, 3), false);
   expect(await events()).toMatchObject([{ kind: 'gap' }]);
+});
+
+test('reports that wait behind a lookup count toward the memory of subscriptions', async () => {
+  const memory = new FeedMemory(1_000_000);
+  const { promise, reject } = Promise.withResolvers();
+  const { subscription, seen, told } = await subscribed(1, { memory, lookup: () => promise });
+  seen.raiseHorizon(2000);
+  const [large] = chain('b', ['x'.repeat(10_000)], 1000);
+  subscription.deliver('A', changeOf('k', first, 1), false);
+  subscription.deliver('A', changeOf('l', large, 2), false);
+  expect(memory.bytes).toBeGreaterThan(20_000);
+  reject(new Error('no quorum'));
+  await told();
+  expect(memory.bytes).toBe(0);
 });
 
 test.each([

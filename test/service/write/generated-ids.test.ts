@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import fc from 'fast-check';
 import { Mirrors } from '../../../src/assembly/mirrors.ts';
 import { nextBallot } from '../../../src/causality/ballot.ts';
 import { ballotOf, ordinaryPart, registerOf } from '../../../src/causality/cell.ts';
@@ -199,6 +200,35 @@ describe('a record with a chosen ID that is deleted and created again during a p
     await send('us', change(add('later')), 'LOCAL_QUORUM');
     await heal();
     expect(await read()).toEqual({ ...fresh, tags: ['later'] });
+  });
+
+  test('ends with exactly the elements that were added since its latest creation', async () => {
+    const step = fc.constantFrom('us', 'us', 'eu', 'replace', 'heal');
+    const property = fc.asyncProperty(fc.array(step, { maxLength: 10 }), async (steps) => {
+      const { bench, send, heal, read } = await replace();
+      let tags = [];
+      for (const [n, step] of steps.entries()) {
+        if (step === 'heal') {
+          await heal();
+          await read();
+          await bench.clock.advance(1_000);
+          bench.isolated.add('us');
+        } else if (step === 'replace') {
+          await send('eu', as('delete', { kind: 'delete' }), 'QUORUM');
+          await send('eu', as('create', put(fresh)), 'QUORUM');
+          tags = [];
+        } else {
+          const write = { ...change(add(n), increment), idempotencyKey: `key ${n}` };
+          await send(step, write, 'LOCAL_QUORUM');
+          tags.push(String(n));
+        }
+      }
+      await heal();
+      const record = await read();
+      expect([record.title, record.tags.toSorted()]).toEqual(['new', tags]);
+      expect(record.seats).toBeGreaterThanOrEqual(tags.length);
+    });
+    await fc.assert(property, { numRuns: 12 });
   });
 
   test('gets the earlier edits if a put restores it instead (control)', async () => {
