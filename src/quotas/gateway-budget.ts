@@ -61,8 +61,8 @@ const operatorReserve = { share: 1 / 8, minBytes: 65_536 } as const;
 const maxShareRatio = 7;
 /** The part of the budget that one `Workspace` may use. It is less than a user's half, to leave room for the request. */
 const workspaceShare = 3 / 8;
-/** The part of a holder's share that one operation may use. With all of it, any small request would be in its way. */
-const operationShare = 15 / 16;
+/** A response that is refused with this much of its share is too large, because any small request is in its way. */
+const nearlyWholeShare = 15 / 16;
 /** A request that holds less is served even while the heap is nearly full. */
 const smallRequestBytes = 8_192;
 /** The heap is measured whenever large requests have grown by this part of the budget. */
@@ -229,7 +229,7 @@ export class Reservation {
 
   /** The size at which no retry could help. */
   get maxBytes(): number {
-    return operationShare * this.#budget.shareOf(this.#holder, this.#isOperator);
+    return this.#budget.shareOf(this.#holder, this.#isOperator);
   }
 
   /** Reserves the fixed per-request overhead. Throws OVERLOADED. */
@@ -371,10 +371,7 @@ export class ResponseMeter implements ResponseSizeMeter {
     const missing = Math.ceil(bytes - this.#chargedBytes);
     if (missing <= outputStepBytes) return;
     if (length <= this.#guaranteedBytes) this.#reservation.force(missing);
-    else {
-      this.#checkShare(missing);
-      this.#reservation.growWithin(missing);
-    }
+    else this.#grow(missing, () => this.#reservation.growWithin(missing));
     this.#chargedBytes += missing;
   }
 
@@ -383,10 +380,21 @@ export class ResponseMeter implements ResponseSizeMeter {
     this.#checkShare(heapBytes / memoryPerByte);
   }
 
-  #checkShare(adding: number): void {
+  #checkShare(adding: number, share = 1): void {
     const { bytes, maxBytes } = this.#reservation;
-    if (bytes + this.#requestBytes + adding >= maxBytes)
-      throw outputTooLargeError(Math.floor(maxBytes));
+    if (bytes + this.#requestBytes + adding >= share * maxBytes)
+      throw outputTooLargeError(Math.floor(share * maxBytes));
+  }
+
+  /** Runs `reserve`, which needs room for `adding` bytes. Throws OVERLOADED only if a retry is likely to help. */
+  #grow(adding: number, reserve: () => void): void {
+    this.#checkShare(adding);
+    try {
+      reserve();
+    } catch (error) {
+      this.#checkShare(adding, nearlyWholeShare);
+      throw error;
+    }
   }
 
   /**
@@ -399,8 +407,8 @@ export class ResponseMeter implements ResponseSizeMeter {
     const isFirst = this.#bytes === 0;
     if (!isFirst && this.#bytes + bytes > this.#maxBytes)
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
-    this.#checkShare(0);
-    this.#reservation.grow(bytes + Math.ceil((2 * hiddenBytes) / memoryPerByte));
+    const charge = bytes + Math.ceil((2 * hiddenBytes) / memoryPerByte);
+    this.#grow(0, () => this.#reservation.grow(charge));
     this.#bytes += bytes;
     this.#chargedBytes += 1.25 * bytes;
   }
