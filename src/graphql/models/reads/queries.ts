@@ -100,8 +100,8 @@ function findField(model: Model, index: ModelIndex, models: Models): RootField {
     model: keyspace,
     run: connectionResolver({ model, indexed }, models, {
       readPage(options, args, { store, principal }) {
-        const conditions = toConditions(indexed, args);
-        const request = { keyspace, index: index.name, ...conditions, ...pageArguments(args) };
+        const query = { ...toConditions(indexed, args), ...pageArguments(args) };
+        const request = { keyspace, index: index.name, ...query, ignoresSiblings: true };
         return store.find(principal, request, options);
       },
       queryOf: (args) => indexQuery(model, index, toConditions(indexed, args)),

@@ -146,7 +146,7 @@ function hasMany(target: Model, index: string, models: Models): ReadRelation {
   return async (parents, args, { context, options, recordsSession }, info) => {
     const request = parse(args, context, info);
     const { equal = [], ...bounds } = toConditions(indexed, args);
-    const shared = { ...bounds, ...pageArguments(args) };
+    const shared = { ...bounds, ...pageArguments(args), ignoresSiblings: true };
     const items = parents.map(({ entry }) => ({
       ...shared,
       equal: [JSON.stringify(entry.key), ...equal],

@@ -12,17 +12,19 @@ import {
   rootFields,
   typesOf,
 } from '../../../models/names.ts';
+import { matches } from '../../../queries/matches.ts';
 import { everything, type Filter } from '../../../queries/query.ts';
 import { checkLevel } from '../../../quotas/allowed-levels.ts';
 import { revisionOf } from '../../../service/entry.ts';
 import { keyspaceNotFound } from '../../../service/keyspaces/keyspace-errors.ts';
 import type { PushedSchema } from '../../../service/schemas/schema-records.ts';
-import type { ConsistencyOptions } from '../../../service/store.ts';
+import type { ConsistencyOptions, Entry } from '../../../service/store.ts';
 import { mapMetered } from '../../execution/metered-events.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { EntryChangedEvent } from '../../resolvers/views.ts';
 import { allOf, toFilter, type FilterScope } from '../queries/arguments.ts';
 import { indexQuery } from '../queries/index-query.ts';
+import { toRow } from '../queries/runner-rows.ts';
 import { toRecord } from '../record.ts';
 import type { RootField } from '../root-field.ts';
 import {
@@ -92,6 +94,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
       const after = (args['after'] ?? undefined) as string | undefined;
       const snapshot = args['snapshot'] === true;
       let events: AsyncIterableIterator<ChangeEvent>;
+      let isShown: (entry: Entry) => boolean = () => true;
       if (where && (args[where.argument] ?? null) !== null) {
         const request = { model: model.name, where, args, level, context };
         const currentFilter = await followSchema(request, info);
@@ -100,10 +103,11 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
         const options = { after, snapshot, consistency: level, allowedLevels };
         const request = { keyspace: model.name, ...select(args), ...options };
         events = await context.changes.subscribe(principal, request);
+        if (where) isShown = (entry) => matchesAsShown(model, entry, () => where.own(model, args));
       }
       // The meter counts the values that the event's relations read.
       return mapMetered(events, context, (event, responseSize) =>
-        toModelEvent(event, { level, responseSize }),
+        toModelEvent(event, { level, responseSize }, isShown),
       );
     },
   };
@@ -147,10 +151,21 @@ function createFilter(
   return toLiveFilter(model, filter, { context, models, level });
 }
 
-function toModelEvent(event: ChangeEvent, options: ConsistencyOptions): object {
+/** The feed selects a record in conflict by any of its versions, but the client sees only one. */
+function matchesAsShown(model: Model, entry: Entry, filter: () => Filter): boolean {
+  if (entry.live.length < 2 || entry.keyspace.conflicts !== 'SIBLINGS') return true;
+  return matches(filter(), toRow(model.shape, entry), () => undefined) !== false;
+}
+
+function toModelEvent(
+  event: ChangeEvent,
+  options: ConsistencyOptions,
+  isShown: (entry: Entry) => boolean,
+): object {
   if (event.__typename !== 'EntryChanged' && event.__typename !== 'EntryLeft') return event;
   if (event.__typename === 'EntryLeft') return { __typename: 'EntryLeft', event, id: event.key };
   const { entry } = event;
+  if (!isShown(entry)) return { __typename: 'EntryLeft', event, id: entry.key };
   if (entry.live.length > 0) return { __typename: 'EntryChanged', event, options };
   const revision = pastOf(entry.cell).size > 0 ? revisionOf(entry.cell) : null;
   return { __typename: 'EntryLeft', event, id: entry.key, revision };

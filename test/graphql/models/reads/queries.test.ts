@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { admin, user } from '../support.ts';
+import { admin, user, withModels } from '../support.ts';
 import { idsOf, task, withBoard } from './board.ts';
 
 test('a record has its stored fields, defaults for missing ones, and the metadata of its entry', () =>
@@ -42,6 +42,37 @@ test('during a conflict a record shows the newest version, and lists all of them
     await put('Note', 'n', { text: 'both' }, { overwrite: false, context: _meta.context });
     expect((await run(query)).data.note).toMatchObject({ text: 'both', _meta: { conflicts: [] } });
   }));
+
+test.each([
+  ['an ADMIN', admin],
+  ['a USER', user('ada')],
+])('lists, counts and events by an index match the version that %s sees', (_, as) =>
+  withModels(
+    `type City @model @allow(to: [READ]) { id: ID!  name: String  shops: ShopConnection! @hasMany(index: "byCity") }
+    type Shop @model(conflicts: SIBLINGS) @index(name: "byCity", fields: ["cityId"])
+      @allow(to: [READ], when: "value.cityId != 'hidden'") { id: ID!  cityId: ID! }`,
+    async ({ put, run, follow }) => {
+      for (const id of 'ab') await put('City', id, {});
+      await put('Shop', 's', { cityId: 'a' });
+      const events = 'subscription { shopsByCityChanged(cityId: "a") { __typename } }';
+      const { next } = await follow(events, { as });
+      await put('Shop', 's', { cityId: 'b' }, { overwrite: false });
+      expect((await next()).event.__typename).toBe('ShopLeft');
+      for (const [id, nodes] of Object.entries({ a: [], b: [{ cityId: 'b' }] })) {
+        const query = `{
+          plain: shopsByCity(cityId: "${id}") { nodes { cityId } }
+          counted: shopsByCity(cityId: "${id}") { totalCount nodes { cityId } }
+          city(id: "${id}") { shops { nodes { cityId } } }
+        }`;
+        expect((await run(query, { as })).data).toEqual({
+          plain: { nodes },
+          counted: { nodes, totalCount: nodes.length },
+          city: { shops: { nodes } },
+        });
+      }
+    },
+  ),
+);
 
 test('a record that does not fit is one error at its item, which names the record and the field', () =>
   withBoard(
