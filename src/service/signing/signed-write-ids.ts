@@ -37,7 +37,9 @@ export function withSignedWriteIds(store: StoreLayer, signer: Signer): Store {
     const { writeId, ...details } = error.details;
     if (typeof writeId !== 'string') return error;
     const signed = await signFailure(caller, target, writeId);
-    return new StoreError(error.code, error.message, { ...details, ...signed });
+    // `resolveWrite` needs the key too, which the client does not know if the gateway generated it.
+    const { keyspace, key } = target;
+    return new StoreError(error.code, error.message, { ...details, keyspace, key, ...signed });
   }
 
   async function signBatch(caller: Caller, keyspace: string, batch: BatchResult) {

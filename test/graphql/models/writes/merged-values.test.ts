@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { withModels } from '../support.ts';
+import { admin, user, withModels } from '../support.ts';
 import { whileSplit } from './tasks.ts';
 
 const sdl = `
@@ -40,6 +40,40 @@ test('the times of an acknowledged creation stay when an attempt that reached on
     const { data } = await run(`{ post(id: "${post.id}", consistency: ALL) { ${fields} } }`);
     expect(data.post).toEqual(post);
   }));
+
+test.each([
+  ['', admin],
+  ['', user('ada')],
+  ['@transaction', user('ada')],
+])('an uncertain creation %s names the record for resolveWrite (%#)', (directive, as) => {
+  const level = directive && '(minimumWriteLevel: LINEARIZABLE)';
+  const model = `type Post @model${level} @allow(to: [READ, CREATE]) { id: ID! @generated  n: Int }`;
+  return withModels(model, async ({ world, run }) => {
+    const create = `mutation ${directive} { createPost(input: { n: 1 }) { id } }`;
+    await run(create, { as });
+    const [here] = world.gateways;
+    let isArmed = true;
+    for (const replica of here.assembled.cluster.replicas) {
+      const swap = replica.swap.bind(replica);
+      replica.swap = (ref, ...args) => {
+        if (isArmed && ref.storageName.startsWith('Post')) {
+          isArmed = false;
+          for (const id of ['r0', 'r1', 'r2'])
+            if (id !== replica.id) world.network.cut(here.name, id);
+        }
+        return swap(ref, ...args);
+      };
+    }
+    const { code, keyspace, key, writeId } = (await run(create, { as })).errors[0].extensions;
+    expect(code).toBe('WRITE_UNCERTAIN');
+    world.network.heal();
+    await world.sleep(10_000);
+    const resolve = `mutation { resolveWrite(keyspace: "${keyspace}", key: "${key}", writeId: "${writeId}") }`;
+    const { resolveWrite } = (await run(resolve, { as })).data;
+    const { post } = (await run(`{ post(id: "${key}", consistency: ALL) { n } }`, { as })).data;
+    expect([resolveWrite, post]).toEqual(post ? ['APPLIED', { n: 1 }] : ['NEVER', null]);
+  });
+});
 
 test.each([
   ['points', 2e9, 2 ** 31 - 1],
