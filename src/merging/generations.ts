@@ -26,8 +26,8 @@ export function withoutFormerRecords(versions: readonly Sibling[]): readonly Sib
 }
 
 /**
- * Returns a test for the parts that were written before the record started, and without its knowledge. They are edits
- * of a deleted record. A later edit may be meant for the new one, even if its replica still held the former.
+ * Returns a test for the parts that are older than the record and that it has not seen. These belong to a deleted
+ * record. A later edit may be meant for the new one, even if its replica still held the former.
  */
 export function formerPartTest(
   versions: readonly Sibling[],
