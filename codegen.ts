@@ -53,8 +53,9 @@ const config: CodegenConfig = {
           PutResult: `${store}#BatchItemResult`,
           Keyspace: '../service/keyspaces/keyspace.ts#Keyspace as StoreKeyspace',
           Index: './resolvers/views.ts#IndexView',
-          IndexFailure: '../service/indexes/index-api.ts#IndexFailure as StoreIndexFailure',
-          IndexViolation: '../service/indexes/index-api.ts#IndexViolation as StoreIndexViolation',
+          IndexFailure: '../service/indexes/index-record.ts#IndexFailure as StoreIndexFailure',
+          IndexViolation:
+            '../service/indexes/index-record.ts#IndexViolation as StoreIndexViolation',
           AccessRule: '../rules/rule.ts#Rule',
           AccessCheck: '../rules/explain.ts#AccessExplanation',
           AccessRuleResult: '../rules/explain.ts#RuleExplanation',

@@ -16,6 +16,7 @@ import type { Claims } from '../service/unique/claims.ts';
 import { ReadCache, type ReadCacheOptions } from '../service/cache/read-cache.ts';
 import { PurgeGuard } from '../service/cascades/purge-guard.ts';
 import { Cluster } from '../service/cluster/cluster.ts';
+import { finishCascades } from '../service/cascades/finish-cascades.ts';
 import { createDataStore, type DataStore } from '../service/data-store.ts';
 import type { IndexBuilder, IndexBuildSettings } from '../service/indexes/index-builder.ts';
 import type { IndexManager } from '../service/indexes/index-manager.ts';
@@ -209,7 +210,13 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const indexing = assembleIndexes(deps, jobs, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
   const cache = new ReadCache(core, options.readCache);
-  const store = createDataStore({ ...deps, ...indexing, cache, onIndexBuilding });
+  const store: DataStore = createDataStore({
+    ...deps,
+    ...indexing,
+    cache,
+    onIndexBuilding,
+    finishCascades: (parent, deadlineMs) => finishCascades({ ...deps, store }, parent, deadlineMs),
+  });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
   return { store, directory, signer, timeouts, ...indexing, jobs, sweeper, intents, cache };
 }

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { checkBound, checkKey } from '../service/request/validation.ts';
+import { checkBound, checkKey } from '../service/keyspaces/key-checks.ts';
 import { keyAfter, prefixBounds } from '../placement/key-bounds.ts';
 import { badInput, StoreError } from '../errors.ts';
 import type { IndexDefinition } from '../indexing/definition.ts';

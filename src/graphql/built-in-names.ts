@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isTypeDefinitionNode, Kind, parse, type DocumentNode } from 'graphql';
-import { rootTypeNames } from './field-rules.ts';
+
+export const rootTypeNames: readonly string[] = ['Query', 'Mutation', 'Subscription'];
 
 export function readBuiltInTypeDefs(): DocumentNode {
   return parse(readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'));

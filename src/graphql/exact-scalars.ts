@@ -3,8 +3,10 @@ import { GraphQLError, Kind, type GraphQLScalarType, type ValueNode } from 'grap
 import { RawJson } from '../json/raw.ts';
 import { exactScalars } from '../models/exact-scalars.ts';
 import type { ExactScalarName } from '../models/model.ts';
-import { exactNumbersExtension } from './execution/json-variables.ts';
 import { isExactNumber } from './extensions/store/json.ts';
+
+/** Marks a scalar, in its `extensions`, that takes a number as its source text. */
+export const exactNumbersExtension = 'quorateExactNumbers';
 
 /** Returns the stored form of a string or number literal, or undefined if it is invalid. */
 export function parseExactLiteral(name: ExactScalarName, node: ValueNode): string | undefined {

@@ -131,5 +131,3 @@ export function ruleOfField(type: string, field: Field): FieldRule | undefined {
   const own = field.extensions[ruleExtension] as FieldRule | null | undefined;
   return own === undefined ? ruleOf(type, field.name) : (own ?? undefined);
 }
-
-export const rootTypeNames: readonly string[] = ['Query', 'Mutation', 'Subscription'];

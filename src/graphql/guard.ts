@@ -8,7 +8,7 @@ import {
 } from 'graphql';
 import type { ConsistencyOptions } from '../service/store.ts';
 import { StoreError } from '../errors.ts';
-import { canAccessKeyspace } from '../tenancy/keyspace-patterns.ts';
+import { authorizeKeyspace } from '../tenancy/keyspace-patterns.ts';
 import { userIdOf, type Principal } from '../tenancy/principal.ts';
 import { resolveConsistency, type FieldArguments } from './consistency-options.ts';
 import { errorSourceOf } from './error-source.ts';
@@ -230,19 +230,6 @@ function authorizeUser(
     ? 'is not available to visitors. Sign in first'
     : 'is available to visitors, but not to signed-in users';
   throw new StoreError('FORBIDDEN', `Field "${field}" ${problem}.`, { field });
-}
-
-/** Throws FORBIDDEN unless the credential can access the keyspace, whether or not it exists. */
-export function authorizeKeyspace(principal: Principal, keyspace: string): void {
-  if (canAccessKeyspace(principal, keyspace)) return;
-  const truncated = keyspace.slice(0, 64);
-  throw new StoreError(
-    'FORBIDDEN',
-    `This credential does not have access to keyspace "${truncated}".`,
-    {
-      keyspace: truncated,
-    },
-  );
 }
 
 /** Returns the requested level as a low-cardinality metric label. */

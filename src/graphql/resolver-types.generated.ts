@@ -6,7 +6,7 @@ import type { ReplicaOutcome as StoreReplicaOutcome } from '../coordinator/recei
 import type { KeyHistory as FoundHistory, PastVersion as FoundVersion } from '../feed/history/past-versions.ts';
 import type { RangeEdge, EntryChangedEvent, EntryLeftEvent, IndexView, LeaderView, PushedSchemaView, CreatedKey } from './resolvers/views.ts';
 import type { Keyspace as StoreKeyspace } from '../service/keyspaces/keyspace.ts';
-import type { IndexFailure as StoreIndexFailure, IndexViolation as StoreIndexViolation } from '../service/indexes/index-api.ts';
+import type { IndexFailure as StoreIndexFailure, IndexViolation as StoreIndexViolation } from '../service/indexes/index-record.ts';
 import type { Rule } from '../rules/rule.ts';
 import type { AccessExplanation, RuleExplanation } from '../rules/explain.ts';
 import type { ClusterStatus, ReplicaView } from '../service/cluster/cluster-status.ts';

@@ -23,7 +23,8 @@ import {
 } from 'graphql';
 import { finish, type Steps } from '../runtime/time-slices.ts';
 import type { Role } from '../tenancy/principal.ts';
-import { canSelect, rootTypeNames, ruleOfField, type Field } from './field-rules.ts';
+import { canSelect, ruleOfField, type Field } from './field-rules.ts';
+import { rootTypeNames } from './built-in-names.ts';
 
 type TypeWithFields = GraphQLObjectType | GraphQLInterfaceType;
 type Hidden = ReadonlySet<Field | GraphQLNamedType>;

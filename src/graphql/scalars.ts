@@ -1,5 +1,5 @@
 import { GraphQLError, GraphQLScalarType, Kind, type ValueNode, type VariableNode } from 'graphql';
-import { tooDeepError, maxNestingDepth } from './execution/json-variables.ts';
+import { tooDeepError, maxNestingDepth } from '../json/nesting-limit.ts';
 import { RawJson, stringifyResult } from '../json/raw.ts';
 import { parseDateTime } from '../runtime/date-time.ts';
 

@@ -3,7 +3,6 @@ import type { Deps } from '../coordinator/deps.ts';
 import { AttemptConfirmer } from '../coordinator/write/attempt-confirmer.ts';
 import { CachedReader } from './cache/cached-reader.ts';
 import type { ReadCache } from './cache/read-cache.ts';
-import { finishCascades } from './cascades/finish-cascades.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import { HealthCheck } from './health/health-check.ts';
 import type { Directory } from './keyspaces/directory.ts';
@@ -38,6 +37,8 @@ export interface DataStoreDeps {
   readonly directory: Directory;
   readonly indexes: IndexAdministration;
   readonly onIndexBuilding: FindDeps['onIndexBuilding'];
+  /** Applies a parent's deletion to its remaining children, before a new record takes its ID. */
+  readonly finishCascades: WriterDeps['finishCascades'];
   readonly intents: Intents;
   readonly claims: Claims;
   readonly cache: ReadCache;
@@ -77,7 +78,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     confirmer,
     marker,
     directory: base.directory,
-    finishCascades: (parent, deadlineMs) => finishCascades({ ...base, store }, parent, deadlineMs),
+    finishCascades: base.finishCascades,
   };
   const writeDeps = { ...deps, coordinator, confirmer, holds: new Holds(base.intents, signer) };
   const resolver = new WriteResolver(writeDeps);

@@ -12,7 +12,6 @@ import type { ClusterStatus } from './cluster/cluster-status.ts';
 import type {
   FindArguments,
   FindEachArguments,
-  Index,
   IndexRef,
   IndexVerification,
   PageArguments,
@@ -21,6 +20,7 @@ import type {
   SkippedKeysArguments,
   VerifyArguments,
 } from './indexes/index-api.ts';
+import type { Index } from './indexes/index-record.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspaces/keyspace.ts';
 import type { LevelName } from './levels.ts';
 import type { RecordWrite } from './records/record-write.ts';

@@ -1,5 +1,5 @@
 import { canMatchKeyspace } from '../config/auth.ts';
-import { badInput } from '../errors.ts';
+import { badInput, StoreError } from '../errors.ts';
 import type { Principal } from './principal.ts';
 
 const maxPatterns = 32;
@@ -11,6 +11,17 @@ export function canAccessKeyspace(
   name: string,
 ): boolean {
   return keyspaces === undefined || keyspaces.some((pattern) => matches(pattern, name));
+}
+
+/** Throws FORBIDDEN unless the credential can access the keyspace, whether or not it exists. */
+export function authorizeKeyspace(principal: Principal, keyspace: string): void {
+  if (canAccessKeyspace(principal, keyspace)) return;
+  const truncated = keyspace.slice(0, 64);
+  throw new StoreError(
+    'FORBIDDEN',
+    `This credential does not have access to keyspace "${truncated}".`,
+    { keyspace: truncated },
+  );
 }
 
 /** Returns true if the principal can access every keyspace that the given names or patterns match. */

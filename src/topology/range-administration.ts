@@ -1,4 +1,4 @@
-import { checkKey } from '../service/request/validation.ts';
+import { checkKey } from '../service/keyspaces/key-checks.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { Directory } from '../service/keyspaces/directory.ts';
 import type { Keyspace } from '../service/keyspaces/keyspace.ts';

@@ -9,7 +9,7 @@ import type { DataStore } from '../../service/data-store.ts';
 import { currentVersion } from '../../service/entry.ts';
 import type { Keyspace } from '../../service/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../service/levels.ts';
-import { checkKey } from '../../service/request/validation.ts';
+import { checkKey } from '../../service/keyspaces/key-checks.ts';
 import type { ConsistencyOptions, Entry, KeyRef, ReadHorizon } from '../../service/store.ts';
 import { shapeTextOf } from '../rule-sets.ts';
 

@@ -1,5 +1,6 @@
 import { failedItem } from '../../service/request/request-scope.ts';
-import { checkCount, checkKey } from '../../service/request/validation.ts';
+import { checkCount } from '../../service/request/validation.ts';
+import { checkKey } from '../../service/keyspaces/key-checks.ts';
 import type {
   ConsistencyOptions,
   DeleteManyResult,

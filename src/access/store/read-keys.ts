@@ -1,7 +1,8 @@
 import type { RuleSet } from '../../rules/compile.ts';
 import type { Verdict } from '../../rules/decide.ts';
 import { memoize } from '../../runtime/memoize.ts';
-import { checkCount, checkKey } from '../../service/request/validation.ts';
+import { checkCount } from '../../service/request/validation.ts';
+import { checkKey } from '../../service/keyspaces/key-checks.ts';
 import type {
   ConsistencyOptions,
   Entry,

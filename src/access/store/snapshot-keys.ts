@@ -1,4 +1,4 @@
-import { checkKey } from '../../service/request/validation.ts';
+import { checkKey } from '../../service/keyspaces/key-checks.ts';
 import type { Entry, KeyRef, Request, SnapshotResult } from '../../service/store.ts';
 import { checkKeyCount } from '../../service/transactions/transaction-keys.ts';
 import { absentEntry } from '../redact.ts';

@@ -1,5 +1,5 @@
 import type { SkipReason } from '../../indexing/encoding.ts';
-import type { IndexViolation } from '../../service/indexes/index-api.ts';
+import type { IndexViolation } from '../../service/indexes/index-record.ts';
 import { printable } from '../output/printable.ts';
 import { formatCount } from '../output/progress.ts';
 import { alignRight, formatTable } from '../output/table.ts';

@@ -1,5 +1,5 @@
 import type { SkipReason } from '../../indexing/encoding.ts';
-import type { IndexFailure } from '../../service/indexes/index-api.ts';
+import type { IndexFailure } from '../../service/indexes/index-record.ts';
 import type { Flags } from '../args.ts';
 import { getGatewayAddress, type SendQuery } from '../client/action.ts';
 import { newField, queryGateway } from '../client/graphql-client.ts';

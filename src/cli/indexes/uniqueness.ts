@@ -1,4 +1,4 @@
-import type { IndexViolation } from '../../service/indexes/index-api.ts';
+import type { IndexViolation } from '../../service/indexes/index-record.ts';
 import type { SendQuery } from '../client/action.ts';
 import { RejectedError } from '../client/graphql-client.ts';
 import { printable } from '../output/printable.ts';

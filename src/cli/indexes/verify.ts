@@ -1,4 +1,5 @@
-import type { IndexDifference, IndexViolation } from '../../service/indexes/index-api.ts';
+import type { IndexDifference } from '../../service/indexes/index-api.ts';
+import type { IndexViolation } from '../../service/indexes/index-record.ts';
 import type { Flags } from '../args.ts';
 import type { SendQuery } from '../client/action.ts';
 import { newField } from '../client/graphql-client.ts';

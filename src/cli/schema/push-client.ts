@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { decodeText, findInvalidUtf8, normalizeSpaces } from '../../config/text-file.ts';
 import type { SchemaProblem } from '../../models/model.ts';
-import type { ModelProblem, PushChange, PushResult } from '../../service/schemas/push-api.ts';
+import type { PushChange, PushResult } from '../../service/schemas/push-api.ts';
+import type { ModelProblem } from '../../service/schemas/stored-data.ts';
 import type { WritePlans } from '../../service/schemas/write-plan.ts';
 import {
   newField,

@@ -1,6 +1,6 @@
 import { nestingDepth, rootSource } from '../../json/source.ts';
 import type { Field } from '../../models/model.ts';
-import { checkKey } from '../../service/request/validation.ts';
+import { checkKey } from '../../service/keyspaces/key-checks.ts';
 import { truncate } from '../output/printable.ts';
 import { FileError } from './decode.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../errors.ts';
 import { memberSpans, nestingDepth, rootSource, type JsonSource } from '../../json/source.ts';
-import { maxNestingDepth } from '../../graphql/execution/json-variables.ts';
+import { maxNestingDepth } from '../../json/nesting-limit.ts';
 import { sameNumber } from '../../json/number.ts';
 
 export type Variables = Readonly<Record<string, unknown>>;

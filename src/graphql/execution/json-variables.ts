@@ -10,7 +10,8 @@ import {
   type GraphQLSchema,
   type OperationDefinitionNode,
 } from 'graphql';
-import { badInput } from '../../errors.ts';
+import { maxNestingDepth, tooDeepError } from '../../json/nesting-limit.ts';
+import { exactNumbersExtension } from '../exact-scalars.ts';
 import { memoize } from '../../runtime/memoize.ts';
 import {
   elementSpans,
@@ -27,12 +28,6 @@ export interface RawVariables {
   /** Lazily locates the variables object. Returns undefined if the request has none. */
   readonly source: () => JsonSource | undefined;
 }
-
-/** Deeper values would overflow the stack in many of the programs that read them back. */
-export const maxNestingDepth = 500;
-
-/** Marks a scalar, in its `extensions`, that takes a number as its source text. */
-export const exactNumbersExtension = 'quorateExactNumbers';
 
 /**
  * Returns the variables with every value of type JSON, and every number of an exact scalar, replaced by its source text.
@@ -146,11 +141,6 @@ function rawJson({ text, span, field }: ValueLocation): RawJson {
   if (depth > maxNestingDepth) throw tooDeepError(field, depth);
   // A small cached value would otherwise retain the whole request body.
   return new RawJson(detached(text.slice(span.start, span.end)));
-}
-
-export function tooDeepError(field: string, depth: number): Error {
-  const message = `JSON value "${field}" is nested too deeply: ${depth} levels (limit ${maxNestingDepth}).`;
-  return badInput(message, field, { limit: maxNestingDepth, value: depth });
 }
 
 const namedContainsJson = memoize((type: GraphQLNamedInputType) => reachesJson(type, new Set()));

@@ -12,7 +12,8 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { roles, type Role } from '../../tenancy/principal.ts';
-import { rootTypeNames, ruleOf, type FieldRule } from '../field-rules.ts';
+import { ruleOf, type FieldRule } from '../field-rules.ts';
+import { rootTypeNames } from '../built-in-names.ts';
 
 const accessDefinition = parse(
   'directive @access(role: Role!, users: Boolean = false, visitors: Boolean = false) on FIELD_DEFINITION',

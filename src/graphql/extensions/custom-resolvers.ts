@@ -1,5 +1,6 @@
 import { defaultFieldResolver, type GraphQLFieldResolver } from 'graphql';
-import { rootTypeNames, type Field } from '../field-rules.ts';
+import type { Field } from '../field-rules.ts';
+import { rootTypeNames } from '../built-in-names.ts';
 import type { Resolver } from '../traced-field.ts';
 import { enterField } from './context.ts';
 import { toFieldResult, toPlainArguments } from './custom-values.ts';

@@ -7,7 +7,8 @@ import {
   type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
-import { rootTypeNames, ruleOf } from '../field-rules.ts';
+import { ruleOf } from '../field-rules.ts';
+import { rootTypeNames } from '../built-in-names.ts';
 import type { Extensions } from './extensions.ts';
 
 type Members = Record<string, unknown>;

@@ -12,7 +12,7 @@ import {
   type GraphQLSchema,
   type ObjectTypeExtensionNode,
 } from 'graphql';
-import { rootTypeNames } from '../field-rules.ts';
+import { rootTypeNames } from '../built-in-names.ts';
 import type { Extensions } from './extensions.ts';
 
 /** Parses `typeDefs` into one document, and throws unless it only adds to the built-in schema. */

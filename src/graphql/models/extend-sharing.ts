@@ -35,7 +35,7 @@ import {
 } from 'graphql';
 import { memoize } from '../../runtime/memoize.ts';
 import type { Steps } from '../../runtime/time-slices.ts';
-import { rootTypeNames } from '../field-rules.ts';
+import { rootTypeNames } from '../built-in-names.ts';
 
 /**
  * Like `extendSchema` for a generated document, but much smaller in memory. The result has its own root types, shares

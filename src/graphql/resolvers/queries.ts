@@ -1,11 +1,10 @@
 import { StoreError } from '../../errors.ts';
 import { withReadMeter } from '../../quotas/metered-reads.ts';
-import { canAccessKeyspace } from '../../tenancy/keyspace-patterns.ts';
+import { canAccessKeyspace, authorizeKeyspace } from '../../tenancy/keyspace-patterns.ts';
 import { tenantNameOf } from '../../tenancy/principal.ts';
 import { auditLog } from '../audit.ts';
 import { orUndefined, rangeArguments } from './arguments.ts';
 import { parseId } from './global-id.ts';
-import { authorizeKeyspace } from '../guard.ts';
 import { schemaQueries } from '../models/push/schema-queries.ts';
 import type { Resolvers, ResolversTypes } from '../resolver-types.generated.ts';
 import { recordSession } from './sessions.ts';

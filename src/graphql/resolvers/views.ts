@@ -1,5 +1,5 @@
 import type { ChangeEvent } from '../../feed/change-event.ts';
-import type { Index } from '../../service/indexes/index-api.ts';
+import type { Index } from '../../service/indexes/index-record.ts';
 import type { PushedSchema } from '../../service/schemas/schema-records.ts';
 import type { WritePlans } from '../../service/schemas/write-plan.ts';
 import type { RangeResult } from '../../service/store.ts';

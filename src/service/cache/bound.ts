@@ -2,12 +2,12 @@ import type { Plan } from '../../coordinator/plan.ts';
 import type { Receipt } from '../../coordinator/receipt.ts';
 import { badInput, StoreError } from '../../errors.ts';
 import { memoize } from '../../runtime/memoize.ts';
-import type { Keyspace, KeyspaceSettings } from '../keyspaces/keyspace.ts';
+import { stalenessLimitMs } from '../keyspaces/default-bound.ts';
+import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { describeMinimum, levels, type LevelName } from '../levels.ts';
 import { checkInteger } from '../request/validation.ts';
 import type { ConsistencyOptions } from '../store.ts';
 
-export const stalenessLimitMs = 3_600_000;
 const field = 'maxStalenessMs';
 
 /** The staleness bound that applies to a read, and the levels that it implies. */
@@ -93,16 +93,6 @@ function checkMinimum(keyspace: Keyspace, ms: number): void {
     'LEVEL_NOT_ALLOWED',
     `Keyspace "${name}" requires reads at ${describeMinimum(minimum)}, so "${field}" cannot exceed its defaultMaxStalenessMs (${limit}); got ${ms}.`,
     { asked: `${field}: ${ms}`, allowed, limit },
-  );
-}
-
-/** Throws BAD_USER_INPUT if the keyspace's default level cannot be combined with its default bound. */
-export function checkDefaultBound(name: string, settings: KeyspaceSettings): void {
-  const { defaultMaxStalenessMs, defaultReadLevel } = settings;
-  if (!defaultMaxStalenessMs || levels[defaultReadLevel].route !== 'consensus') return;
-  throw badInput(
-    `Invalid settings for keyspace "${name}": ${defaultReadLevel} reads cannot be stale. Set defaultMaxStalenessMs to 0, or choose another defaultReadLevel.`,
-    'defaultMaxStalenessMs',
   );
 }
 

@@ -6,7 +6,7 @@ import { repeat, type Loop } from '../../runtime/loop.ts';
 import { toEntry } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { hasOlderGateway, isFenced } from '../keyspaces/older-gateways.ts';
-import { isValidKey } from '../request/validation.ts';
+import { isValidKey } from '../keyspaces/key-checks.ts';
 import type { Findings } from './backlog.ts';
 import type { CascadeRecords, Positions } from './cascade-records.ts';
 import { isOpen, linksOf, type Link } from './link.ts';

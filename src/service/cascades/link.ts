@@ -1,4 +1,6 @@
+import type { Sibling } from '../../causality/cell.ts';
 import type { Cascade } from '../../models/model.ts';
+import { isMembers, memberOf } from '../../models/validation/misfit.ts';
 import type { Keyspace, KeyspaceSettings } from '../keyspaces/keyspace.ts';
 
 /** A relation with `onDelete`, between the keyspaces that store its models. */
@@ -72,4 +74,17 @@ export function unlinkedReferences(
 /** A change from SET_NULL to CASCADE counts as a new cascade, so it does not apply to earlier deletions. */
 function startKey({ field, parent, action }: Cascade): string {
   return `${field} ${action} ${parent}`;
+}
+
+/** Returns the ID that a version's reference holds, which may be the field's default. */
+export function idIn(
+  { model }: Keyspace,
+  field: string,
+  { value }: Pick<Sibling, 'value'>,
+): string | undefined {
+  const record: unknown = JSON.parse(value ?? 'null');
+  const stored = isMembers(record) ? memberOf(record, field) : null;
+  const defaultValue = model?.fields.find(({ name }) => name === field)?.defaultValue ?? 'null';
+  const id: unknown = stored === undefined ? JSON.parse(defaultValue) : stored;
+  return typeof id === 'string' ? id : undefined;
 }

@@ -8,10 +8,10 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { toEntryInTurn } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { failedItem, type RequestScope } from '../request/request-scope.ts';
-import { isValidKey } from '../request/validation.ts';
+import { isValidKey } from '../keyspaces/key-checks.ts';
 import type { BatchItemResult, PutManyArguments } from '../store.ts';
 import { globalMajority } from '../write/write-quorums.ts';
-import { idIn } from './verdicts.ts';
+import { idIn } from './link.ts';
 
 type Item = PutManyArguments['items'][number];
 

@@ -5,13 +5,12 @@ import { PI } from '../../causality/dot.ts';
 import { hasPendingResolution } from '../../causality/outcomes.ts';
 import { mergedRecord } from '../../merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../merging/stored-document.ts';
-import { isMembers, memberOf } from '../../models/validation/misfit.ts';
 import { isInConflict } from '../entry.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { Entry } from '../store.ts';
 import { isReuseMarker } from '../write/generated-ids.ts';
-import type { Link } from './link.ts';
+import { idIn, type Link } from './link.ts';
 
 /** Returns true if someone deleted the parent while the link existed. False if it is only absent, or has expired. */
 export function isDeleted({ sinceMs }: Link, parent: Entry): boolean {
@@ -38,18 +37,6 @@ export function parentsOf({ field }: Link, child: Entry): readonly (string | und
   // The merged document comes first, followed by the variants that lost.
   const versions = policies[keyspace.conflicts].merges ? live.slice(0, 1) : live;
   return versions.map((version) => idIn(keyspace, field, version));
-}
-
-export function idIn(
-  { model }: Keyspace,
-  field: string,
-  { value }: Pick<Sibling, 'value'>,
-): string | undefined {
-  const record: unknown = JSON.parse(value ?? 'null');
-  const stored = isMembers(record) ? memberOf(record, field) : null;
-  const defaultValue = model?.fields.find(({ name }) => name === field)?.defaultValue ?? 'null';
-  const id: unknown = stored === undefined ? JSON.parse(defaultValue) : stored;
-  return typeof id === 'string' ? id : undefined;
 }
 
 /** Returns false if changing the child would discard a sibling that does not belong to the deleted parent. */

@@ -1,7 +1,7 @@
 import { badInput } from '../../errors.ts';
 import { indexLimits, toIndexInput, type IndexDefinition } from '../../indexing/definition.ts';
 import type { Rule } from '../../rules/rule.ts';
-import type { Index, IndexFailure } from './index-api.ts';
+import type { Index, IndexFailure } from './index-record.ts';
 import { usersCanWriteList } from './user-lists.ts';
 
 /** The indexes of a keyspace, as its directory record stores them. */

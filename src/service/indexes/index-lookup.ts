@@ -9,7 +9,7 @@ import { positionIn, type Selection } from '../../indexing/selection.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { Entry } from '../store.ts';
-import type { Index } from './index-api.ts';
+import type { Index } from './index-record.ts';
 
 export function findIndex({ indexes }: Keyspace, name: string): Index | undefined {
   return indexes?.find((index) => index.name === name);

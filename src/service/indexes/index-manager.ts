@@ -19,7 +19,8 @@ import {
   withUniqueRebuilt,
   type IndexInput,
 } from './catalog-changes.ts';
-import type { Index, IndexRef } from './index-api.ts';
+import type { IndexRef } from './index-api.ts';
+import type { Index } from './index-record.ts';
 import type { IndexBuilder, IndexBuildSettings } from './index-builder.ts';
 import { findIndex, requireIndex } from './index-lookup.ts';
 import { countSkipped, readBuildStatus, type IndexRequest } from './index-status.ts';

@@ -7,7 +7,8 @@ import { ReplicaError } from '../../replica/replica.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { JobStatus } from '../jobs/job.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
-import type { Index, SkippedCount } from './index-api.ts';
+import type { SkippedCount } from './index-api.ts';
+import type { Index } from './index-record.ts';
 
 export interface IndexRequest {
   readonly keyspace: Keyspace;

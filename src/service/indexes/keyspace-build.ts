@@ -16,7 +16,7 @@ import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { ClaimBuilder } from '../unique/claim-builder.ts';
 import { runBackfill, type BackfillDeps } from './backfill.ts';
 import { withBuildResult, withReady, withVersionAbove } from './catalog-changes.ts';
-import type { Index } from './index-api.ts';
+import type { Index } from './index-record.ts';
 import { catalogOf } from './index-lookup.ts';
 import { checkBuiltLists } from './list-build-check.ts';
 

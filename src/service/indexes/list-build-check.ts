@@ -2,7 +2,7 @@ import { deadlineIn } from '../../runtime/deadline.ts';
 import { rulesCacheMs } from '../keyspaces/directory.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { findMisfits, type ScanDeps } from '../schemas/stored-data.ts';
-import type { Index, IndexFailure } from './index-api.ts';
+import type { Index, IndexFailure } from './index-record.ts';
 import { countSkipped } from './index-status.ts';
 import { storedListCheckOf } from './overflow-check.ts';
 

@@ -7,8 +7,8 @@ import type { RecordShape } from '../../models/model.ts';
 import { compareKeys } from '../../placement/key-order.ts';
 import { partitioners } from '../../placement/partitioner.ts';
 import { totalCopies } from '../../placement/regions.ts';
-import { checkDefaultBound, stalenessLimitMs } from '../cache/bound.ts';
-import { checkKey } from '../request/validation.ts';
+import { checkDefaultBound, stalenessLimitMs } from './default-bound.ts';
+import { checkKey } from './key-checks.ts';
 import {
   keyspaceDefaults,
   type Keyspace,

@@ -1,4 +1,4 @@
-import type { Index } from '../indexes/index-api.ts';
+import type { Index } from '../indexes/index-record.ts';
 import type { LevelName } from '../levels.ts';
 import type { RecordShape } from '../../models/model.ts';
 import type { Rule } from '../../rules/rule.ts';

@@ -4,7 +4,7 @@ import { outcomeOf } from '../../coordinator/attempt.ts';
 import { scatter } from '../../coordinator/scatter.ts';
 import { copiesOf } from '../../coordinator/read/read.ts';
 import { converge } from '../../repair/read-repair.ts';
-import { checkKey } from '../request/validation.ts';
+import { checkKey } from '../keyspaces/key-checks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';

@@ -18,11 +18,11 @@ import { currentVersion, shouldOmitValues, toEntry, withoutValues } from '../ent
 import type {
   FindArguments,
   FindEachArguments,
-  Index,
   IndexQuery,
   SkippedKeyPage,
   SkippedKeysArguments,
 } from '../indexes/index-api.ts';
+import type { Index } from '../indexes/index-record.ts';
 import { boundsBetween, IndexEdge, signPosition } from '../indexes/index-cursors.ts';
 import { checkUsable, entryPosition, findIndex, requireIndex } from '../indexes/index-lookup.ts';
 import type { Directory } from '../keyspaces/directory.ts';

@@ -17,7 +17,8 @@ import {
   type TimeoutRules,
 } from '../request/request-plan.ts';
 import { afterUnlistedReads } from '../request/request-scope.ts';
-import { checkCount, checkKey } from '../request/validation.ts';
+import { checkCount } from '../request/validation.ts';
+import { checkKey } from '../keyspaces/key-checks.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type {
   Call,

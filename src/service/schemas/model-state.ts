@@ -6,7 +6,7 @@ import type { RegionCopies } from '../../placement/regions.ts';
 import { hasUnstartedCascade, withCascadeStarts } from '../cascades/link.ts';
 import { preparedCascadesAfter } from '../cascades/prepared-cascades.ts';
 import type { IndexInput } from '../indexes/catalog-changes.ts';
-import type { Index } from '../indexes/index-api.ts';
+import type { Index } from '../indexes/index-record.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { applyChanges, settingsWithDefaults } from '../keyspaces/keyspace-record.ts';
 import { toSettings, type Keyspace, type KeyspaceSettings } from '../keyspaces/keyspace.ts';

@@ -2,24 +2,13 @@ import type { CompiledSchema, Model, SchemaProblem } from '../../models/model.ts
 import type { Caller } from '../store.ts';
 import type { SchemaLookup } from './schema-directory.ts';
 import type { SchemaVersion } from './schema-history.ts';
+import type { ModelProblem, RecordCheck } from './stored-data.ts';
 import type { WritePlans } from './write-plan.ts';
 
 export interface PushChange {
   readonly description: string;
   readonly breaking: boolean;
 }
-
-/** A reason why a model cannot be applied. */
-export interface ModelProblem extends Pick<SchemaProblem, 'message' | 'hint'> {
-  readonly model: string;
-  /** The first records that have the problem. */
-  readonly ids?: readonly string[];
-  /** True if more records than `ids` may have it. */
-  readonly hasMore?: boolean;
-}
-
-/** Returns why a stored value (JSON text) does not fit, or undefined if it does. */
-export type RecordCheck = (value: string) => Pick<SchemaProblem, 'message' | 'hint'> | undefined;
 
 /** The difference between two schemas, as the GraphQL layer sees it. */
 export interface SchemaReview {

@@ -11,9 +11,9 @@ import { checkLevelKept } from '../unique/required-level.ts';
 import { releasesFields } from './fixed-fields.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
 import { addsMovableReference, becomesParent } from './new-cascades.ts';
-import type { ModelProblem, PushChange, SchemaReview } from './push-api.ts';
+import type { PushChange, SchemaReview } from './push-api.ts';
 import { keepReplacedIndexes } from './replaced-indexes.ts';
-import { findDuplicates, findMisfits, type ScanDeps } from './stored-data.ts';
+import { findDuplicates, findMisfits, type ScanDeps, type ModelProblem } from './stored-data.ts';
 import { shapeToStore } from './stored-shape.ts';
 
 /** A push's view of the tenant before it changes anything. */

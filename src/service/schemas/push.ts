@@ -8,7 +8,8 @@ import { applyPlan, endPush } from './apply-push.ts';
 import { needsPreparation } from './fixed-fields.ts';
 import { lookupsOf } from './interim-rules.ts';
 import { isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
-import type { ModelProblem, PushAuthor, PushRequest, PushResult } from './push-api.ts';
+import type { PushAuthor, PushRequest, PushResult } from './push-api.ts';
+import type { ModelProblem } from './stored-data.ts';
 import {
   describeChanges,
   findDataProblems,

@@ -1,5 +1,5 @@
 import { isEnforced } from '../indexes/catalog-changes.ts';
-import type { Index } from '../indexes/index-api.ts';
+import type { Index } from '../indexes/index-record.ts';
 import type { KeyspaceTarget } from './model-state.ts';
 
 /**

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import type { Deps } from '../../coordinator/deps.ts';
 import { range } from '../../coordinator/range/range.ts';
 import { indexLimits } from '../../indexing/definition.ts';
+import type { SchemaProblem } from '../../models/model.ts';
 import { keyAfter, prefixBounds } from '../../placement/key-bounds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { toEntryInTurn } from '../entry.ts';
@@ -11,8 +12,19 @@ import { policies } from '../policies.ts';
 import type { Entry } from '../store.ts';
 import { systemPlan } from '../system/system-keyspace.ts';
 import { heldTerms } from '../unique/held-terms.ts';
-import type { ModelProblem, RecordCheck } from './push-api.ts';
 import { withPauses } from '../../runtime/pauses.ts';
+
+/** A reason why a model cannot be applied. */
+export interface ModelProblem extends Pick<SchemaProblem, 'message' | 'hint'> {
+  readonly model: string;
+  /** The first records that have the problem. */
+  readonly ids?: readonly string[];
+  /** True if more records than `ids` may have it. */
+  readonly hasMore?: boolean;
+}
+
+/** Returns why a stored value (JSON text) does not fit, or undefined if it does. */
+export type RecordCheck = (value: string) => Pick<SchemaProblem, 'message' | 'hint'> | undefined;
 
 export interface ScanDeps {
   readonly coordinator: Deps;

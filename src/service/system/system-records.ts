@@ -8,7 +8,7 @@ import { read } from '../../coordinator/read/read.ts';
 import { StoreError } from '../../errors.ts';
 import type { Decision } from '../../paxos/proposer.ts';
 import { withTimeout } from '../../runtime/deadline.ts';
-import { checkKey } from '../request/validation.ts';
+import { checkKey } from '../keyspaces/key-checks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { fingerprintKeyspace } from './keyspace-fingerprint.ts';

@@ -1,5 +1,6 @@
 import { badInput } from '../../errors.ts';
-import { checkKey, checkWriteOptions } from '../request/validation.ts';
+import { checkWriteOptions } from '../request/validation.ts';
+import { checkKey } from '../keyspaces/key-checks.ts';
 import type { KeyRef, TransactArguments, TransactionCheck, TransactionWrite } from '../store.ts';
 import { transactionLimits } from './transaction-api.ts';
 

@@ -8,7 +8,7 @@ import { noOperation } from '../../paxos/proposer.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import { deadlineIn } from '../../runtime/deadline.ts';
 import { forEachLimited } from '../../runtime/limiter.ts';
-import type { Index, IndexFailure, IndexViolation } from '../indexes/index-api.ts';
+import type { Index, IndexFailure, IndexViolation } from '../indexes/index-record.ts';
 import { callReachable } from '../indexes/index-status.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { systemPlan } from '../system/system-keyspace.ts';

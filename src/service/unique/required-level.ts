@@ -1,6 +1,6 @@
 import { badInput } from '../../errors.ts';
 import { isEnforced, type IndexInput } from '../indexes/catalog-changes.ts';
-import type { Index } from '../indexes/index-api.ts';
+import type { Index } from '../indexes/index-record.ts';
 import type { KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { levels } from '../levels.ts';
 import { policies } from '../policies.ts';

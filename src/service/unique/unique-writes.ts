@@ -3,7 +3,7 @@ import type { PlacedKey, Plan } from '../../coordinator/plan.ts';
 import { StoreError } from '../../errors.ts';
 import type { Draft } from '../../paxos/proposer.ts';
 import { cellOf } from '../../transactions/committed-view.ts';
-import type { Index, IndexViolation } from '../indexes/index-api.ts';
+import type { Index, IndexViolation } from '../indexes/index-record.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import type { Intents } from '../transactions/intents.ts';
 import type { Participant } from '../transactions/participant.ts';

@@ -22,7 +22,7 @@ import {
 import type { Verdict } from '../../coordinator/unknown-outcome/lww-verdict.ts';
 import { resolveLww } from '../../coordinator/unknown-outcome/resolve-lww.ts';
 import { badInput, errorTable, StoreError } from '../../errors.ts';
-import { checkKey } from '../request/validation.ts';
+import { checkKey } from '../keyspaces/key-checks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Directory } from '../keyspaces/directory.ts';
 import { SystemRecords, type Records } from '../system/system-records.ts';

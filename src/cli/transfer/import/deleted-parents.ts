@@ -3,7 +3,7 @@ import { memberName } from '../../../models/aliases.ts';
 import { currentName } from '../../../models/current-names.ts';
 import type { Cascade, RecordShape } from '../../../models/model.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import { checkKey } from '../../../service/request/validation.ts';
+import { checkKey } from '../../../service/keyspaces/key-checks.ts';
 import { RejectedError } from '../../client/graphql-client.ts';
 import type { DataClient } from '../../data/data-client.ts';
 import { FileError } from '../decode.ts';

@@ -1,7 +1,7 @@
 import { badInput } from '../../../errors.ts';
 import { sameNumber } from '../../../json/number.ts';
 import { nestingDepth, rootSource } from '../../../json/source.ts';
-import { maxNestingDepth, tooDeepError } from '../../execution/json-variables.ts';
+import { maxNestingDepth, tooDeepError } from '../../../json/nesting-limit.ts';
 import { RawJson } from '../../../json/raw.ts';
 
 /** A number that a double would round, as `JSON.rawJSON` returns it. `JSON.stringify` prints its digits. */

@@ -5,7 +5,7 @@ import type { BatchItemResult } from '../../../service/store.ts';
 import type { Principal } from '../../../tenancy/principal.ts';
 import { applyDefaults, inheritedBound } from '../../consistency-options.ts';
 import { canSelect, fieldRules, type FieldRule } from '../../field-rules.ts';
-import { authorizeKeyspace } from '../../guard.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import { createReadBatcher } from '../../read-loader.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { stateOf, type OperationState } from './operation-state.ts';

@@ -27,8 +27,8 @@ import {
 import { baseScalarNames, type CompiledSchema } from '../../../models/model.ts';
 import { freeName } from '../../../models/names.ts';
 import { memoize } from '../../../runtime/memoize.ts';
-import { isBuiltInName } from '../../built-in-names.ts';
-import { fieldRules, rootTypeNames, ruleExtension } from '../../field-rules.ts';
+import { isBuiltInName, rootTypeNames } from '../../built-in-names.ts';
+import { fieldRules, ruleExtension } from '../../field-rules.ts';
 import { ownNamesOf } from './prefixes.ts';
 
 type Fields = GraphQLFieldConfigMap<unknown, unknown>;

@@ -4,7 +4,7 @@ import { typeNameOf } from '../../../models/names.ts';
 import { finishInSlices } from '../../../runtime/time-slices.ts';
 import { isSameJson } from '../../../service/schemas/model-state.ts';
 import { schemaRefused } from '../../../service/schemas/push-errors.ts';
-import { authorizeKeyspace } from '../../guard.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import type { MutationResolvers } from '../../resolver-types.generated.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { compileInSteps } from '../compile/compile-schema.ts';

@@ -1,5 +1,6 @@
 import type { CompiledSchema } from '../../../models/model.ts';
-import type { RecordCheck, SchemaReview } from '../../../service/schemas/push-api.ts';
+import type { SchemaReview } from '../../../service/schemas/push-api.ts';
+import type { RecordCheck } from '../../../service/schemas/stored-data.ts';
 import { findMissingPath } from '../evolution/data-checks.ts';
 import { planPush } from '../evolution/plan-push.ts';
 import type { DataCheck } from '../evolution/push-plan.ts';

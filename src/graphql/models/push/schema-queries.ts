@@ -1,4 +1,4 @@
-import { authorizeKeyspace } from '../../guard.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import type { QueryResolvers } from '../../resolver-types.generated.ts';
 
 export const schemaQueries: Pick<QueryResolvers, 'pushedSchema'> = {

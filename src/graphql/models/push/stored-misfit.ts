@@ -1,7 +1,7 @@
 import type { Field, FieldType, RecordShape } from '../../../models/model.ts';
 import { findFieldErrors } from '../../../models/validation/field-checker.ts';
 import { describeMisfit, findObjectMisfit, isMembers } from '../../../models/validation/misfit.ts';
-import type { RecordCheck } from '../../../service/schemas/push-api.ts';
+import type { RecordCheck } from '../../../service/schemas/stored-data.ts';
 
 const hint =
   'Update or delete these records first. To add a required field, give it a @default, or add it as optional and fill it in. Add @immutable, @createdBy or @createdAt only after it is filled in.';

@@ -8,7 +8,7 @@ import { everything, type Filter, type Order, type Path } from '../../../queries
 import type { GroupList, Scalar } from '../../../queries/query.ts';
 import type { Principal } from '../../../tenancy/principal.ts';
 import { parseExactValue } from '../../exact-scalars.ts';
-import { authorizeKeyspace } from '../../guard.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import { checkSupplied, type FieldCall } from '../../supplied-variables.ts';
 import { decodeLeaf, Misfit } from '../reads/decode-values.ts';
 import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './fields.ts';

@@ -1,7 +1,30 @@
 import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
 import type { Model } from '../../../models/model.ts';
 import type { RequestContext } from '../../request-context.ts';
-import { queryRunnerFor, type QueryRunner } from './runner.ts';
+import { createQueryRunner, type QueryRunner } from './runner.ts';
+
+/** Creates a runner with its own budget. Use one for each operation, or for each event of a subscription. */
+export function queryRunnerFor(
+  context: Pick<RequestContext, 'store' | 'principal' | 'clock' | 'random' | 'admission'>,
+  models: ReadonlyMap<string, Model>,
+): QueryRunner {
+  const { store, principal: caller, clock, random, admission } = context;
+  const { timeouts, queryLimits } = admission;
+  return createQueryRunner({
+    store,
+    caller,
+    clock,
+    random,
+    timeouts,
+    models,
+    maxScannedRecords: queryLimits.scannedRecords,
+    pageBytes: queryLimits.pageBytes,
+    openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
+    charge(cost) {
+      admission.chargeScan(caller, cost);
+    },
+  });
+}
 
 /** By `outgoing`, which the copies of a context share, or by `variableValues`, which is new for each event. */
 const runners = new WeakMap<object, QueryRunner>();

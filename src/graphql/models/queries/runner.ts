@@ -14,11 +14,12 @@ import { detached } from '../../../runtime/detached.ts';
 import { memoize } from '../../../runtime/memoize.ts';
 import type { Random } from '../../../runtime/random.ts';
 import { mapInSlices } from '../../../runtime/time-slices.ts';
-import type { Index, PageArguments } from '../../../service/indexes/index-api.ts';
+import type { PageArguments } from '../../../service/indexes/index-api.ts';
+import type { Index } from '../../../service/indexes/index-record.ts';
 import { checkInteger, checkPage } from '../../../service/request/validation.ts';
 import type { ConsistencyOptions, RangeResult, StoreResult } from '../../../service/store.ts';
-import { authorizeKeyspace } from '../../guard.ts';
-import type { RequestContext } from '../../request-context.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
+import type { Principal } from '../../../tenancy/principal.ts';
 import { Exhausted, hold, ScanBudget } from './runner-budget.ts';
 import { QueryCursors } from './runner-cursors.ts';
 import {
@@ -33,7 +34,7 @@ import { IndexUnavailable, QueryReads, type ReadDeps } from './runner-reads.ts';
 import { toRow } from './runner-rows.ts';
 
 export interface QueryRunnerDeps extends ReadDeps {
-  readonly caller: RequestContext['principal'];
+  readonly caller: Principal;
   readonly models: ReadonlyMap<string, Model>;
   readonly maxScannedRecords: number;
   readonly pageBytes: number;
@@ -63,29 +64,6 @@ export interface QueryRunner {
     options: ConsistencyOptions,
   ): Promise<readonly SummaryResult[]>;
   readonly plans: readonly Readonly<PlanReport>[];
-}
-
-/** Creates a runner with its own budget. Use one for each operation, or for each event of a subscription. */
-export function queryRunnerFor(
-  context: Pick<RequestContext, 'store' | 'principal' | 'clock' | 'random' | 'admission'>,
-  models: QueryRunnerDeps['models'],
-): QueryRunner {
-  const { store, principal: caller, clock, random, admission } = context;
-  const { timeouts, queryLimits } = admission;
-  return createQueryRunner({
-    store,
-    caller,
-    clock,
-    random,
-    timeouts,
-    models,
-    maxScannedRecords: queryLimits.scannedRecords,
-    pageBytes: queryLimits.pageBytes,
-    openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
-    charge(cost) {
-      admission.chargeScan(caller, cost);
-    },
-  });
 }
 
 export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {

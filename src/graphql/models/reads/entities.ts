@@ -2,7 +2,7 @@ import { badInput } from '../../../errors.ts';
 import type { Model } from '../../../models/model.ts';
 import { typeNameOf } from '../../../models/names.ts';
 import { checkCount } from '../../../service/request/validation.ts';
-import { authorizeKeyspace } from '../../guard.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import type { RootField } from '../root-field.ts';
 import type { Arguments } from './index-conditions.ts';
 import { loadRecords, type RelatedRead } from './relations.ts';

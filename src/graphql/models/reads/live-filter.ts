@@ -17,7 +17,7 @@ import type { RangeResult } from '../../../service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { allOf } from '../queries/arguments.ts';
 import { toRow } from '../queries/runner-rows.ts';
-import { queryRunnerFor } from '../queries/runner.ts';
+import { queryRunnerFor } from '../queries/operation-runner.ts';
 
 export interface LiveScope {
   readonly context: RequestContext;

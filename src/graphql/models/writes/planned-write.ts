@@ -2,7 +2,7 @@ import { badInput } from '../../../errors.ts';
 import type { Model } from '../../../models/model.ts';
 import { memberOf, type Members } from '../../../models/validation/misfit.ts';
 import type { RecordWrite } from '../../../service/records/record-write.ts';
-import { checkKey } from '../../../service/request/validation.ts';
+import { checkKey } from '../../../service/keyspaces/key-checks.ts';
 import type { TransactionWrite } from '../../../service/store.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';

@@ -2,7 +2,7 @@ import { getArgumentValues, type FieldNode, type GraphQLResolveInfo } from 'grap
 import { badInput, StoreError } from '../../../errors.ts';
 import type { ConsistencyOptions, TransactionWrite } from '../../../service/store.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
-import { authorizeKeyspace } from '../../guard.ts';
+import { authorizeKeyspace } from '../../../tenancy/keyspace-patterns.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { linearizable, orUndefined } from '../../resolvers/arguments.ts';
 import type { WriteResult } from './payload.ts';
